@@ -28,6 +28,11 @@ pub fn users_in(slot: u16, users: u64) -> u64 {
     users / SLOTS_U64 + u64::from(u64::from(slot) < users % SLOTS_U64)
 }
 
+/// The slots in which any user of a plan with `users` users lives, ascending. For most plans they are few of all.
+pub fn with_users(users: u64) -> impl Iterator<Item = u16> {
+    (0..users.min(SLOTS_U64)).map(|slot| slot as u16)
+}
+
 /// Deals slots, given in ascending order, by the weights of the takers: after any number of slots each taker has its
 /// share of them, to within about one. Of a plan with `users` users nobody gets more than it takes; a slot that nobody
 /// takes goes to `None`. What a taker still takes goes down with what it got.
@@ -59,7 +64,9 @@ pub fn deal(slots: &[u16], takers: &mut [Taker], users: u64) -> Vec<(u16, Option
                 break;
             }
         }
-        turns.extend(passed_over.drain(..));
+        while let Some(turn) = passed_over.pop() {
+            turns.push(turn);
+        }
         owners.push((slot, owner));
     }
     owners
@@ -112,15 +119,12 @@ pub struct Giver {
 /// has his, to within a few: so the users of small plans are shared as evenly as those of large ones.
 #[must_use]
 pub fn given_up(givers: &[Giver]) -> Vec<u16> {
-    let of_giver = |(at, giver): (usize, &Giver)| giver.slots.iter().map(|slot| (*slot, at)).collect::<Vec<_>>();
-    let mut slots: Vec<(u16, usize)> = givers.iter().enumerate().flat_map(of_giver).collect();
-    slots.sort_unstable();
     let beyond = |giver: &Giver| (giver.slots.len() as u64).saturating_sub(giver.keeps);
     let mut beyond: Vec<u64> = givers.iter().map(beyond).collect();
     let total = beyond.iter().sum::<u64>();
     let mut kept = vec![0; givers.len()];
     let mut given = Vec::new();
-    for (slot, at) in slots {
+    for (slot, at) in by_slot(givers) {
         let (keeps, so_far) = (givers[at].keeps, u64::from(slot) + 1);
         // Both in slots times all slots: what it has kept and what is to be given so far, beside its share and what is given.
         let is_due = kept[at] * SLOTS_U64 + total * so_far >= keeps * so_far + given.len() as u64 * SLOTS_U64;
@@ -132,6 +136,16 @@ pub fn given_up(givers: &[Giver]) -> Vec<u16> {
         }
     }
     given
+}
+
+/// The slots of all givers, ascending, each with the place of its giver. No two givers have the same slot.
+fn by_slot(givers: &[Giver]) -> impl Iterator<Item = (u16, usize)> {
+    let highest = givers.iter().filter_map(|giver| giver.slots.last()).max();
+    let mut places = vec![None; highest.map_or(0, |slot| usize::from(*slot) + 1)];
+    for (at, giver) in givers.iter().enumerate() {
+        giver.slots.iter().for_each(|slot| places[usize::from(*slot)] = Some(at as u16));
+    }
+    places.into_iter().enumerate().filter_map(|(slot, at)| Some((slot as u16, usize::from(at?))))
 }
 
 #[cfg(test)]

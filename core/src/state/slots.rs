@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::limits::SLOTS;
-use crate::plan::dealing::users_in;
+use crate::plan::dealing::{users_in, with_users};
 use crate::plan::slots::SlotSet;
 use moves::Placing;
 pub use moves::{Adopts, Moves, Share};
@@ -100,7 +100,7 @@ impl Slots {
     /// Users of a plan with `users` users that nobody runs or is about to run.
     #[must_use]
     pub fn users_of_nobody(&self, users: u64) -> u64 {
-        let nobodys = (0..self.owners.0.len()).map(|slot| slot as u16).filter(|slot| self.holder(*slot) == NOBODY);
+        let nobodys = with_users(users).take(self.owners.0.len()).filter(|slot| self.holder(*slot) == NOBODY);
         nobodys.map(|slot| users_in(slot, users)).sum()
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{NOBODY, STAYS, Slots};
 use crate::limits::{REBALANCE_SLOTS_DIVISOR, SLOTS};
-use crate::plan::dealing::{Giver, Taker, deal, given_up, quotas, users_in};
+use crate::plan::dealing::{Giver, Taker, deal, given_up, quotas, users_in, with_users};
 
 /// What a participant should have beside the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +79,9 @@ impl Slots {
         let mut short = short_of(shares, &held, &quotas);
         let mut placing = Placing::new(self, users);
         let (adopted, ownerless) = self.adopt(&mut placing, &mut short, adopts);
-        let giving: Vec<u16> = too_much.union(&spare).copied().collect();
+        let mut giving = spare;
+        giving.extend(&too_much);
+        giving.sort();
         let (inherited, staying) = placing.place(&giving, &mut short);
         let mut moves = Moves { adopted, must: !too_much.is_empty(), ..Moves::default() };
         moves.inherited.extend(inherited.into_iter().map(|(slot, heir)| (slot, Some(heir))));
@@ -127,8 +129,8 @@ impl Slots {
         gone
     }
 
-    /// What participants have beyond their share and do not give up anyway.
-    fn spare(&self, held: &[Vec<u16>], quotas: &[u64], but_not: &BTreeSet<u16>) -> BTreeSet<u16> {
+    /// What participants have beyond their share and do not give up anyway, ascending.
+    fn spare(&self, held: &[Vec<u16>], quotas: &[u64], but_not: &BTreeSet<u16>) -> Vec<u16> {
         let giver = |(held, quota): (&Vec<u16>, &u64)| {
             let stays = held.iter().copied().filter(|slot| !but_not.contains(slot));
             // What is still on its way to it cannot go on to somebody else.
@@ -136,7 +138,8 @@ impl Slots {
             let keeps = quota.saturating_sub(coming.len() as u64);
             (slots.len() as u64 > keeps).then_some(Giver { slots, keeps })
         };
-        given_up(&held.iter().zip(quotas).filter_map(giver).collect::<Vec<_>>()).into_iter().collect()
+        let beyond = held.iter().zip(quotas).filter(|(held, quota)| held.len() as u64 > **quota);
+        given_up(&beyond.filter_map(giver).collect::<Vec<_>>())
     }
 
     /// The slots that each participant has or is to have, ascending.
@@ -166,8 +169,8 @@ pub(super) struct Placing {
 impl Placing {
     pub(super) fn new(slots: &Slots, users: u64) -> Self {
         let mut placing = Self { users, loads: Vec::new() };
-        for slot in 0..slots.owners.0.len() {
-            let (slot, holder) = (slot as u16, slots.holder(slot as u16));
+        for slot in with_users(users) {
+            let holder = slots.holder(slot);
             if holder != NOBODY {
                 placing.add(holder, slot);
             }
@@ -193,7 +196,7 @@ impl Placing {
         (placed, left)
     }
 
-    /// Who takes which of the slots, and which nobody takes.
+    /// Who takes which of the slots, given in ascending order, and which nobody takes.
     fn place(&mut self, slots: &[u16], takers: &mut [Taker]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let mut with_room = takers.to_vec();
         for taker in &mut with_room {
@@ -205,13 +208,12 @@ impl Placing {
         let (mut placed, mut left) = (Vec::with_capacity(slots.len()), Vec::new());
         for (slot, owner) in dealt {
             match owner {
-                Some(owner) => {
-                    self.add(owner, slot);
-                    placed.push((slot, owner));
-                }
+                Some(owner) => placed.push((slot, owner)),
                 None => left.push(slot),
             }
         }
+        let with_users = placed.partition_point(|(slot, _)| users_in(*slot, self.users) > 0);
+        placed[..with_users].iter().for_each(|(slot, owner)| self.add(*owner, *slot));
         (placed, left)
     }
 }
