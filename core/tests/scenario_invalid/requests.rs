@@ -21,6 +21,7 @@ fn urls_and_methods_are_checked() {
         - "BR[EW /"
         - get: /a/${id}
         - get: ${API}/a
+        - get: "/a?price=${{ user.index }}"
 "#;
     let expected: &[&str] = &[
         r#"5:16: users.A.tasks.t[0].get: "products" is neither a path that begins with / nor an http:// or https:// URL"#,

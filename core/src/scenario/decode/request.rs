@@ -141,7 +141,8 @@ fn check_url(text: &str) -> Result<(), String> {
         // Compiling it says what is wrong.
         return Ok(());
     }
-    if text.contains("${") {
+    // Before a template, a dollar sign is just that.
+    if text.split("${").skip(1).any(|behind| !behind.starts_with(['{', '%'])) {
         return Err(format!("{:?} holds `${{…}}`: a variable is written `{{{{ name }}}}`", shown(text)));
     }
     if text.starts_with("{{") || text.starts_with("{%") {
