@@ -322,6 +322,18 @@ fn a_body_that_nests_deeper_than_a_scenario_may_is_sent_as_text() {
 }
 
 #[test]
+fn json_in_a_text_is_sent_as_it_was_recorded_or_as_an_example_means_it() {
+    let recording = r#"{ "log": { "entries": [ { "request": { "method": "POST", "url": "http://a.test/", "headers": [],
+        "postData": { "mimeType": "application/json", "text": "\"[[1]]\"" } }, "response": { "status": 200 } } ] } }"#;
+    let made = imported("a.har", recording, &Wishes::default()).scenario;
+    assert!(made.contains("body: ") && made.contains("[[1]]"), "{made}");
+    let description = r#"{ "openapi": "3.0.0", "servers": [ { "url": "http://a.test" } ], "paths": { "/": { "post":
+        { "requestBody": { "content": { "application/json": { "example": "{\"id\": 7}" } } } } } } }"#;
+    let made = imported("a.json", description, &Wishes::default()).scenario;
+    assert!(made.contains("id: 7"), "{made}");
+}
+
+#[test]
 fn requests_of_graphql_are_named_by_what_they_ask_for() {
     let text = r#"{ "log": { "entries": [ { "request": { "method": "POST", "url": "http://a.test/graphql", "headers": [],
         "postData": { "mimeType": "application/json", "text": "{\"operationName\": \"GetCart\", \"query\": \"{ a }\"}" } },

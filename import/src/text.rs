@@ -2,8 +2,6 @@
 
 use std::string::FromUtf8Error;
 
-use akrida_core::scenario::environment::EnvironmentVariable;
-
 /// The text of a file as people have it: UTF-8, or UTF-16 with its mark, as Windows tools write it.
 ///
 /// # Errors
@@ -32,8 +30,7 @@ pub fn decoded(bytes: Vec<u8>) -> Result<String, usize> {
 
 /// A text as a template that gives just this text, also with a template behind it.
 pub(crate) fn literal(text: &str) -> String {
-    let has_variable = EnvironmentVariable::meant_in(text).is_some();
-    if !["{{", "{%", "{#"].iter().any(|mark| text.contains(mark)) && !text.ends_with('{') && !has_variable {
+    if !["{{", "{%", "{#", "${"].iter().any(|mark| text.contains(mark)) && !text.ends_with('{') {
         return text.to_owned();
     }
     let mut written = String::with_capacity(text.len() + 16);
@@ -45,7 +42,7 @@ pub(crate) fn literal(text: &str) -> String {
                 characters.next();
             }
             ('{', None) => written.push_str("{{ '{' }}"),
-            ('$', Some('{')) if has_variable => written.push_str("{{ '$' }}"),
+            ('$', Some('{')) => written.push_str("{{ '$' }}"),
             _ => written.push(character),
         }
     }
@@ -135,10 +132,11 @@ mod tests {
 
     #[test]
     fn a_literal_renders_to_itself() {
-        for text in ["plain", "{{ a }}", "{% if %}{# {{{ }}}", "{{{{", "{", "a{", "'{{'", "${A} ${b}", "${{A}}"] {
+        for text in ["plain", "{{ a }}", "{% if %}{# {{{ }}}", "{{{{", "{", "a{", "'{{'", "${A} ${b}", "${b}", "${{A}}"]
+        {
             let written = literal(text);
             assert_eq!(minijinja::render!(&written), text);
-            assert_eq!(EnvironmentVariable::meant_in(&written), None, "{written}");
+            assert!(!written.contains("${"), "a scenario takes that for a variable: {written}");
         }
     }
 

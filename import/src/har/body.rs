@@ -49,7 +49,8 @@ pub(super) fn of(entry: &Recorded<'_>, data: &Node, notes: &mut Notes, translate
         return Body::None;
     }
     match serde_json::from_str::<Value>(text) {
-        Ok(value) if media_type.contains("json") && !is_too_deep(&value) => {
+        // A text may hold JSON once more, which a scenario takes for a mistake under `json`.
+        Ok(value) if media_type.contains("json") && !value.is_string() && !is_too_deep(&value) => {
             Body::Json(with_named_texts("", value, &mut |name, text| translate(name, text, notes)))
         }
         _ => Body::Text(literal(text)),

@@ -187,7 +187,7 @@ fn body_of(examples: &mut Examples<'_, '_>, body: &Node, request: &mut Request, 
             if media_type != "application/json" {
                 let _ = request.add_header("Content-Type", media_type.to_owned());
             }
-            Body::Json(with_texts(value, &mut literal))
+            Body::Json(with_texts(unquoted(value), &mut literal))
         }
         _ => {
             if !media_type.contains('*') {
@@ -195,6 +195,14 @@ fn body_of(examples: &mut Examples<'_, '_>, body: &Node, request: &mut Request, 
             }
             Body::Text(literal(&texts(&value).join("\n")))
         }
+    }
+}
+
+/// The object or list that is meant by an example of JSON that is written as a text.
+fn unquoted(example: Value) -> Value {
+    match example.as_str().map(serde_json::from_str) {
+        Some(Ok(meant @ (Value::Object(_) | Value::Array(_)))) => meant,
+        _ => example,
     }
 }
 
