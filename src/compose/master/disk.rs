@@ -101,7 +101,9 @@ mod tests {
             None
         };
         assert_eq!(disk.told_by(silent).await, None);
-        assert_eq!(disk.told_by(|_| panic!("another thread waits for the disk")).await, None);
+        let (ask, asked) = channel();
+        assert_eq!(disk.told_by(move |folder| ask.send(()).ok().and(measured(folder))).await, None);
+        assert!(asked.recv().is_err(), "another thread waits for the disk");
         drop(answer);
         disk.patience = Duration::from_secs(60);
         assert!(disk.figures().await.is_some());
