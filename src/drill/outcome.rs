@@ -22,7 +22,7 @@ pub struct Outcome {
     pub leaders: [String; 2],
     /// The longest time without a master that leads.
     pub leaderless: Duration,
-    /// When all workers were attached to the leader for good, after the beginning; `None` if they never were.
+    /// When all workers were attached to the leader for good, after the last fault began; `None` if they never were.
     pub attached: Option<Duration>,
     /// The load before and during the drill; `None` if no run went on.
     pub load: Option<Load>,

@@ -6,7 +6,7 @@ use super::outcome::Outcome;
 use crate::api::Drill;
 
 /// All workers are attached again within this time.
-const ATTACHED_WITHIN: Duration = Duration::from_secs(15);
+pub const ATTACHED_WITHIN: Duration = Duration::from_secs(15);
 
 /// A page whose master falls silent looks for another one after 4 s, and hears from it within another two.
 const FEED_GAP_MAX: Duration = Duration::from_secs(7);

@@ -12,6 +12,7 @@ use super::listener::Listener;
 use super::lookout::{Lookout, Workers};
 use crate::api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
 use crate::client::{ClusterClient, Patience};
+use crate::drill::verdict::ATTACHED_WITHIN;
 use crate::drill::{Counted, Load, Outcome};
 
 /// How long the cluster is looked at before.
@@ -51,6 +52,15 @@ struct Plan {
     kind: Option<FaultKind>,
 }
 
+/// When the faults of a drill began.
+struct Began {
+    first: Instant,
+    /// The same by the clock of whoever it was done to.
+    first_unix_ms: u64,
+    /// Workers are waited for from then on: masters that start again one after the other may take minutes.
+    last: Instant,
+}
+
 impl Course {
     pub(super) fn new(client: Rc<ClusterClient>, masters: Vec<MasterUrl>) -> Self {
         Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters }
@@ -74,8 +84,15 @@ impl Course {
         let control = Instant::now();
         sleep(CONTROL).await;
         let begin = self.view(run).await?;
-        let (since, began_unix_ms) = self.carry_out(&plan, &lookout, &status).await?;
+        let began = self.carry_out(&plan, &lookout, &status).await?;
+        let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
+        let mut workers = Workers::of(&status);
+        workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
+        // A cluster is whole without a worker that it knows to be dead.
+        while lookout.attached_since(began.last, workers).is_none() && began.last.elapsed() < ATTACHED_WITHIN {
+            sleep(LOOK_EVERY).await;
+        }
         self.await_whole().await?;
         // The last look that counts was before this one.
         sleep(SETTLED).await;
@@ -85,16 +102,14 @@ impl Course {
             _ => None,
         };
         let audit = end.map(|end| end.incidents.audit).unwrap_or_default();
-        let mut workers = Workers::of(&status);
-        workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
         Ok(Outcome {
             drill,
             round,
             node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
-            began_unix_ms,
+            began_unix_ms: began.first_unix_ms,
             leaders: [leader, lookout.leader().unwrap_or_default()],
             leaderless: lookout.leaderless_since(since),
-            attached: lookout.attached_since(since, workers),
+            attached: lookout.attached_since(began.last, workers),
             load,
             feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
             counted: Counted { lost: audit.lost(), doubled: audit.doubled(), received: None },
@@ -115,24 +130,19 @@ impl Course {
         Ok(())
     }
 
-    /// Does to each node what is planned. Gives when the first fault began, also by the clock of whoever it was done to.
-    async fn carry_out(
-        &self,
-        plan: &Plan,
-        lookout: &Lookout,
-        status: &ClusterStatus,
-    ) -> anyhow::Result<(Instant, u64)> {
+    /// Does to each node what is planned.
+    async fn carry_out(&self, plan: &Plan, lookout: &Lookout, status: &ClusterStatus) -> anyhow::Result<Began> {
         let Some(kind) = plan.kind else {
             let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
             self.client.transfer(&plan.nodes[0]).await?;
-            return Ok((since, unix.as_millis() as u64));
+            return Ok(Began { first: since, first_unix_ms: unix.as_millis() as u64, last: since });
         };
-        let mut first = None;
+        let mut began = None;
         for node in &plan.nodes {
             let fault = Fault { node: node.clone(), kind, lasts_ms: ABSENCE.as_millis() as u64, is_question: false };
             let begins = self.orders.order_fault(&fault).await?;
             let since = Instant::now() + Duration::from_millis(begins.in_ms);
-            first.get_or_insert((since, begins.at_unix_ms));
+            began.get_or_insert(Began { first: since, first_unix_ms: begins.at_unix_ms, last: since }).last = since;
             sleep(since.saturating_duration_since(Instant::now())).await;
             let lasts = if matches!(kind, FaultKind::Freeze | FaultKind::CutOff) { ABSENCE } else { Duration::ZERO };
             sleep(lasts).await;
@@ -140,7 +150,7 @@ impl Course {
                 self.await_back(node, since, lookout, status).await?;
             }
         }
-        first.context("there is nobody to do it to")
+        began.context("there is nobody to do it to")
     }
 
     /// Waits until a master has ended, is there again and has caught up.

@@ -52,6 +52,13 @@ enum Sight {
     },
 }
 
+/// A look at which somebody led.
+struct Lead {
+    at: Instant,
+    term: u64,
+    workers: Option<Workers>,
+}
+
 /// The workers of a leader.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Workers {
@@ -80,26 +87,29 @@ impl Lookout {
     pub(super) fn leaderless_since(&self, since: Instant) -> Duration {
         let mut led_at = since;
         let mut longest = Duration::ZERO;
-        for (at, _) in self.leaders_since(since) {
+        for Lead { at, .. } in self.leaders_since(since) {
             longest = longest.max(at - led_at);
             led_at = at;
         }
         longest.max(led_at.elapsed().saturating_sub(SILENT_AFTER))
     }
 
-    /// When at least these workers were attached to whoever led, and stayed so, after an instant.
+    /// When at least these workers were attached to whoever led last, and stayed so, after an instant.
     pub(super) fn attached_since(&self, since: Instant, least: Workers) -> Option<Duration> {
-        let leaders = self.leaders_since(since).into_iter();
-        let counts: Vec<_> = leaders.filter_map(|(at, workers)| Some((at, workers?))).collect();
+        let leaders = self.leaders_since(since);
+        // The one before it had them all until it was taken away, which tells nothing of their coming back.
+        let term = leaders.last()?.term;
+        let of_last = leaders.iter().filter(|lead| lead.term == term);
+        let counts: Vec<_> = of_last.filter_map(|lead| Some((lead.at, lead.workers?))).collect();
         // One that was killed may be back before its leader says that it is missing: its loss tells.
         let lacks = |workers: &Workers| workers.attached < least.attached || workers.losses < least.losses;
         let from = counts.iter().rposition(|(_, workers)| lacks(workers)).map_or(0, |last| last + 1);
         counts.get(from).map(|(at, _)| *at - since)
     }
 
-    /// When somebody was seen leading after an instant, with their workers if they were asked. One that was frozen still
-    /// believes for a moment that it leads, though others have gone over to the next: older terms count no more.
-    fn leaders_since(&self, since: Instant) -> Vec<(Instant, Option<Workers>)> {
+    /// When somebody was seen leading after an instant. One that was frozen still believes for a moment that it leads,
+    /// though others have gone over to the next: older terms count no more.
+    fn leaders_since(&self, since: Instant) -> Vec<Lead> {
         let mut newest = 0;
         let mut leaders = Vec::new();
         for look in self.seen.borrow().iter().filter(|look| look.at >= since) {
@@ -107,7 +117,7 @@ impl Lookout {
                 && term >= newest
             {
                 newest = term;
-                leaders.push((look.at, workers));
+                leaders.push(Lead { at: look.at, term, workers });
             }
         }
         leaders
@@ -184,17 +194,26 @@ async fn workers_of(client: &awc::Client, master: &MasterUrl) -> Option<Workers>
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_master_that_was_frozen_and_still_believes_to_lead_has_lost_no_workers() {
+    /// When four workers were back, by looks at leaders: milliseconds after the fault, term, and attached workers.
+    fn back_ms(looks: &[(u64, u64, usize)]) -> Option<u128> {
         let since = Instant::now();
-        let leads = |ms, term, attached| Look {
+        let leads = |&(ms, term, attached): &(u64, u64, usize)| Look {
             at: since + Duration::from_millis(ms),
             place: 0,
             sight: Sight::Leads { name: "m".into(), term, workers: Some(Workers { attached, losses: 0 }) },
         };
-        let seen = vec![leads(0, 2, 4), leads(500, 3, 1), leads(600, 3, 4), leads(4_000, 2, 0), leads(4_010, 3, 4)];
-        let lookout = Lookout { seen: Rc::new(RefCell::new(seen)), looking: Vec::new() };
-        let all = Workers { attached: 4, losses: 0 };
-        assert_eq!(lookout.attached_since(since, all), Some(Duration::from_millis(600)));
+        let lookout = Lookout { seen: Rc::new(RefCell::new(looks.iter().map(leads).collect())), looking: Vec::new() };
+        lookout.attached_since(since, Workers { attached: 4, losses: 0 }).map(|span| span.as_millis())
+    }
+
+    #[test]
+    fn a_master_that_was_frozen_and_still_believes_to_lead_has_lost_no_workers() {
+        assert_eq!(back_ms(&[(0, 2, 4), (500, 3, 1), (600, 3, 4), (4_000, 2, 0), (4_010, 3, 4)]), Some(600));
+    }
+
+    #[test]
+    fn workers_are_not_back_before_the_next_leader_is_there() {
+        assert_eq!(back_ms(&[(0, 2, 4), (700, 3, 4)]), Some(700));
+        assert_eq!(back_ms(&[(0, 2, 4), (700, 3, 3)]), None);
     }
 }
