@@ -15,6 +15,7 @@ use crate::support::target::Target;
 
 mod accessibility;
 mod charts;
+mod drills;
 mod editing;
 mod logs;
 mod paper;
@@ -365,47 +366,6 @@ fn a_page_behind_haproxy_outlives_its_master_that_is_frozen() {
 fn a_page_behind_nginx_outlives_its_master_that_is_cut_off() {
     let network = Rc::new(Network::enter(3));
     a_page_outlives_its_master(Kind::Nginx, Some(Rc::clone(&network)), |_, master| network.pull(master));
-}
-
-#[test]
-fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
-    let master = "  drills: { enabled: true }\n".to_owned();
-    let mut site = Site::start_as(&[], Options { master, ..Options::default() });
-    let own = (site.cluster.leader() + 1) % 3;
-    let browser = site.browse(own);
-    start_run(&browser, 4);
-    browser.press("Charts");
-    browser.await_that("document.querySelector('figure') !== null");
-    await_growth(&browser, POINTS, 3);
-    browser.press("Cluster");
-    browser.await_that("document.querySelectorAll('[aria-label=Masters] tbody tr').length === 3");
-    browser.await_that("document.querySelector('[aria-label=Masters] tbody .bad') === null");
-    let leader = browser.text("[data-item=leader] dd");
-    let leader = leader.split(' ').next().expect("a name");
-    browser.press("Do this drill");
-    browser.await_that("document.querySelector('form.drill button').disabled");
-    // Somebody watches the charts meanwhile.
-    browser.press("Charts");
-    browser.await_that("document.querySelector('figure') !== null");
-    browser.press("Cluster");
-    browser
-        .await_that("document.querySelector('[aria-label=Drills] tbody')?.innerText.includes('pause-leader') === true");
-    assert!(browser.text("[aria-label=Drills] tbody").contains(leader), "{leader}");
-    // With one master down already, another drill would take the quorum.
-    let now_leads = site.cluster.leader();
-    let third = (0..3).find(|master| ![own, now_leads].contains(master)).expect("a third master");
-    site.cluster.kill_master(third);
-    browser.await_that("document.querySelector('[aria-label=Masters] tbody .bad') !== null");
-    browser.press("Do this drill");
-    let refusal = format!("no answer from master-{}", third + 1);
-    browser.await_that(&format!("document.querySelector('form.drill').innerText.includes('{refusal}')"));
-    browser.press("Stop");
-    let summary = site.summary(own);
-    let drill = &summary["drills"][0];
-    assert_eq!((&drill["node"], &drill["lost"], &drill["doubled"]), (&leader.into(), &0.into(), &0.into()));
-    assert!(drill["leaderless_ms"].as_u64() > Some(0), "another one was elected: {drill}");
-    assert!(drill["feed_gap_ms"].as_u64() > Some(0), "news comes once a second: {drill}");
-    assert!(drill["load_permille"].as_u64() > Some(500), "users went on, whichever page was shown: {drill}");
 }
 
 const PAGES: [&str; 13] = [

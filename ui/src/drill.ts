@@ -64,8 +64,10 @@ export async function drill(name: DrillName, now: () => FeedState): Promise<Dril
   await pause(began + WINDOW_MS + SETTLED_MS - Date.now());
   const after = await look<Cluster>("api/v1/cluster");
   const ended = audit(now());
+  // Where elections begin late, nobody may have replaced a leader: then nobody led for as long as it was away.
+  const awayMs = kind === "die" ? Date.now() - began : ABSENCE_MS;
   const figures = {
-    leaderless_ms: leaderlessMs(after, begins.at_unix_ms),
+    leaderless_ms: untilElectionMs(after, begins.at_unix_ms) ?? (toLeader ? awayMs : 0),
     attached_ms,
     ...load(now().series, begins.at_unix_ms),
     lost: Math.max(0, ended.lost - started.lost),
@@ -100,10 +102,10 @@ async function attachedMs(before: Cluster, began: number): Promise<number | null
   return null;
 }
 
-/** From a fault to the next election, by the clocks of the masters; 0 if there was none. */
-function leaderlessMs({ elections }: Cluster, fault: number): number {
+/** From a fault to the next election, by the clocks of the masters; null if there was none. */
+function untilElectionMs({ elections }: Cluster, fault: number): number | null {
   const next = elections.find((election) => election.at_unix_ms >= fault);
-  return next === undefined ? 0 : next.at_unix_ms - fault;
+  return next === undefined ? null : next.at_unix_ms - fault;
 }
 
 /** The load from a fault on and its worst second, in thousandths of the load before; null if there was none. */

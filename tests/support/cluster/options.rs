@@ -14,6 +14,8 @@ const SECRET: &str = "a-secret-of-the-tests";
 pub struct Options {
     /// How many masters.
     pub masters: usize,
+    /// How long masters miss a leader before they elect another one, as the configuration says it.
+    pub election_timeout: &'static str,
     /// Lines below `master:`, indented by two.
     pub master: String,
     /// Lines below `worker:`, indented by two.
@@ -42,6 +44,7 @@ impl Default for Options {
         let (arguments, variables, data_dir) = (Vec::new(), Vec::new(), PathBuf::from("data"));
         Self {
             masters: 3,
+            election_timeout: "500ms",
             master,
             worker,
             arguments,
@@ -72,7 +75,7 @@ pub(super) fn masters_file(options: &Options, link_ports: &[u16], web_ports: &[u
             "    - {{ name: master-{name}, host: {host}, port: {port}, web_port: {web_port}, priority: {priority} }}"
         );
     }
-    text += "  election: { timeout: 500ms, heartbeat_interval: 100ms }\n";
+    let _ = writeln!(text, "  election: {{ timeout: {}, heartbeat_interval: 100ms }}", options.election_timeout);
     // A host of its own has no other address that anybody could listen on.
     let listens_on = if options.network.is_some() { "0.0.0.0" } else { "127.0.0.1" };
     let people = &options.people;
