@@ -24,7 +24,8 @@ pub(super) fn of(
     // Beside the web UI, whoever looks at it may end the run.
     let may_be_stopped = is_stopped_from_here || options.mode != StartMode::Headless;
     let mut flaws = flaws(view, said.is_some(), may_be_stopped);
-    let has_raised = view.exceptions.iter().any(|exception| is_of_listener(&exception.traceback));
+    let raised = listeners(view);
+    let has_raised = raised.is_some();
     let by_listeners = if has_raised && flaws.is_empty() { LISTENER_RAISED } else { 0 };
     let is_invalid = view.validity.verdict == Verdict::Invalid;
     let exit = Exit::of_run(!flaws.is_empty(), is_invalid, options).and_by_locustfile(said.unwrap_or(by_listeners));
@@ -34,17 +35,18 @@ pub(super) fn of(
         Exit::Failed { .. } | Exit::Usage if !flaws.is_empty() => {}
         // Locust itself makes an exit code of it, and a process that judges the run says that one.
         Exit::Failed { .. } | Exit::Usage if has_raised && said.is_none_or(|code| code == LISTENER_RAISED) => {
-            flaws.push("a listener of its locustfile raised an exception".to_owned());
+            flaws.extend(raised);
         }
         Exit::Failed { .. } | Exit::Usage => flaws.push("its locustfile says so".to_owned()),
     }
     (exit, Some(format!("the run has failed (exit code {}): {}", exit.code(), flaws.join("; "))))
 }
 
-/// Why a run that others have started did not pass, as far as its figures tell: what the code of a locustfile said is known to
-/// them alone.
+/// Why a run that others have started did not pass, as far as its figures tell. They alone know what the code of a
+/// locustfile said, whether it was they who stopped it, and whether an INVALID run is to fail.
 pub(super) fn of_others(view: &RunView) -> Option<String> {
-    let flaws = flaws(view, false, true);
+    let mut flaws = flaws(view, false, true);
+    flaws.extend(listeners(view));
     (!flaws.is_empty()).then(|| format!("the run has failed: {}", flaws.join("; ")))
 }
 
@@ -87,6 +89,11 @@ fn exceptions(view: &RunView) -> Option<String> {
     (count > 0).then(|| format!("exceptions of users: {count}"))
 }
 
+fn listeners(view: &RunView) -> Option<String> {
+    let has_raised = view.exceptions.iter().any(|exception| is_of_listener(&exception.traceback));
+    has_raised.then(|| "a listener of its locustfile raised an exception".to_owned())
+}
+
 fn silence(view: &RunView) -> Option<String> {
     Silence::at_the_end(&view.history, view.interrupted, view.run.target_users).map(|silence| silence.to_string())
 }
@@ -94,6 +101,7 @@ fn silence(view: &RunView) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use akrida_core::threshold::result;
+    use akrida_core::view::ExceptionView;
 
     use super::*;
 
@@ -136,6 +144,14 @@ mod tests {
         let reason = of_others(&with_failures(&[]));
         assert_eq!(reason.as_deref(), Some("the run has failed: requests failed: 130 of 130"));
         assert_eq!(of_others(&with_failures(&[("failures < 1000", result::Verdict::Passed)])), None);
+    }
+
+    #[test]
+    fn a_run_of_others_does_not_pass_if_a_listener_raised_an_exception() {
+        let traceback = "raised by a listener of the locustfile".into();
+        let exceptions = vec![ExceptionView { count: 1, message: "no".into(), traceback, nodes: Vec::new() }];
+        let reason = of_others(&RunView { exceptions, ..RunView::before_the_first() });
+        assert_eq!(reason.as_deref(), Some("the run has failed: a listener of its locustfile raised an exception"));
     }
 
     #[test]
