@@ -27,7 +27,7 @@ pub(super) struct Peer {
     pub(super) known: Option<BTreeSet<String>>,
     /// The last line of its log that it has told.
     pub(super) last_line: Option<String>,
-    /// What it sent in a second, by its last report.
+    /// What it sent in a second, by its last report that came in time.
     pub(super) pace_per_s: u64,
     /// Whether its code has said something that nobody hears.
     pub(super) has_said_more: bool,

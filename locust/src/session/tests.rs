@@ -198,11 +198,9 @@ fn what_a_process_did_not_send_while_it_stood_still_is_told() {
     let mut unsent_after = |seconds| {
         let report = Report { seconds_since_report: Some(seconds), ..Report::default() };
         stage.say(stage.processes[0].connection, FromWorker::Stats(Box::new(report)));
-        let unsent = stage.session.drain().generator_errors.values().sum::<u64>();
-        stage.pass();
-        unsent
+        stage.session.drain().generator_errors.values().sum::<u64>()
     };
-    assert_eq!([1.5, 7.0].map(&mut unsent_after), [0, 35], "five requests a second");
+    assert_eq!([7.0, 4.0, 1.5].map(&mut unsent_after), [35, 20, 0], "five requests a second");
 }
 
 #[test]
