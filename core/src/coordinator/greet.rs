@@ -72,9 +72,6 @@ impl Coordinator {
         if let Some(running) = running.filter(|running| !belongs(worker, incarnation, running.run, at)) {
             outputs.push(to(worker, ToWorker::Leave { run: running.run }));
         }
-        if has_lost_its_run(worker, incarnation, running, at) {
-            return self.lose(worker, incarnation, LossReason::Died);
-        }
         let Some((run, position, participant)) = at.place(worker, incarnation) else { return outputs };
         if !session.is_ready(run.id()) {
             outputs.push(self.begin(worker, run, position, at));
@@ -168,18 +165,6 @@ pub(super) fn belongs(worker: &WorkerId, incarnation: Incarnation, id: RunId, at
     let run = at.run().filter(|run| run.id() == id);
     let participant = run.and_then(|run| run.participant(worker, incarnation));
     participant.is_some_and(|(_, known)| known.is_in() || known.state == ParticipantState::Finished)
-}
-
-/// Whether a worker that has reported figures of the run says that it is not in it: it cannot go on where it was.
-pub(super) fn has_lost_its_run(
-    worker: &WorkerId,
-    incarnation: Incarnation,
-    running: Option<Running>,
-    at: At<'_>,
-) -> bool {
-    let Some((run, _, participant)) = at.place(worker, incarnation) else { return false };
-    let has_reported = at.state.worker(worker).is_some_and(|known| known.last_seq > Seq::default());
-    participant.is_live() && has_reported && running.is_none_or(|running| running.run != run.id())
 }
 
 fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {

@@ -1,7 +1,7 @@
 //! Handles messages from workers, except their greeting.
 
 use super::deltas::Receipt;
-use super::greet::{belongs, has_lost_its_run};
+use super::greet::belongs;
 use super::{At, Coordinator, Intent, Output, Session, to};
 use crate::ids::{Incarnation, RunId, Seq, WorkerId};
 use crate::limits;
@@ -86,9 +86,6 @@ impl Coordinator {
             (session.running, session.vitals) = (running, Some(vitals));
         }
         self.report(worker, running, at);
-        if has_lost_its_run(worker, incarnation, running, at) {
-            return self.lose(worker, incarnation, LossReason::Died);
-        }
         match running {
             Some(running) if !belongs(worker, incarnation, running.run, at) => {
                 vec![to(worker, ToWorker::Leave { run: running.run })]

@@ -4,6 +4,7 @@
 //! proposals may be lost: whatever is due is derived from the state and said again until it is confirmed.
 
 mod deltas;
+mod denial;
 mod due;
 mod effects;
 mod exhausted;
@@ -234,9 +235,14 @@ impl Coordinator {
     pub fn step(&mut self, input: Input, now: Now, state: &ClusterState) -> Vec<Output> {
         let at = At { now, state };
         match input {
+            Input::Message { worker, incarnation, message }
+                if denial::denies_its_run(&worker, incarnation, &message, at) =>
+            {
+                Vec::new()
+            }
             // Its slots are about to pass on: it must get no more time. It says again what matters.
-            Input::Message { worker, incarnation, .. } if self.is_being_lost(&worker, incarnation) => {
-                self.hears_of(&worker, incarnation, now);
+            Input::Message { worker, incarnation, message } if self.is_being_lost(&worker, incarnation) => {
+                self.hears_of(&worker, incarnation, &message, now, state);
                 Vec::new()
             }
             Input::Message { worker, incarnation, message } => match message {
@@ -261,8 +267,18 @@ impl Coordinator {
         self.sessions.get(worker).map(|session| session.incarnation)
     }
 
-    /// A worker's life has said something that is taken later: it is not silent.
-    pub fn hears_of(&mut self, worker: &WorkerId, incarnation: Incarnation, now: Now) {
+    /// A worker's life has said something that is taken later: it is not silent, unless that will count as not heard.
+    pub fn hears_of(
+        &mut self,
+        worker: &WorkerId,
+        incarnation: Incarnation,
+        message: &FromWorker,
+        now: Now,
+        state: &ClusterState,
+    ) {
+        if denial::denies_its_run(worker, incarnation, message, At { now, state }) {
+            return;
+        }
         if let Some(session) = self.sessions.get_mut(worker).filter(|session| session.incarnation == incarnation) {
             session.heard_us = now.mono_us;
         }

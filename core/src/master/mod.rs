@@ -264,7 +264,7 @@ impl<A> Master<A> {
         let waits = self.gives_leases() && matches!(message, FromWorker::Hello { .. });
         match &mut self.role {
             Role::Leads { core, .. } if waits => {
-                core.hears_of(&worker, incarnation, now);
+                core.hears_of(&worker, incarnation, &message, now, &self.state);
                 self.unproved.keep_hello(worker, incarnation, message, now);
             }
             _ => self.step(Input::Message { worker, incarnation, message }, now),

@@ -113,12 +113,30 @@ fn a_worker_that_is_lost_too_often_is_refused_with_the_reason() {
 }
 
 #[test]
+fn what_a_worker_said_before_its_run_and_comes_late_takes_no_slots_from_it() {
+    let mut leader = Leader::running(&["a", "b"], endless());
+    leader.say("b", delta("b", 1, false));
+    leader.commit_all();
+    leader.told("b");
+    leader.hello("b", 1, None);
+    leader.heartbeat("b", None);
+    assert_eq!(leader.told("b"), []);
+    silent_for(&mut leader, &["a", "b"], limits::LOST_AFTER);
+    assert!(leader.run().losses().is_empty());
+    assert_eq!(leader.run().slots().kept_by(1).len(), SLOTS_U64 / 2);
+}
+
+#[test]
 fn a_worker_that_lost_its_run_without_dying_begins_anew() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.say("b", delta("b", 1, false));
     leader.commit_all();
-    leader.hello("b", 1, None);
-    leader.commit_all();
+    for _ in 0..limits::LOST_AFTER.as_secs() {
+        assert!(leader.run().losses().is_empty(), "its lease may still hold");
+        leader.hello("b", 1, None);
+        leader.heartbeat("b", None);
+        silent_for(&mut leader, &["a"], SECOND);
+    }
     assert_eq!(leader.run().losses().len(), 1);
     leader.heartbeat("b", None);
     leader.commit_all();
