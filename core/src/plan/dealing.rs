@@ -236,13 +236,13 @@ mod tests {
             let of = |giver| owners.iter().filter(move |(_, owner)| *owner == Some(giver as u16)).map(|(slot, _)| *slot);
             let given = given_up(&(0..givers).map(|giver| Giver { slots: of(giver).collect(), keeps }).collect::<Vec<_>>());
             prop_assert_eq!(given.len() as u64, SLOTS_U64 - keeps * givers as u64);
-            let share = first as f64 / (givers + joined) as f64;
-            let is_near = |count: usize, shares: usize| (count as f64 - share * shares as f64).abs() <= 3.0;
+            let part = first as f64 / SLOTS_U64 as f64;
+            let is_near = |count: usize, of_all: u64| (count as f64 - part * of_all as f64).abs() <= 3.0;
             let given_first = given.partition_point(|slot| usize::from(*slot) < first);
-            prop_assert!(is_near(given_first, joined), "{given_first} of {first} are given");
+            prop_assert!(is_near(given_first, given.len() as u64), "{given_first} of {first} are given");
             for giver in 0..givers {
                 let kept = of(giver).filter(|slot| usize::from(*slot) < first && given.binary_search(slot).is_err()).count();
-                prop_assert!(is_near(kept, 1), "{kept} of {first} stay with one of {givers}");
+                prop_assert!(is_near(kept, keeps), "{kept} of {first} stay with one of {givers}");
             }
         }
     }
