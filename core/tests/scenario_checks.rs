@@ -153,8 +153,8 @@ fn bodies_that_cannot_be_read_are_failures_with_a_reason() {
 #[test]
 fn json_may_begin_with_a_byte_order_mark() {
     let marked = Response::of(format!("\u{feff}{BODY}"));
-    for path in ["$.id", "$['i', 'id']"] {
-        assert!(failures(&format!("{{ json: {{ \"{path}\": 7 }} }}"), &marked).is_empty(), "{path}");
+    for (path, found) in [("$.id", "7"), ("$['i', 'id']", "[7]")] {
+        assert!(failures(&format!("{{ json: {{ \"{path}\": {found} }} }}"), &marked).is_empty(), "{path}");
     }
 }
 
