@@ -13,8 +13,8 @@ use akrida_core::state::worker::WorkerProfile;
 use akrida_core::stats::delta::{Delta, Interval};
 use akrida_core::wire::body::{pack, unpack};
 use akrida_core::wire::frame::FrameKind;
-use akrida_core::wire::handshake::PeerHello;
 use akrida_core::wire::handshake::refusal::Refusal;
+use akrida_core::wire::handshake::{HandshakeError, PeerHello};
 use akrida_core::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
 use bytes::Bytes;
 use tokio::net::TcpListener;
@@ -338,8 +338,11 @@ async fn a_worker_that_was_there_before_its_cluster_was_founded_belongs_to_no_ot
 
     drop(second);
     let mut stray = Raw::new(within(b.accept()).await.unwrap().0);
-    stray.answer_as(PeerHello { cluster: Some(2), ..peer("b", 0) }, &[]).await;
-    assert_eq!(Refusal::of(&stray.read().await.unwrap()), Refusal::OtherCluster { caller: 1, master: 2 });
+    let refused = stray.try_answer_as(PeerHello { cluster: Some(2), ..peer("b", 0) }, &[]).await.err();
+    assert!(
+        matches!(refused, Some(HandshakeError::Refuse(Refusal::OtherCluster { caller: 1, master: 2 }))),
+        "{refused:?}"
+    );
 }
 
 #[actix::test]

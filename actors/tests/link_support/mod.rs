@@ -299,6 +299,11 @@ impl Raw {
     }
 
     pub(crate) async fn answer_as(&mut self, master: PeerHello, peers: &[&str]) -> Role {
+        self.try_answer_as(master, peers).await.unwrap()
+    }
+
+    /// The same where the master may refuse the caller.
+    pub(crate) async fn try_answer_as(&mut self, master: PeerHello, peers: &[&str]) -> Result<Role, HandshakeError> {
         let policy = Policy {
             master,
             protocol: PROTOCOL,
@@ -308,11 +313,11 @@ impl Raw {
         let mut master = Acceptor::new(policy, [3; 32]);
         loop {
             let received = self.read().await.expect("a caller");
-            match master.step(&received).unwrap() {
+            match master.step(&received)? {
                 acceptor::Progress::Send(frame) => self.write(&frame).await,
                 acceptor::Progress::Verified(role) => {
                     self.write(&master.accept().unwrap().0).await;
-                    return role;
+                    return Ok(role);
                 }
             }
         }
