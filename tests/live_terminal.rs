@@ -55,7 +55,8 @@ fn view_until(last: KeyAction) -> LiveView {
 
 fn view() -> (LiveView, mpsc::Receiver<KeyAction>) {
     assert!(LiveView::is_possible());
-    tracing_subscriber::fmt().with_writer(|| LogLines).with_ansi(false).init();
+    // As in the program: telling of a line that a closed terminal did not take would panic.
+    tracing_subscriber::fmt().with_writer(|| LogLines).with_ansi(false).log_internal_errors(false).init();
     let (actions, asked) = mpsc::channel(16);
     (LiveView::start(watch::channel(None).1, actions, false).unwrap(), asked)
 }
