@@ -89,8 +89,10 @@ impl Course {
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
         let mut workers = Workers::of(&status);
         workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
+        let deposes = !matches!(drill, Drill::KillFollower | Drill::KillWorker);
+        let attached = || lookout.attached_since(began.last, workers, status.term.saturating_add(deposes.into()));
         // A cluster is whole without a worker that it knows to be dead.
-        while lookout.attached_since(began.last, workers).is_none() && began.last.elapsed() < ATTACHED_WITHIN {
+        while attached().is_none() && began.last.elapsed() < ATTACHED_WITHIN {
             sleep(LOOK_EVERY).await;
         }
         self.await_whole().await?;
@@ -109,7 +111,7 @@ impl Course {
             began_unix_ms: began.first_unix_ms,
             leaders: [leader, lookout.leader().unwrap_or_default()],
             leaderless: lookout.leaderless_since(since),
-            attached: lookout.attached_since(began.last, workers),
+            attached: attached(),
             load,
             feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
             counted: Counted { lost: audit.lost(), doubled: audit.doubled(), received: None },

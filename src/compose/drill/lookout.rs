@@ -94,17 +94,19 @@ impl Lookout {
         longest.max(led_at.elapsed().saturating_sub(SILENT_AFTER))
     }
 
-    /// When at least these workers were attached to whoever led last, and stayed so, after an instant.
-    pub(super) fn attached_since(&self, since: Instant, least: Workers) -> Option<Duration> {
-        let leaders = self.leaders_since(since);
-        // The one before it had them all until it was taken away, which tells nothing of their coming back.
-        let term = leaders.last()?.term;
-        let of_last = leaders.iter().filter(|lead| lead.term == term);
-        let counts: Vec<_> = of_last.filter_map(|lead| Some((lead.at, lead.workers?))).collect();
+    /// When at least these workers were attached to a leader, and stayed with it, after an instant; `None` while some lack.
+    /// Leaders before `from_term` count only if no other came: one that is taken away has them all until then.
+    pub(super) fn attached_since(&self, since: Instant, least: Workers, from_term: u64) -> Option<Duration> {
         // One that was killed may be back before its leader says that it is missing: its loss tells.
-        let lacks = |workers: &Workers| workers.attached < least.attached || workers.losses < least.losses;
-        let from = counts.iter().rposition(|(_, workers)| lacks(workers)).map_or(0, |last| last + 1);
-        counts.get(from).map(|(at, _)| *at - since)
+        let is_enough = |workers: Workers| workers.attached >= least.attached && workers.losses >= least.losses;
+        let has_all = |lead: &&Lead| lead.workers.is_some_and(is_enough);
+        let mut leads = self.leaders_since(since);
+        leads.retain(|lead| lead.workers.is_some());
+        let from_term = from_term.min(leads.last().filter(has_all)?.term);
+        leads.retain(|lead| lead.term >= from_term);
+        // If the lead goes back to a better master afterwards, that is no cost of the fault.
+        let mut terms = leads.chunk_by(|one, next| one.term == next.term);
+        terms.find_map(|of_term| of_term.iter().rev().take_while(has_all).last()).map(|lead| lead.at - since)
     }
 
     /// When somebody was seen leading after an instant. One that was frozen still believes for a moment that it leads,
@@ -194,7 +196,8 @@ async fn workers_of(client: &awc::Client, master: &MasterUrl) -> Option<Workers>
 mod tests {
     use super::*;
 
-    /// When four workers were back, by looks at leaders: milliseconds after the fault, term, and attached workers.
+    /// When four workers were back, by looks at leaders: milliseconds after the fault, term, and attached workers. They
+    /// are awaited from term 3 on.
     fn back_ms(looks: &[(u64, u64, usize)]) -> Option<u128> {
         let since = Instant::now();
         let leads = |&(ms, term, attached): &(u64, u64, usize)| Look {
@@ -203,7 +206,7 @@ mod tests {
             sight: Sight::Leads { name: "m".into(), term, workers: Some(Workers { attached, losses: 0 }) },
         };
         let lookout = Lookout { seen: Rc::new(RefCell::new(looks.iter().map(leads).collect())), looking: Vec::new() };
-        lookout.attached_since(since, Workers { attached: 4, losses: 0 }).map(|span| span.as_millis())
+        lookout.attached_since(since, Workers { attached: 4, losses: 0 }, 3).map(|span| span.as_millis())
     }
 
     #[test]
@@ -215,5 +218,12 @@ mod tests {
     fn workers_are_not_back_before_the_next_leader_is_there() {
         assert_eq!(back_ms(&[(0, 2, 4), (700, 3, 4)]), Some(700));
         assert_eq!(back_ms(&[(0, 2, 4), (700, 3, 3)]), None);
+        assert_eq!(back_ms(&[(4_000, 2, 4)]), Some(4_000), "no other one came");
+    }
+
+    #[test]
+    fn a_lead_that_is_handed_on_afterwards_does_not_count_unless_workers_stay_away() {
+        assert_eq!(back_ms(&[(0, 3, 3), (150, 3, 4), (4_000, 4, 1), (4_010, 4, 4)]), Some(150));
+        assert_eq!(back_ms(&[(0, 3, 3), (150, 3, 4), (4_000, 4, 1)]), None);
     }
 }
