@@ -1,6 +1,7 @@
 //! The trace of a seed: printed as text, or only kept as a hash by which two runs of a seed are compared.
 
 use std::fmt::{self, Write};
+use std::io::{self, Write as _};
 
 /// What is done with the trace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -76,7 +77,8 @@ impl Trace {
                 // A hasher takes everything.
                 let _ = self.hash.write_fmt(what);
             }
-            TraceMode::Print => println!("{:>11.6} {what}", now_us as f64 / 1e6),
+            // A panic would pass for one of the cluster. The result is written to the same place, and tells of the error.
+            TraceMode::Print => drop(writeln!(io::stdout(), "{:>11.6} {what}", now_us as f64 / 1e6)),
         }
     }
 
