@@ -13,7 +13,7 @@ use akrida_core::plan::rate::SpawnRate;
 use akrida_core::scenario::bundle::{Bundle, BundleKind};
 use akrida_core::state::command::{Refusal, RunSpec, RunWords};
 use akrida_core::state::request::Reply;
-use akrida_core::view::{RunInfo, RunView, Status};
+use akrida_core::view::{RunView, Status};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -232,26 +232,19 @@ pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<St
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let said: DescribeRun = relayed.parsed()?;
-    let local = async || {
-        site.cluster().read_barrier().await?;
-        let known = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
-        site.order_done(&relayed, &Order::Describe(run, words(&said, &known.run)?)).await
-    };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    let label = trimmed("a label", said.label.as_deref(), limits::ENDPOINT_NAME_CHARS_MAX)?;
+    let notes = trimmed("notes", said.notes.as_deref(), limits::RUN_NOTES_CHARS_MAX)?;
+    site.ordered(&relayed, Order::Describe(run, RunWords { label, notes })).await
 }
 
-/// What is said of a run from now on: what a request leaves out stays.
-fn words(said: &DescribeRun, known: &RunInfo) -> Result<RunWords, Failure> {
-    let label = said.label.as_deref().or(known.profile.as_deref()).unwrap_or_default().trim();
-    let notes = said.notes.as_deref().unwrap_or(&known.notes).trim();
-    for (what, text, chars_max) in
-        [("a label", label, limits::ENDPOINT_NAME_CHARS_MAX), ("notes", notes, limits::RUN_NOTES_CHARS_MAX)]
-    {
-        if text.chars().count() > chars_max {
-            return Err(Failure::bad_request(format!("{what} may have {chars_max} characters")));
+/// A text without the space around it, unless it is too long even so.
+fn trimmed(what: &str, text: Option<&str>, chars_max: usize) -> Result<Option<Arc<str>>, Failure> {
+    match text.map(str::trim) {
+        Some(text) if text.chars().count() > chars_max => {
+            Err(Failure::bad_request(format!("{what} may have {chars_max} characters")))
         }
+        text => Ok(text.map(Arc::from)),
     }
-    Ok(RunWords { label: (!label.is_empty()).then(|| label.into()), notes: notes.into() })
 }
 
 impl Site {

@@ -233,13 +233,14 @@ pub enum Command {
     },
 }
 
-/// What people say of a run.
+/// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
+/// one who changes the notes at the same moment do not undo each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunWords {
-    /// Its label, as given with `--profile`.
+    /// Its label, as given with `--profile`; an empty one removes it.
     pub label: Option<Arc<str>>,
     /// Whatever is worth knowing about it.
-    pub notes: Arc<str>,
+    pub notes: Option<Arc<str>>,
 }
 
 /// Why a run was stopped.

@@ -56,12 +56,16 @@ impl ClusterState {
         Ok(vec![Effect::BeginRun(positions)])
     }
 
-    /// Gives a run that is kept another label and other notes.
+    /// Gives a run that is kept another label, other notes, or both.
     pub(super) fn describe_run(&mut self, id: RunId, words: &RunWords) -> Result<Vec<Effect>, Refusal> {
         let found = self.run.iter_mut().chain(&mut self.history).find(|run| run.id == id);
         let run = found.map(Arc::make_mut).ok_or(Refusal::NoSuchRun)?;
-        run.spec.profile.clone_from(&words.label);
-        run.notes = Arc::clone(&words.notes);
+        if let Some(label) = &words.label {
+            run.spec.profile = (!label.is_empty()).then(|| Arc::clone(label));
+        }
+        if let Some(notes) = &words.notes {
+            run.notes = Arc::clone(notes);
+        }
         if run.kept_bytes > 0 {
             run.kept_bytes = packed_size(run);
         }

@@ -102,11 +102,25 @@ fn the_times_of_a_run_follow_each_other_whatever_the_clocks_do() {
 fn a_run_of_the_past_gets_a_label_and_notes() {
     let mut log = Log::with_workers(&["a"]);
     (1..=2).for_each(|id| run_through(&mut log, id, spec(LossPolicy::Replace)));
-    let words = RunWords { label: Some("release 7".into()), notes: "after the upgrade".into() };
+    let words = RunWords { label: Some("release 7".into()), notes: Some("after the upgrade".into()) };
     log.apply(Command::DescribeRun { run: RunId(1), words: words.clone() }).expect("is kept");
     let run = log.state.find_run(RunId(1)).expect("is kept");
-    assert_eq!((&run.spec().profile, run.notes()), (&words.label, &words.notes));
+    assert_eq!((&run.spec().profile, Some(run.notes())), (&words.label, words.notes.as_ref()));
     assert_eq!(log.apply(Command::DescribeRun { run: RunId(9), words }), Err(Refusal::NoSuchRun));
+}
+
+#[test]
+fn what_is_not_said_of_a_run_stays_and_an_empty_label_is_none() {
+    let mut log = Log::with_workers(&["a"]);
+    run_through(&mut log, 1, spec(LossPolicy::Replace));
+    let mut say = |label: Option<&str>, notes: Option<&str>| {
+        let words = RunWords { label: label.map(Into::into), notes: notes.map(Into::into) };
+        log.apply(Command::DescribeRun { run: RunId(1), words }).expect("is kept");
+        (log.run().spec().profile.clone(), log.run().notes().clone())
+    };
+    assert_eq!(say(Some("release 7"), None), (Some("release 7".into()), "".into()));
+    assert_eq!(say(None, Some("slow")), (Some("release 7".into()), "slow".into()));
+    assert_eq!(say(Some(""), None), (None, "slow".into()));
 }
 
 #[test]
