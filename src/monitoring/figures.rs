@@ -112,10 +112,10 @@ pub struct WorkerSeen {
 pub struct PeerSeen {
     /// Its name.
     pub name: String,
-    /// The last entry that it is known to have.
-    pub match_index: u64,
-    /// Entries that it lacks.
-    pub lag: u64,
+    /// The last entry that it is known to have; `None` until it has answered this leader.
+    pub match_index: Option<u64>,
+    /// Entries that it lacks; known when `match_index` is.
+    pub lag: Option<u64>,
     /// Whether it was heard within an election time-out.
     pub is_healthy: bool,
     /// How long ago it was heard; `None` if it never was.

@@ -61,9 +61,9 @@ pub struct MemberStatus {
     pub name: Option<Arc<str>>,
     /// Whether it has a vote.
     pub is_voter: bool,
-    /// The last entry that it is known to have; only a leader knows.
+    /// The last entry that it is known to have; only a leader knows, once the member has answered it.
     pub matched: Option<u64>,
-    /// How many entries it lacks; only a leader knows.
+    /// How many entries it lacks; known when `matched` is.
     pub lag: Option<u64>,
     /// Whether it was heard within an election time-out; only a leader hears everybody.
     pub is_healthy: bool,
@@ -113,7 +113,8 @@ impl Replica {
     fn member_status(&self, id: u64) -> MemberStatus {
         let raft = &self.node.raft;
         let is_self = id == self.config.id.0;
-        let matched = raft.prs().get(id).filter(|_| self.is_leader()).map(|progress| progress.matched);
+        // A new leader begins with 0 for everybody, which says nothing of what they have.
+        let matched = raft.prs().get(id).map(|progress| progress.matched).filter(|at| self.is_leader() && *at > 0);
         MemberStatus {
             id: RaftId(id),
             name: self.name_of(RaftId(id)).cloned(),

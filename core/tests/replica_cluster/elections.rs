@@ -50,6 +50,21 @@ fn a_master_that_its_leader_cannot_reach_is_not_healthy_however_often_it_asks_fo
 }
 
 #[test]
+fn what_a_member_lacks_is_not_known_before_it_has_answered_the_leader() {
+    let mut world = World::new(1, &THREE);
+    let gone = world.await_leader();
+    world.commit(gone, 5);
+    world.crash(gone);
+    let leader = world.await_leader();
+    world.run(ELECTION as u64);
+    let status = world.replica(leader).status();
+    for member in &status.members {
+        let expected = if member.id == RaftId(gone) { (None, None) } else { (Some(status.last_index), Some(0)) };
+        assert_eq!((member.matched, member.lag), expected, "{status:?}");
+    }
+}
+
+#[test]
 fn a_leader_knows_the_priority_that_each_master_gives_itself() {
     let mut world = World::new(1, &THREE);
     let leader = world.await_leader();

@@ -180,8 +180,6 @@ fn member_status(member: &InGroup, raft: &RaftStatus, nodes: &[NodeConfig], know
     let place = members::find(name, member.id, nodes, known);
     let place = place.as_ref();
     let leads = raft.leader().is_some_and(|leader| leader.id == member.id);
-    // A new leader begins with 0, and knows what a member has when that one first answers.
-    let matched = member.matched.filter(|matched| *matched > 0);
     MemberStatus {
         name: name.to_owned(),
         raft_id: member.id.to_string(),
@@ -195,30 +193,8 @@ fn member_status(member: &InGroup, raft: &RaftStatus, nodes: &[NodeConfig], know
             (false, true) => MasterRole::Follower,
             (false, false) => MasterRole::Waiting,
         },
-        match_index: matched,
-        lag: matched.and(member.lag),
+        match_index: member.matched,
+        lag: member.lag,
         is_reachable: raft.leads().then_some(member.is_healthy),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use akrida_core::ids::RaftId;
-
-    use super::*;
-    use crate::raft::status::Phase;
-
-    #[test]
-    fn what_a_member_lacks_is_not_known_before_it_has_answered_the_leader() {
-        let (id, phase) = (RaftId(1), Phase::Running);
-        let raft = RaftStatus { id, name: "a".into(), phase, cluster: None, group: None, joiners: Vec::new() };
-        let told = |matched: u64, lag: u64| {
-            let (id, name, matched, lag) = (RaftId(2), Some("b".into()), Some(matched), Some(lag));
-            let member = InGroup { id, name, is_voter: true, matched, lag, is_healthy: true, priority: None };
-            let status = member_status(&member, &raft, &[], &[]);
-            (status.match_index, status.lag)
-        };
-        assert_eq!(told(0, 1_498), (None, None));
-        assert_eq!(told(1_490, 8), (Some(1_490), Some(8)));
     }
 }

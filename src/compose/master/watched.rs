@@ -137,8 +137,8 @@ impl WatchedMaster {
         let others = raft.group.iter().flat_map(|group| &group.members).filter(|member| member.id != raft.id);
         let peer = |member: &crate::raft::status::MemberStatus| PeerSeen {
             name: member.name.as_deref().map_or_else(|| member.id.to_string(), str::to_owned),
-            match_index: member.matched.unwrap_or(0),
-            lag: member.lag.unwrap_or(0),
+            match_index: member.matched,
+            lag: member.lag,
             is_healthy: member.is_healthy,
             heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
         };

@@ -33,18 +33,17 @@ impl Sheet {
     }
 
     fn leader(&mut self, leader: &LeaderFigures) {
-        let peers = |value: fn(&PeerSeen) -> u64| {
-            leader.peers.iter().map(move |peer| ([("peer", peer.name.as_str())], value(peer) as f64))
+        let peers = |value: fn(&PeerSeen) -> Option<f64>| {
+            leader.peers.iter().filter_map(move |peer| Some(([("peer", peer.name.as_str())], value(peer)?)))
         };
         let help = "The last entry that another master is known to have.";
-        self.gauges("locust_raft_peer_match_index", help, peers(|peer| peer.match_index));
-        self.gauges("locust_raft_peer_lag_entries", "Entries that another master lacks.", peers(|peer| peer.lag));
+        self.gauges("locust_raft_peer_match_index", help, peers(|peer| Some(peer.match_index? as f64)));
+        let help = "Entries that another master lacks.";
+        self.gauges("locust_raft_peer_lag_entries", help, peers(|peer| Some(peer.lag? as f64)));
         let help = "Whether another master was heard within an election time-out.";
-        self.gauges("locust_raft_peer_healthy", help, peers(|peer| peer.is_healthy.into()));
-        let heard = leader.peers.iter().filter_map(|peer| Some(([("peer", peer.name.as_str())], peer.heard_ago?)));
+        self.gauges("locust_raft_peer_healthy", help, peers(|peer| Some(peer.is_healthy.into())));
         let help = "How long ago this leader heard from another master.";
-        let heard = heard.map(|(peer, ago)| (peer, ago.as_secs_f64()));
-        self.gauges("locust_raft_peer_last_contact_seconds", help, heard);
+        self.gauges("locust_raft_peer_last_contact_seconds", help, peers(|peer| Some(peer.heard_ago?.as_secs_f64())));
         self.work(leader);
         self.count("locust_workers_connected", "Workers that are connected.", leader.connected());
         let help = "Workers that a run waits for when it starts by itself.";

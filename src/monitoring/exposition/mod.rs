@@ -100,8 +100,9 @@ mod tests {
         let mut run = RunView::before_the_first();
         let lost = |reason| LostWorkerView { worker: WorkerId("c".into()), at_s: 2.0, reported_until_s: 1.0, reason };
         run.incidents.lost_workers = [LossReason::Died, LossReason::Silence, LossReason::Died].map(lost).to_vec();
-        let peer = |name: &str, heard_ago| PeerSeen { name: name.to_owned(), heard_ago, ..PeerSeen::default() };
-        let peers = vec![peer("master-2", Some(Duration::from_millis(250))), peer("master-3", None)];
+        let peer = |name: &str| PeerSeen { name: name.to_owned(), ..PeerSeen::default() };
+        let (match_index, lag, heard_ago) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));
+        let peers = vec![PeerSeen { match_index, lag, heard_ago, ..peer("master-2") }, peer("master-3")];
         let run = Some(Arc::new(run));
         let leader = LeaderFigures { workers_expected: 4, workers, peers, run, ..LeaderFigures::default() };
         let text =
@@ -122,12 +123,15 @@ mod tests {
             "locust_raft_is_leader 1",
             "locust_raft_term 9",
             "locust_raft_peer_last_contact_seconds{peer=\"master-2\"} 0.25",
+            "locust_raft_peer_match_index{peer=\"master-2\"} 1490",
+            "locust_raft_peer_lag_entries{peer=\"master-2\"} 8",
             "locust_worker_losses_total{reason=\"died\"} 2",
             "locust_worker_losses_total{reason=\"goodbye\"} 0",
         ] {
             assert!(has(&text, line), "{line}\n{text}");
         }
-        assert!(!text.contains("last_contact_seconds{peer=\"master-3\"}"), "it was never heard\n{text}");
+        let of_the_unheard: Vec<_> = text.lines().filter(|line| line.contains("master-3")).collect();
+        assert_eq!(of_the_unheard, ["locust_raft_peer_healthy{peer=\"master-3\"} 0"]);
         assert!(text.contains("process_resident_memory_bytes ") && !text.contains("locust_memory_limit_bytes"));
     }
 
