@@ -78,6 +78,8 @@ fn bodies_are_checked() {
             { "id": "{{ user.index }}" }
         - { post: /, json: "{{ [user.index] }}" }
         - { post: /, json: "[draft]" }
+        - { post: /, json: "[{{ user.index }}] is done [100 %]" }
+        - { post: /, json: "[{{ user.index }}, 2]" }
 "#;
     let expected: &[&str] = &[
         "5:28: users.A.tasks.t[0].form: found a list, expected an object of form fields",
@@ -87,6 +89,7 @@ fn bodies_are_checked() {
         "8:28: users.A.tasks.t[3].body: found an object, expected a text or `{ file: NAME }`",
         "9:34: users.A.tasks.t[4].query.a: found an object, expected a text or a list of texts",
         "12:13: users.A.tasks.t[5].json: this is a text that holds JSON, and would be sent as one: write the JSON itself, without quotes or `|` around it, or send the text as `body`",
+        "16:28: users.A.tasks.t[9].json: this is a text that holds JSON, and would be sent as one: write the JSON itself, without quotes or `|` around it, or send the text as `body`",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }

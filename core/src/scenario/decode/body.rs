@@ -134,7 +134,15 @@ fn holds_json(text: &str) -> bool {
         Some(inside.trim_start())
     };
     between('{', '}').is_some_and(|inside: &str| inside.starts_with('"'))
-        || between('[', ']').is_some_and(|inside: &str| inside.starts_with(['{', '[', '"']))
+        || between('[', ']').is_some_and(begins_with_item)
+}
+
+/// Whether what follows an opening bracket is the first item of a list, and not a tag as in `[{{ level }}] text [end]`.
+fn begins_with_item(inside: &str) -> bool {
+    match inside.strip_prefix("{{").and_then(|template| template.split_once("}}")) {
+        Some((_, rest)) => rest.trim().is_empty() || rest.trim_start().starts_with(','),
+        None => inside.starts_with(['{', '[', '"']),
+    }
 }
 
 /// The name of a file without its folders.
