@@ -36,11 +36,18 @@ pub const RAFT_UNAPPLIED_ENTRIES_MAX: u64 = 1_024;
 /// Size of such entries. One entry may exceed it alone.
 pub const RAFT_UNAPPLIED_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Entries after which a snapshot is taken.
-pub const RAFT_SNAPSHOT_ENTRIES: u64 = 20_000;
+/// How many times as large as the latest snapshot the entries since are when the next one is taken: the expansion factor
+/// of Ongaro's dissertation on Raft, section 5.1.2. The disk keeps the entries of two such rounds.
+pub const RAFT_SNAPSHOT_EXPANSION: usize = 2;
 
-/// Size of the entries after which a snapshot is taken.
-pub const RAFT_SNAPSHOT_BYTES: usize = 64 * 1024 * 1024;
+/// Entries before which no snapshot is taken for that reason: it would free no memory, since so many stay there anyway.
+pub const RAFT_SNAPSHOT_ENTRIES_MIN: u64 = RAFT_TAIL_ENTRIES;
+
+/// Entries after which a snapshot is taken however large it is.
+pub const RAFT_SNAPSHOT_ENTRIES_MAX: u64 = 20_000;
+
+/// Size of the entries after which a snapshot is taken however large it is.
+pub const RAFT_SNAPSHOT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Entries before a snapshot that stay in memory, so that a follower that is a little behind needs no snapshot.
 pub const RAFT_TAIL_ENTRIES: u64 = 1_000;

@@ -24,7 +24,7 @@ pub struct ReplicaConfig {
     pub fail_back: Option<FailBackRule>,
     /// How long a leader waits for its disk before it gives the lead to a master whose disk answers; `None` for ever.
     pub disk_patience_ticks: Option<u64>,
-    /// Entries after which a snapshot is taken.
+    /// Entries after which a snapshot is taken at the latest.
     pub snapshot_entries: u64,
     /// Entries before a snapshot that stay in memory.
     pub tail_entries: u64,
@@ -43,7 +43,7 @@ impl ReplicaConfig {
             max_size_per_msg: limits::RAFT_MESSAGE_BYTES_MAX,
             fail_back: None,
             disk_patience_ticks: None,
-            snapshot_entries: limits::RAFT_SNAPSHOT_ENTRIES,
+            snapshot_entries: limits::RAFT_SNAPSHOT_ENTRIES_MAX,
             tail_entries: limits::RAFT_TAIL_ENTRIES,
         }
     }

@@ -6,6 +6,7 @@ use raft::{ProgressState, SnapshotStatus};
 use super::event::LogEvent;
 use super::fail_back::Candidate;
 use super::inputs::Replica;
+use super::log_growth::LogGrowth;
 use super::output::Output;
 use crate::ids::RaftId;
 use crate::limits;
@@ -246,8 +247,9 @@ impl Replica {
         // A joiner can use only a snapshot that lists it, so the change that made it a member must be part of it.
         let useful = handed >= self.members.latest_index().max(since + 1);
         let is_needed = self.snapshot_needed && useful;
-        let is_long = handed.saturating_sub(since) >= self.config.snapshot_entries
-            || self.window.bytes_since_snapshot() >= limits::RAFT_SNAPSHOT_BYTES;
+        let growth = LogGrowth { entries: handed.saturating_sub(since), bytes: self.window.bytes_since_snapshot() };
+        let snapshot_bytes = self.node.store().latest_snapshot().map_or(0, |snapshot| snapshot.data.len());
+        let is_long = growth.is_worth_a_snapshot(snapshot_bytes, self.config.snapshot_entries);
         if !self.snapshot_asked && (is_needed || is_long) {
             self.snapshot_asked = true;
             self.snapshot_needed = false;

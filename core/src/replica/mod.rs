@@ -22,6 +22,7 @@ mod farewell;
 pub mod formation;
 mod inputs;
 mod leadership;
+mod log_growth;
 mod members;
 mod mirror;
 pub mod output;

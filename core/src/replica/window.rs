@@ -11,7 +11,7 @@ pub(super) struct Window {
     applied: u64,
     sizes: VecDeque<(u64, usize)>,
     bytes: usize,
-    /// Handed out since a snapshot was asked for.
+    /// Handed out since a snapshot was asked for, or came from a leader.
     bytes_since_snapshot: usize,
 }
 
@@ -19,6 +19,7 @@ impl Window {
     /// A state as of `index` was handed out. It takes none of the room.
     pub(super) fn restored(&mut self, index: u64) {
         self.handed = self.handed.max(index);
+        self.bytes_since_snapshot = 0;
     }
 
     pub(super) fn handed(&self) -> u64 {

@@ -89,6 +89,23 @@ fn a_follower_behind_the_compacted_log_is_caught_up_by_a_snapshot() {
 }
 
 #[test]
+fn snapshots_become_rarer_as_the_state_outgrows_the_entries() {
+    let mut world = World::new(1, &[(1, 0)]);
+    world.crash(1);
+    world.nodes.get_mut(&1).unwrap().config.snapshot_entries = 5_000;
+    world.start(1);
+    world.await_lead_of(1, 100);
+    let mut thousands = Vec::new();
+    for _ in 0..90 {
+        world.commit(1, 100);
+        thousands.push(world.replica(1).status().snapshot_index / 1_000);
+    }
+    thousands.dedup();
+    // The state of this world holds every entry, and more than its bytes: the third snapshot waits for the limit.
+    assert_eq!(thousands, [0, 1, 3, 8]);
+}
+
+#[test]
 fn a_master_that_dies_while_it_saves_a_snapshot_starts_again() {
     for seed in 0..20 {
         let (mut world, follower) = with_a_follower_behind(seed, 10);
