@@ -1,4 +1,4 @@
-//! A worker that runs short of memory while users start.
+//! A worker that runs short of memory while users start, and the pages of a master.
 
 use std::fs;
 
@@ -44,4 +44,11 @@ fn a_worker_without_memory_for_more_users_goes_on_with_those_it_has_and_the_run_
     assert!(said.contains("a worker had no memory left for them"), "{said}\n{}", cluster.logs());
     assert!(cluster.worker_log(0).contains("no memory left for more users"), "{}", cluster.logs());
     assert!(cluster.master_log(0).contains("worker has left"), "the one without a limit: {}", cluster.logs());
+}
+
+#[test]
+fn a_master_gets_no_huge_pages() {
+    let cluster = Cluster::with_workers(&[]);
+    let status = fs::read_to_string(format!("/proc/{}/status", cluster.pid(cluster.leader()))).expect("it runs");
+    assert!(status.lines().any(|line| line == "THP_enabled:\t0"), "{status}");
 }

@@ -18,6 +18,7 @@ mod files;
 mod files_upkeep;
 mod followed;
 mod home;
+mod huge_pages;
 mod intent;
 mod links;
 mod members;
@@ -74,6 +75,9 @@ pub(super) fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = Part::of(origin, role)?;
     let home = Home::of(role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
+    if !role.runs_users {
+        huge_pages::do_without();
+    }
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;
         let https = link_security::https(&home.config)?;
