@@ -29,6 +29,9 @@ USERS = 50
 # Those that stay, so that their memory may grow, and one that is started again and again.
 STEADY_WORKERS = ("worker-1", "worker-2")
 RESTARTED_WORKER = "worker-3"
+# It is frozen and deposed, but never killed: in the few minutes that the others live, a leak would not show. As the
+# second best it leads whenever the best one is gone.
+STEADY_MASTER = 1
 SETTLE_S = 60.0
 BETWEEN_FAULTS_S = (5.0, 30.0)
 FROZEN_S = (0.5, 5.0)
@@ -36,8 +39,8 @@ FROZEN_S = (0.5, 5.0)
 # The last quarter of the time beside the second: the first is one of growing up.
 GROWTH_MAX = 1.25
 
-# A master cuts its log when it has this size, so that all of them may grow up to it in a short time.
-LOG_BYTES = 64 * 1024 * 1024
+# The file of a log grows by doubling, so that data of no more than this size may grow by any factor.
+SMALL_DATA_BYTES = MASTERS * 10_000_000
 
 
 class Sizes:
@@ -45,16 +48,24 @@ class Sizes:
 
     def __init__(self) -> None:
         self.masters: list[int] = []
+        self.steady_master: list[int] = []
         self.workers: list[int] = []
         self.disk: list[int] = []
 
     def look(self, cluster: Cluster) -> None:
-        """Notes what they use now: the largest process of each kind, and all data."""
-        self.masters.append(max(cluster.master(master).rss_bytes() for master in range(MASTERS)))
+        """Notes what they use now: the largest process of each kind, the master that stays, and all data."""
+        masters = [cluster.master(master).rss_bytes() for master in range(MASTERS)]
+        self.masters.append(max(masters))
+        self.steady_master.append(masters[STEADY_MASTER])
         steady = (worker for worker in cluster.workers if worker.log.stem in STEADY_WORKERS)
         self.workers.append(max(worker.rss_bytes() for worker in steady))
         data = (cluster.folder / "data").rglob("*")
         self.disk.append(sum(size_of(file) for file in data))
+
+    def goals(self) -> list[Goal]:
+        """Whether each has stayed flat."""
+        return [flatness("largest master", self.masters), flatness("master that is never killed", self.steady_master),
+                flatness("largest worker", self.workers), flatness("data of all masters", self.disk, SMALL_DATA_BYTES)]
 
 
 def size_of(file: Path) -> int:
@@ -65,12 +76,19 @@ def size_of(file: Path) -> int:
         return 0
 
 
-def growth(sizes: list[int]) -> float:
-    """The median of the last quarter divided by that of the second."""
-    quarter = len(sizes) // 4
-    if quarter == 0:
-        return 1.0
-    return statistics.median(sizes[-quarter:]) / statistics.median(sizes[quarter:2 * quarter])
+def flatness(name: str, sizes: list[int], small_bytes: int = 0) -> Goal:
+    """The median of each quarter of the time, and that of the last divided by that of the second.
+
+    What is never larger than `small_bytes` may grow as it likes.
+    """
+    if len(sizes) < 4:
+        return Goal(name, "too short to tell", "", None)
+    medians = [statistics.median(sizes[len(sizes) * nth // 4:len(sizes) * (nth + 1) // 4]) for nth in range(4)]
+    growth = medians[3] / medians[1]
+    figure = f"{', '.join(f'{median / 1e6:.0f}' for median in medians)}; at most {max(sizes) / 1e6:.0f}; {growth:.2f}"
+    goal = f"≤ {GROWTH_MAX}" + (f", or at most {small_bytes / 1e6:.0f} MB" if small_bytes else "")
+    is_met = growth <= GROWTH_MAX or max(sizes) <= small_bytes
+    return Goal(f"{name}: MB by quarter; last / second", figure, goal, is_met)
 
 
 def run(options: argparse.Namespace) -> int:
@@ -114,23 +132,16 @@ def soak(akrida: Path, folder: Path, options: argparse.Namespace) -> int:
         received = target.received()
     totals = json.loads((folder / "out.json").read_text())["totals"]
     reported, interrupted = totals["http_exchanges"], totals["interrupted"]
-    masters, workers, disk = growth(sizes.masters), growth(sizes.workers), growth(sizes.disk)
     done = ", ".join(f"{count} × {fault}" for fault, count in faults.items())
     return show_goals(f"{options.hours} hours, seed {options.seed}: {done}", [
         Goal("requests reported / received", f"{reported} / {received}", "equal",
              reported <= received <= reported + interrupted),
-        Goal("largest master, MB, last quarter / second quarter", f"{max(sizes.masters) / 1e6:.0f}, {masters:.2f}",
-             f"≤ {GROWTH_MAX}", masters <= GROWTH_MAX),
-        Goal("largest worker, MB, last quarter / second quarter", f"{max(sizes.workers) / 1e6:.0f}, {workers:.2f}",
-             f"≤ {GROWTH_MAX}", workers <= GROWTH_MAX),
-        Goal("data of all masters, MB, last quarter / second quarter", f"{max(sizes.disk) / 1e6:.0f}, {disk:.2f}",
-             f"≤ {GROWTH_MAX}, or below {MASTERS * LOG_BYTES / 1e6:.0f} MB",
-             disk <= GROWTH_MAX or max(sizes.disk) <= MASTERS * LOG_BYTES)])
+        *sizes.goals()])
 
 
 def do(fault: str, akrida: Path, cluster: Cluster, chance: random.Random) -> None:
     """Does a fault to a master, or has a worker start again, and waits until all masters have caught up."""
-    master = chance.randrange(MASTERS)
+    master = chance.choice([master for master in range(MASTERS) if fault != "kill" or master != STEADY_MASTER])
     node = RESTARTED_WORKER if fault == "restart" else f"master-{master + 1}"
     print(f"{time.strftime('%H:%M:%S')} {fault} {node}", file=sys.stderr)
     if fault == "restart":
