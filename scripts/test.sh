@@ -13,7 +13,8 @@ export PATH="$PWD/target/tools/bin:$PATH"
 
 # One profile for everything that is built, so that nothing is compiled twice. Cargo.lock is never changed.
 readonly PROFILE=(--locked --workspace --profile ci)
-readonly STEP_TIME_MAX=30m
+# Only there to end a step that hangs: on two slow cores that are shared, building alone can take more than half an hour.
+readonly STEP_TIME_MAX=45m
 readonly INSTRUCTIONS_PER_REQUEST_MAX=16000
 
 # Most tests wait for other processes most of the time.
