@@ -2,14 +2,17 @@
 # Runs the tests of clusters as upgrades: masters and workers start with an earlier build, and those that a test starts again
 # are of this one.
 #
-# usage: scripts/check-upgrade.sh REVISION [TESTS]
+# usage: scripts/check-upgrade.sh [REVISION [TESTS]]
 #
-# REVISION  such as v0.1.0; docs/upgrade.md says what must fit together
+# REVISION  a tag or commit, by default that of 0.1.0; docs/upgrade.md says what must fit together
 # TESTS     those with this in their names instead of all tests of clusters, such as cluster_restore
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-if [[ $# -lt 1 || $# -gt 2 ]] || ! commit="$(git rev-parse --verify --quiet "$1^{commit}")"; then
+# Version 0.1.0, which has no tag.
+readonly RELEASED=911bbeb39ad2ef6a037c13b1c440b395bb1107f9
+
+if [[ $# -gt 2 ]] || ! commit="$(git rev-parse --verify --quiet "${1:-$RELEASED}^{commit}")"; then
   sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi

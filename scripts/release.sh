@@ -13,7 +13,7 @@
 #   *.crate                         what `cargo publish --workspace --exclude akrida-sim --allow-dirty` publishes after this
 #   SHA256SUMS
 #
-# Versions that were released have a tag such as v0.1.0; the tests of clusters run as upgrades from the last one first. Needs
+# The tests of clusters run first, as upgrades from the last tag such as v0.2.0, or from 0.1.0 if there is none. Needs
 # cargo-deb, which scripts/install-test-tools.sh installs. CONTRIBUTING.md says what a version may change.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -40,12 +40,6 @@ if [[ "$profile" == release ]]; then
     echo "CHANGELOG.md has no section '## $version': what is new?" >&2
     exit 1
   fi
-  if grep -q '^const IS_RELEASED: bool = false' core/tests/golden/mod.rs; then
-    echo "later builds will have to read what this one writes, and no test sees to it yet: run" \
-      "'UPDATE_GOLDEN=1 cargo nextest run -p akrida-core -p akrida golden formats earlier', set IS_RELEASED in" \
-      "core/tests/golden/mod.rs to true, and commit both" >&2
-    exit 1
-  fi
   if [[ -n "$(git status --porcelain)" ]]; then
     echo "there are changes that are in no commit" >&2
     exit 1
@@ -53,6 +47,8 @@ if [[ "$profile" == release ]]; then
   # Whoever upgrades has the last one.
   if last="$(git describe --tags --abbrev=0 --match 'v[0-9]*' --exclude "v$version" 2>/dev/null)"; then
     scripts/check-upgrade.sh "$last"
+  else
+    scripts/check-upgrade.sh
   fi
 fi
 rm -rf "$OUT"

@@ -33,6 +33,7 @@ mod open_model;
 mod operations;
 mod proxy;
 mod raft;
+mod released;
 mod roles;
 mod scenarios;
 mod support;

@@ -18,6 +18,8 @@ mod scenario_select;
 mod scenario_validity;
 mod scenario_websocket;
 mod state_formats;
+mod state_variants;
+mod wire_formats;
 mod wire_frames;
 mod wire_handshake;
 mod wire_messages;

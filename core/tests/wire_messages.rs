@@ -13,6 +13,7 @@ use akrida_core::plan::rate::SpawnRate;
 use akrida_core::plan::slots::SlotSet;
 use akrida_core::scenario::Format;
 use akrida_core::scenario::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
+use akrida_core::scenario::class_change::ClassChange;
 use akrida_core::state::command::StopReason;
 use akrida_core::state::worker::WorkerProfile;
 use akrida_core::stats::delta::{Delta, Interval};
@@ -24,6 +25,9 @@ use akrida_core::wire::{Assignment, FromWorker, Leadership, PlanTime, Running, T
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+use crate::golden::named::assert_fields_kept;
+use crate::golden::variants::{assert_complete, name_of, sample_of};
 
 /// Numbers, texts and bytes of any kind.
 #[derive(Clone, Debug)]
@@ -301,14 +305,12 @@ fn a_draw() -> Draw {
 
 /// What an earlier build packed is the same message for this one.
 fn understand<T: Debug + PartialEq + Serialize + DeserializeOwned>(file: &str, messages: &[T]) {
-    let name_of = |message: &T| -> String {
-        format!("{message:?}").chars().take_while(|letter| letter.is_alphanumeric()).collect()
-    };
+    assert_complete(messages);
     let written: Vec<(String, Vec<u8>)> =
         messages.iter().map(|message| (name_of(message), pack(message).to_vec())).collect();
     for (name, bytes) in crate::golden::compare(file, &written) {
         let read: T = unpack(&bytes).unwrap_or_else(|error| panic!("{name} of an earlier build: {error}"));
-        let message = messages.iter().find(|message| name_of(message) == name).unwrap();
+        let message = messages.iter().find(|message| name_of(*message) == name).unwrap();
         crate::golden::assert_same(&name, &read, message);
     }
 }
@@ -317,6 +319,22 @@ fn understand<T: Debug + PartialEq + Serialize + DeserializeOwned>(file: &str, m
 fn messages_of_an_earlier_build_are_understood() {
     understand("to-worker", &a_draw().messages_to());
     understand("from-worker", &a_draw().messages_of());
+}
+
+#[test]
+fn a_bundle_with_named_fields_keeps_them() {
+    let mut bundle = a_draw().bundle();
+    bundle.selection.changes.push(ClassChange {
+        class: "A".to_owned(),
+        weight_milli: Some(2_000),
+        fixed_count: Some(3),
+        host: Some("http://shop.test".to_owned()),
+        tasks: Some(vec!["home".to_owned()]),
+        attributes: [("region".to_owned(), "north".into())].into(),
+        host_was_shown: true,
+    });
+    crate::golden::compare("bundle", &[sample_of("with-changes", &bundle)]);
+    assert_fields_kept("bundle-named", &[("with-changes", bundle)]);
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! A data folder and a backup as an earlier build left them.
 
-use std::fs;
 use std::path::Path;
 use std::process::Command;
 
@@ -10,12 +9,8 @@ use akrida_core::ids::{ClusterId, RaftId};
 
 use super::{entries, entry, hard_state, open, snapshot};
 
-/// One for each format that was ever released. `UPDATE_GOLDEN=1` writes the last one, which is for a new format only: after a
-/// release it leaves one that is there as it is.
+/// One for each format that was ever released. `UPDATE_GOLDEN=1` writes that of a new format, and never one that exists.
 const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/log_store/format-1.tar.gz");
-
-/// Where the samples of all other formats are, and whether there has been a release.
-const OTHER_SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/core/tests/golden/mod.rs");
 
 fn identity() -> Identity {
     Identity { cluster_id: Some(ClusterId(11)), raft_id: RaftId(12), name: "master-1".into() }
@@ -24,16 +19,6 @@ fn identity() -> Identity {
 fn tar(flag: &str, folder: &Path) {
     let status = Command::new("tar").args([flag, ARCHIVE, "-C"]).arg(folder).arg(".").status().unwrap();
     assert!(status.success());
-}
-
-/// Whether there has been a release, according to this code.
-fn is_released(code: &str) -> bool {
-    let said = code.lines().find_map(|line| line.strip_prefix("const IS_RELEASED: bool = ")?.strip_suffix(';'));
-    said.unwrap().parse().unwrap()
-}
-
-fn may_write(is_there: bool, is_released: bool) -> bool {
-    !(is_there && is_released)
 }
 
 fn write(folder: &Path) {
@@ -49,8 +34,7 @@ fn write(folder: &Path) {
 #[test]
 fn what_an_earlier_build_wrote_is_read() {
     let folder = tempfile::tempdir().unwrap();
-    let may_write = may_write(Path::new(ARCHIVE).exists(), is_released(&fs::read_to_string(OTHER_SAMPLES).unwrap()));
-    if may_write && std::env::var_os("UPDATE_GOLDEN").is_some() {
+    if !Path::new(ARCHIVE).exists() && std::env::var_os("UPDATE_GOLDEN").is_some() {
         let written = tempfile::tempdir().unwrap();
         write(written.path());
         tar("-czf", written.path());
@@ -63,12 +47,4 @@ fn what_an_earlier_build_wrote_is_read() {
     assert_eq!((state, newest), (hard_state(2, 0, 4), Some(snapshot(3, 1))));
     let backup = read_backup(&folder.path().join("cluster.backup")).unwrap();
     assert_eq!((backup.0, &backup.1[..]), (snapshot(3, 1), &b"members"[..]));
-}
-
-#[test]
-fn after_a_release_a_sample_is_added_and_never_changed() {
-    let released = ["false", "true"].map(|said| is_released(&format!("//! Text\nconst IS_RELEASED: bool = {said};\n")));
-    assert_eq!(released, [false, true]);
-    assert_eq!(released.map(|released| may_write(true, released)), [true, false]);
-    assert!(may_write(false, true));
 }

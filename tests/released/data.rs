@@ -1,0 +1,90 @@
+//! A data directory and a backup that the released build wrote (`record.sh`) show the runs as that build showed them.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::{released_file, run};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::raw_http;
+
+/// Keys whose values are no figures of a run: the build that answers, and sentences that may be reworded.
+const FREE_KEYS: [&str; 2] = ["akrida_version", "reasons"];
+
+/// A cluster whose only master has stopped and has no data directory.
+fn prepare_master() -> Cluster {
+    let options = Options { masters: 1, login: Some("ann:a-password".to_owned()), ..Options::default() };
+    let mut cluster = Cluster::start(&options, &[]);
+    cluster.end_master(0);
+    cluster.wipe_master(0);
+    cluster
+}
+
+#[test]
+fn a_master_starts_on_the_released_data_directory() {
+    let mut cluster = prepare_master();
+    let data = cluster.data(0);
+    fs::create_dir(&data).expect("a directory");
+    run(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(released_file("data.tar.gz")).arg("-C").arg(&data));
+    cluster.start_master(0);
+    assert_released_responses(&cluster);
+
+    // A master sets aside a snapshot that it cannot read, and does without it if the log reaches back far enough.
+    let files = fs::read_dir(&data).expect("the directory").map(|file| file.expect("a file").file_name());
+    let snapshots: Vec<_> =
+        files.filter_map(|name| name.into_string().ok()).filter(|name| name.starts_with("snapshot-")).collect();
+    assert!(!snapshots.is_empty() && snapshots.iter().all(|name| name.ends_with(".akrida")), "{snapshots:?}");
+}
+
+#[test]
+fn the_released_backup_is_restored() {
+    let mut cluster = prepare_master();
+    run(Command::new("tar")
+        .args(["--no-same-owner", "-xzf"])
+        .arg(released_file("backup.tar.gz"))
+        .arg("-C")
+        .arg(cluster.folder()));
+    let mut restore = cluster.command(&["cluster", "restore", "cluster.backup", "--config", "masters.yml"]);
+    run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
+    fs::rename(cluster.folder().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
+    cluster.start_master(0);
+    assert_released_responses(&cluster);
+}
+
+/// Asks with the API token that is part of the data.
+fn assert_released_responses(cluster: &Cluster) {
+    let released: Value = serde_json::from_slice(&fs::read(released_file("data.json")).expect("a file")).expect("JSON");
+    let authorization = format!("Bearer {}", released["token"].as_str().expect("a token"));
+    let responses = released["responses"].as_object().expect("responses by their paths");
+    assert_eq!(responses["/api/v1/runs"].as_array().map(Vec::len), Some(2));
+
+    let url = cluster.url(cluster.leader());
+    for (path, expected) in responses {
+        let reply = raw_http::send(&url, "GET", path, &[("authorization", &authorization)], b"").expect("an answer");
+        assert_eq!(reply.status, 200, "{path}: {}\n{}", reply.text(), cluster.logs());
+        let current = if expected.is_string() { reply.text().into() } else { reply.json() };
+        assert_contains(&current, expected, path);
+    }
+}
+
+/// Objects may have gained keys; everything else is equal.
+fn assert_contains(current: &Value, released: &Value, path: &str) {
+    match (current, released) {
+        (Value::Object(current), Value::Object(released)) => {
+            for (key, value) in released {
+                let path = format!("{path} .{key}");
+                let current = current.get(key).unwrap_or_else(|| panic!("{path} is missing"));
+                if !FREE_KEYS.contains(&key.as_str()) {
+                    assert_contains(current, value, &path);
+                }
+            }
+        }
+        (Value::Array(current), Value::Array(released)) if current.len() == released.len() => {
+            for (index, (current, released)) in current.iter().zip(released).enumerate() {
+                assert_contains(current, released, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(current, released, "{path}: this build (left) differs from the release (right)"),
+    }
+}

@@ -1,0 +1,32 @@
+//! What version 0.1.0 promises: its data is read, and nothing of its interface goes away. Additions pass.
+//!
+//! `0.1.0/` has what that build wrote, and an inventory for each kind of name. None of it ever changes.
+
+mod command_line;
+mod data;
+mod exit_codes;
+mod inventory;
+mod json_keys;
+mod live_run;
+mod metrics;
+mod prelude;
+mod reports;
+mod routes;
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+/// The release.
+const VERSION: &str = "0.1.0";
+
+/// A file of the release.
+fn released_file(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(VERSION).join(name)
+}
+
+/// Runs a command that must succeed, and returns its standard output.
+fn run(command: &mut Command) -> String {
+    let Output { status, stdout, stderr } = command.output().expect("the program starts");
+    assert!(status.success(), "{command:?}: {}", String::from_utf8_lossy(&stderr));
+    String::from_utf8(stdout).expect("UTF-8")
+}
