@@ -10,7 +10,7 @@ resources:
 
 images:
   - name: akrida
-    newTag: 0.1.0
+    newTag: 0.2.0-dev
 
 patches:
   - target:
