@@ -10,7 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 (
   cd ui
   npm ci --include=dev --ignore-scripts --no-audit --no-fund
-  npm run build -- --outDir dist --emptyOutDir
+  npm run build -- --outDir ../crates/web/pages --emptyOutDir
 )
 # The pages are in no commit, which cargo would refuse; scripts/release.sh sees to it that everything else is.
 cargo package --locked --workspace --exclude akrida-sim --allow-dirty "$@"

@@ -47,24 +47,35 @@
 //! Everything that a test needs is in [`prelude`]. The other modules are the parts of the `akrida` command; they are
 //! public for its own tests and may change at any time.
 
-pub mod api;
+mod app;
 pub mod cli;
-pub mod client;
-pub mod compose;
-pub mod config;
+mod commands;
 pub mod debug_user;
 pub mod doctor;
 pub mod drill;
 pub mod init;
-pub mod live;
-pub mod logging;
-pub mod monitoring;
-pub mod raft;
-pub mod report;
-pub mod target;
-pub mod web;
+mod local_cluster;
+mod program;
 
-pub use compose::App;
+pub use akrida_api as api;
+pub use akrida_client as client;
+pub use akrida_config as config;
+pub use akrida_report as report;
+pub use akrida_report::live;
+pub use akrida_storage as raft;
+pub use akrida_target_server as target;
+pub use akrida_telemetry::{logging, monitoring};
+pub use akrida_web as web;
+
+pub use app::App;
+pub use program::main;
+
+/// Paths that programs written for 0.1.0 may use.
+pub mod compose {
+    pub use akrida_node::web_parts;
+
+    pub use crate::{App, main};
+}
 
 /// What a test in Rust needs: `use akrida::prelude::*;`.
 pub mod prelude {
@@ -78,5 +89,5 @@ pub mod prelude {
     pub use akrida_actors::user::native::sample::{Content, Sample};
     pub use akrida_actors::user::native::{User, UserContext, wait};
 
-    pub use crate::compose::App;
+    pub use crate::App;
 }

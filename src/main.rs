@@ -6,5 +6,5 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    akrida::compose::main(std::env::args_os())
+    akrida::main(std::env::args_os())
 }

@@ -122,7 +122,7 @@ fn a_rolling_restart_costs_nothing() {
         cluster.leader();
     }
     // All masters are of this build now, so the cluster may use what it brings.
-    let newest = akrida_core::state::cluster_version::NEWEST;
+    let newest = akrida_state::cluster_version::NEWEST;
     cluster.await_that("the newest version", || (cluster.status()?["cluster_version"] == newest).then_some(()));
     has_cost_nothing(run, &cluster, &target);
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 
-use akrida_core::chunks::{ChunkHash, ChunkedFile};
-use akrida_core::limits::{BUNDLE_BYTES_MAX, CHUNK_BYTES};
+use akrida_model::chunks::{ChunkHash, ChunkedFile};
+use akrida_model::limits::{BUNDLE_BYTES_MAX, CHUNK_BYTES};
 use serde_json::json;
 
 use crate::support::cluster::Cluster;

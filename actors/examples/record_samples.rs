@@ -2,8 +2,8 @@
 //!
 //! They are like those of a plain GET: a latency, and the time to the first byte. Prints how many were recorded.
 
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::{EndpointId, Phases, Recorder, Sample};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
 use fastrand::Rng;
 
 /// About as many as a core sends in the second after which a recorder is drained.

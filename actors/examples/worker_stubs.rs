@@ -10,17 +10,17 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use actix::{Actor, AsyncContext, Context, Handler, Recipient, SpawnHandle};
-use akrida_actors::link::addresses::MasterAddress;
-use akrida_actors::link::masters::{MasterLinks, MasterLinksOptions};
-use akrida_actors::link::{Downlink, Heard, LinkEvent, LinkId, Says};
-use akrida_core::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_core::state::worker::WorkerProfile;
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::histogram::Histogram;
-use akrida_core::stats::measurements::Measurements;
-use akrida_core::wire::handshake::secret::Secret;
-use akrida_core::wire::{FromWorker, ToWorker, Vitals};
-use akrida_core::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_cluster::wire::handshake::secret::Secret;
+use akrida_cluster::wire::{FromWorker, ToWorker};
+use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::measurements::Measurements;
+use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_transport::addresses::MasterAddress;
+use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
+use akrida_transport::{Downlink, Heard, LinkEvent, LinkId, Says};
 
 /// How long deltas waited, of all workers.
 type Waits = Rc<RefCell<Histogram>>;

@@ -1,7 +1,7 @@
 //! What counts as a request, a failure and an exchange, against servers that behave in every way.
 
-use akrida_core::limits;
-use akrida_core::stats::endpoint::EndpointKey;
+use akrida_model::limits;
+use akrida_model::stats::endpoint::EndpointKey;
 
 use crate::support::{Reply, Served, counts, failures, header, requests, response, run_steps};
 

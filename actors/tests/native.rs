@@ -11,10 +11,10 @@ use akrida_actors::user::native::description::UserDescription;
 use akrida_actors::user::native::error::{TaskError, TaskResult};
 use akrida_actors::user::native::sample::Sample;
 use akrida_actors::user::native::{User, UserContext, wait};
-use akrida_core::plan::arrivals::Arrival;
-use akrida_core::scenario::{Format, Source, native};
-use akrida_core::stats::endpoint::{EndpointKey, EndpointKind};
-use akrida_core::stats::measurements::Measurements;
+use akrida_model::plan::arrivals::Arrival;
+use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
+use akrida_model::stats::measurements::Measurements;
+use akrida_scenario::{Format, Source, native};
 use serde::Deserialize;
 
 use crate::support::{

@@ -4,18 +4,18 @@ use std::path::PathBuf;
 
 use actix_web::rt::net::TcpListener;
 use actix_web::{App, HttpResponse, HttpServer, web};
-use akrida_actors::http::HttpOptions;
-use akrida_actors::http::tls::{TlsOptions, build};
 use akrida_actors::user::functions;
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::measurements::Measurements;
+use akrida_http::HttpOptions;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::Measurements;
+use akrida_tls::client::{TlsOptions, build};
 use rustls::ServerConfig;
 
 use crate::support::tls::{own_authority, server_config};
 use crate::support::{Users, counts, failures};
 
 fn file(name: &str) -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tls")).join(name)
+    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/http/tests/certificates")).join(name)
 }
 
 /// Serves over TLS and gives the port.

@@ -7,10 +7,10 @@ use std::rc::Rc;
 use actix_http::ws::{CloseCode, OpCode, Parser, hash_key};
 use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
-use akrida_actors::http::HttpOptions;
-use akrida_actors::http::tls::{TlsOptions, build};
 use akrida_actors::user::functions;
-use akrida_core::stats::endpoint::EndpointKey;
+use akrida_http::HttpOptions;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_tls::client::{TlsOptions, build};
 use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -128,7 +128,7 @@ async fn read_frame<S: AsyncRead + Unpin>(stream: &mut S, input: &mut BytesMut, 
     }
 }
 
-async fn converse(steps: &str, host: &str) -> akrida_core::stats::measurements::Measurements {
+async fn converse(steps: &str, host: &str) -> akrida_model::stats::measurements::Measurements {
     let tls = build(&TlsOptions { insecure: true, ..TlsOptions::default() }).unwrap();
     let http = HttpOptions { tls: Some(tls), ..HttpOptions::default() };
     let users = Users::with(&once(steps), host, http, functions::register);

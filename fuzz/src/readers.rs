@@ -2,14 +2,14 @@
 
 use std::fmt::Debug;
 
-use akrida_core::limits;
-use akrida_core::scenario::{Format, Source, load};
-use akrida_core::state::ClusterState;
-use akrida_core::state::record::Record;
-use akrida_core::wire::body::{pack, unpack};
-use akrida_core::wire::frame::{Decoder, Frame, FrameError};
-use akrida_core::wire::handshake::{Grant, Hello};
-use akrida_core::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
+use akrida_cluster::wire::body::{pack, unpack};
+use akrida_cluster::wire::frame::{Decoder, Frame, FrameError};
+use akrida_cluster::wire::handshake::{Grant, Hello};
+use akrida_cluster::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
+use akrida_model::limits;
+use akrida_scenario::{Format, Source, load};
+use akrida_state::ClusterState;
+use akrida_state::record::Record;
 use bytes::BytesMut;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

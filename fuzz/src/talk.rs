@@ -3,17 +3,17 @@
 
 use std::collections::VecDeque;
 
-use akrida_core::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
-use akrida_core::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
-use akrida_core::plan::Plan;
-use akrida_core::plan::rate::SpawnRate;
-use akrida_core::state::command::{Command, RunSpec};
-use akrida_core::state::record::Record;
-use akrida_core::state::worker::WorkerProfile;
-use akrida_core::state::{ClusterState, Entry};
-use akrida_core::view::RunView;
-use akrida_core::wire::FromWorker;
-use akrida_core::wire::body::unpack;
+use akrida_cluster::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
+use akrida_cluster::wire::FromWorker;
+use akrida_cluster::wire::body::unpack;
+use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
+use akrida_model::plan::Plan;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::command::{Command, RunSpec};
+use akrida_state::record::Record;
+use akrida_state::view::RunView;
+use akrida_state::worker::WorkerProfile;
+use akrida_state::{ClusterState, Entry};
 
 const RUN: RunId = RunId(1);
 const LIFE: Incarnation = Incarnation(1);

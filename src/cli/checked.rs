@@ -4,19 +4,20 @@ use std::ffi::OsString;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use akrida_core::scenario::class_change::ClassChange;
+use akrida_config::logging::LoggingConfig;
+use akrida_model::class_change::ClassChange;
+use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
+use akrida_run::option_problem::Problem;
+use akrida_run::options::{ClientCertificate, Console, ExpectedWorkers, Log, Outputs, RunOptions, StartMode, Tls};
 
 use super::flags::connection::ConnectionFlags;
 use super::flags::logging::LoggingFlags;
 use super::flags::output::OutputFlags;
 use super::layers::Effective;
 use super::roles::{self, Role};
-use super::run_options::{ClientCertificate, Console, ExpectedWorkers, Log, Outputs, RunOptions, Tls};
-use super::scenario_source::{SENT_LOCUSTFILE, Source, is_locustfile};
-use super::start_mode::{self, StartMode};
-use super::values::{PROCESSES_MAX, Processes};
-use super::{Environment, Flags, Problem, class_changes, opentelemetry, values};
-use crate::config::logging::LoggingConfig;
+use super::scenario_source::Source;
+use super::values::{self, PROCESSES_MAX, Processes};
+use super::{Environment, Flags, class_changes, opentelemetry, start_mode};
 
 /// What is said of Locust's `--enable-rebalancing`.
 const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are spread anew when workers come or go";

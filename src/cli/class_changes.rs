@@ -1,12 +1,12 @@
 //! `--config-users`: user classes otherwise than their scenario says, as JSON or in files of it.
 
-use akrida_core::limits::CONFIG_BYTES_MAX;
-use akrida_core::scenario::class_change::ClassChange;
+use akrida_api::ClassConfig;
+use akrida_model::class_change::ClassChange;
+use akrida_model::limits::CONFIG_BYTES_MAX;
+use akrida_os::file::read_up_to;
 use serde_json::Value;
 
 use super::Environment;
-use super::environment::read_up_to;
-use crate::api::ClassConfig;
 
 const EXAMPLE: &str =
     r#"allowed: JSON such as {"user_class_name": "Buyer", "weight": 2}, a list of it, or the name of a .json file"#;

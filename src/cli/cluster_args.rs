@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use akrida_actors::http::master_tls;
-use akrida_core::line_break::without_line_break;
-use akrida_core::state::command::LossPolicy;
+use akrida_api::masters::{Authorization, Trust, parse_list};
+use akrida_api::{MasterUrl, WEB_PORT};
+use akrida_model::line_break::without_line_break;
+use akrida_state::command::LossPolicy;
+use akrida_tls::master_client;
 
 use super::{Environment, span};
-use crate::api::masters::{Authorization, Trust, parse_list};
-use crate::api::{MasterUrl, WEB_PORT};
 
 /// The variable that names the masters of a cluster.
 pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
@@ -59,7 +59,8 @@ impl MastersArgs {
             None => (environment.variable(CA_VARIABLE).map(PathBuf::from), CA_VARIABLE),
         };
         let file = file.map(|file| environment.current_dir.join(file));
-        let trust = master_tls::of_client(file.as_deref().as_slice()).map_err(|error| format!("{place}: {error}"))?;
+        let trust =
+            master_client::of_client(file.as_deref().as_slice()).map_err(|error| format!("{place}: {error}"))?;
         let trust = Trust(trust);
         let trusted = |master: MasterUrl| if master.is_https() { master.with_trust(trust.clone()) } else { master };
         Ok(masters.into_iter().map(trusted).collect())

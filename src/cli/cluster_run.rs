@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::time::Duration;
 
-use akrida_core::state::command::LossPolicy;
+use akrida_api::MasterUrl;
+use akrida_run::option_problem::Problem;
+use akrida_state::command::LossPolicy;
 use clap::{Arg, CommandFactory, FromArgMatches};
 
 use super::cluster_args::ClusterRunArgs;
 use super::scenario_source::Source;
-use super::{CliError, Environment, Invocation, Problem, argument_text, parse_run, role_help};
-use crate::api::MasterUrl;
+use super::{CliError, Environment, Invocation, argument_text, parse_run, role_help};
 
 /// The name of the command.
 const NAME: &str = "run";

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use akrida_api::{Drill, MasterUrl};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::cluster_args::share;
 use super::{Environment, span};
-use crate::api::{Drill, MasterUrl};
 
 /// What `akrida drill` takes beside the masters.
 #[derive(clap::Args, Clone, Debug, PartialEq)]

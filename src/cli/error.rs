@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use super::{Exit, Problem};
+use akrida_run::exit::Exit;
+use akrida_run::option_problem::Problem;
 
 /// Help, version, or everything that is wrong. It is printed as it is, and the program ends with its exit code.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,9 +4,12 @@ use std::ffi::OsString;
 use std::iter::Peekable;
 use std::path::Path;
 
+use akrida_run::locustfile::is_locustfile;
+use akrida_run::option_problem::Problem;
+
 use super::layers::{self, Reading, Setting, SettingValue};
-use super::scenario_source::{DEFAULT_LOCUSTFILE, DEFAULT_SCENARIO, is_locustfile};
-use super::{CliError, Environment, Problem, option_table};
+use super::scenario_source::{DEFAULT_LOCUSTFILE, DEFAULT_SCENARIO};
+use super::{CliError, Environment, option_table};
 
 /// What only a locustfile may know.
 #[derive(Default)]

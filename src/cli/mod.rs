@@ -13,7 +13,6 @@ mod cluster_run;
 pub mod drill_args;
 pub mod environment;
 mod error;
-pub mod exit;
 pub mod flags;
 pub mod generate;
 mod import_args;
@@ -21,10 +20,8 @@ pub mod layers;
 mod locustfile_options;
 mod opentelemetry;
 pub mod option_table;
-mod problem;
 mod role_help;
 pub mod roles;
-pub mod run_options;
 pub mod scenario_source;
 mod span;
 mod start_mode;
@@ -35,32 +32,28 @@ mod values;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use akrida_api::MasterUrl;
+use akrida_config::ConfigFile;
+pub use akrida_node::role::{MasterRole, WorkerRole};
+pub use akrida_run::exit::{self, Exit};
+pub use akrida_run::option_problem::{Origin, Problem};
+pub use akrida_run::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
-
-use crate::api::MasterUrl;
 
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
 pub use cluster_run::ClusterRun;
 pub use drill_args::DrillCommand;
 pub use environment::Environment;
 pub use error::CliError;
-pub use exit::Exit;
+use flags::CommandLine;
 pub use flags::{Flags, command};
 pub use import_args::{ImportArgs, ImportFrom};
-pub use problem::{Origin, Problem};
-pub use roles::{MasterRole, WorkerRole};
-pub use run_options::{ExpectedWorkers, RunOptions};
-pub use span::SPAN_MAX;
-pub use start_mode::StartMode;
-pub use target_args::TargetArgs;
-
-use crate::config::ConfigFile;
-use flags::CommandLine;
 use layers::{Effective, Reading};
 use locustfile_options::OfLocustfile;
 use roles::Role;
 use scenario_source::Source;
+pub use target_args::TargetArgs;
 
 /// What the program was asked to do.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,9 +1,10 @@
 //! `--otel`: Locust can send traces and metrics to OpenTelemetry, and nobody else here can.
 
+use akrida_run::option_problem::{Origin, Problem};
+
 use super::flags::Flags;
 use super::layers::Effective;
 use super::roles::Role;
-use super::{Origin, Problem};
 
 const KEY: &str = "otel";
 

@@ -1,50 +1,23 @@
 //! Decides whether the process is a master or a worker, and with which configuration.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use akrida_core::limits::{CONFIG_BYTES_MAX, LOST_AFTER};
+use akrida_config::logging::LoggingConfig;
+use akrida_config::master::defaults;
+use akrida_config::master::resolve::MasterError;
+use akrida_config::monitoring::ObservedPorts;
+use akrida_config::written::{MasterFile, WorkerFile, WrittenCluster};
+use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
+use akrida_model::limits::{CONFIG_BYTES_MAX, LOST_AFTER};
+use akrida_node::role::{MasterRole, WorkerRole};
+use akrida_os::file::read_up_to;
+use akrida_run::option_problem::{Origin, Problem};
+use akrida_run::options::{Log, RunOptions, StartMode};
 
-use super::environment::read_up_to;
 use super::flags::Flags;
 use super::flags::cluster::ClusterFlags;
 use super::layers::{Effective, is_cluster_file};
-use super::run_options::Log;
-use super::{Environment, Invocation, Origin, Problem, RunOptions, StartMode};
-use crate::config::logging::LoggingConfig;
-use crate::config::master::defaults;
-use crate::config::master::resolve::MasterError;
-use crate::config::monitoring::ObservedPorts;
-use crate::config::written::{MasterFile, WorkerFile, WrittenCluster};
-use crate::config::{self, ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
-
-/// The process is to be a master.
-#[derive(Clone, Debug, PartialEq)]
-pub struct MasterRole {
-    /// Its configuration.
-    pub config: MasterConfig,
-    /// The scenario that it brings, if the cluster has none: a file, or the name of the program that brings users.
-    pub scenario: Option<PathBuf>,
-    /// The run that it starts by itself, or what its web UI offers. The logging is that of the configuration.
-    pub options: RunOptions,
-    /// Whether it is there for a run on this machine: then the process runs the users, too, and nobody else takes part.
-    pub runs_users: bool,
-    /// Whether its data outlives it.
-    pub keeps_data: bool,
-}
-
-/// The process is to be a worker.
-#[derive(Clone, Debug, PartialEq)]
-pub struct WorkerRole {
-    /// Its configuration.
-    pub config: WorkerConfig,
-    /// The name of the program, if it brings users that are code, or the locustfile that it runs.
-    pub scenario: Option<PathBuf>,
-    /// The address to which Locust workers connect that run the users of locustfiles.
-    pub listen: Option<String>,
-    /// How it makes load: event loops and connections. What a run is comes from the masters. The logging is that of
-    /// the configuration.
-    pub options: RunOptions,
-}
+use super::{Environment, Invocation};
 
 /// What the process is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +83,7 @@ pub fn read_file(file: &Path, option: &str, environment: &Environment) -> Result
     let bytes = read_up_to(&environment.current_dir.join(file), CONFIG_BYTES_MAX)
         .map_err(|error| problem(format!("cannot be read: {error}")))?;
     let text = String::from_utf8(bytes).map_err(|_| problem("not valid UTF-8".to_owned()))?;
-    let read = environment.with_surroundings(|surroundings| config::read(file, &text, surroundings));
+    let read = environment.with_surroundings(|surroundings| akrida_config::read(file, &text, surroundings));
     read.map_err(|problems| problems.into_iter().map(Problem::from).collect())
 }
 

@@ -2,9 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
+use akrida_run::option_problem::Problem;
+
 use super::layers::Effective;
 use super::roles::Role;
-use super::{Environment, Flags, Problem, subcommand};
+use super::{Environment, Flags, subcommand};
 
 /// The scenario that is run if none is named.
 pub(super) const DEFAULT_SCENARIO: &str = "akrida.yml";
@@ -14,9 +17,6 @@ pub(super) const DEFAULT_LOCUSTFILE: &str = "locustfile.py";
 
 /// How scenario files and locustfiles end, and no user class does.
 const FILE_ENDINGS: [&str; 5] = [".yml", ".yaml", ".json", ".toml", ".py"];
-
-/// What `-f` says on a worker that runs the locustfiles which its masters send.
-pub const SENT_LOCUSTFILE: &str = "-";
 
 /// Where the scenario of a run comes from.
 #[derive(Clone, Debug)]
@@ -58,13 +58,6 @@ impl Source {
             Self::Program(name) | Self::ProgramForCluster(name) => program(name, flags, effective),
         }
     }
-}
-
-/// Whether a scenario is one for Locust: a Python file, a folder of them, or several of both with commas between them.
-pub fn is_locustfile(scenario: &Path, current_dir: &Path) -> bool {
-    let is_python = |name: &str| name.ends_with(".py") || (!name.is_empty() && current_dir.join(name).is_dir());
-    let names = scenario.to_string_lossy();
-    names.ends_with(".py") || names.split(',').all(|name| is_python(name.trim()))
 }
 
 /// The scenario file that is named, or else the one that lies here. Empty for masters and workers that have none.

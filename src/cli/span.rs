@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use akrida_core::document::duration_of;
-
-/// The longest span that is accepted, ten years, so that no sum of instants and spans can overflow.
-pub const SPAN_MAX: Duration = Duration::from_secs(87_600 * 3_600);
+use akrida_model::document::duration_of;
+use akrida_run::options::SPAN_MAX;
 
 /// Reads a span; a bare number counts seconds.
 ///

@@ -3,10 +3,11 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
+use akrida_run::option_problem::Problem;
 use clap::FromArgMatches;
 
 use super::flags::{CommandLine, Subcommand};
-use super::{CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, Problem, RestoreArgs, command};
+use super::{CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, command};
 
 /// Wrong, missing, added or swapped letters that a name is still recognised with.
 const MISTAKES_MAX: usize = 1;

@@ -3,9 +3,9 @@
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use akrida_core::limits;
-use akrida_core::threshold::Threshold;
-use akrida_core::threshold::parse::{Options, parse};
+use akrida_model::limits;
+use akrida_model::threshold::Threshold;
+use akrida_model::threshold::parse::{Options, parse};
 use url::Url;
 
 use super::span;

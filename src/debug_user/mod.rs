@@ -10,7 +10,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io::Write as _;
 
-use akrida_actors::observe::{Event, Observer};
+use akrida_http::observe::{Event, Observer};
 
 use text::Shown;
 

@@ -1,6 +1,6 @@
 //! Masks the values of headers that hold secrets.
 
-use akrida_core::scenario::secret_names::is_secret_header;
+use akrida_model::secret_names::is_secret_header;
 
 /// What stands in place of a secret.
 const MASK: &str = "***";

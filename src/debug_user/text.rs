@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::http::response::Response;
-use akrida_actors::observe::{Event, Sent, Took};
-use akrida_core::scenario::body::ParsedBody;
-use akrida_core::scenario::response::ResponseView;
+use akrida_http::observe::{Event, Sent, Took};
+use akrida_http::response::Response;
+use akrida_scenario::body::ParsedBody;
+use akrida_scenario::response::ResponseView;
 use minijinja::Value;
 
 use super::secrets::masked;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use x509_parser::pem::Pem;
+use akrida_tls::expiry::expiry_unix_s;
 
 use super::Finding;
 
@@ -10,18 +10,6 @@ use super::Finding;
 const SOON_DAYS: i64 = 30;
 
 const DAY_S: i64 = 86_400;
-
-/// When the first certificate of a file (PEM) expires, in seconds since the Unix epoch.
-///
-/// # Errors
-/// When there is none.
-pub fn expiry_unix_s(file: &Path) -> Result<i64, String> {
-    let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
-    let pem = Pem::iter_from_buffer(&bytes).flatten().find(|pem| pem.label == "CERTIFICATE");
-    let pem = pem.ok_or("there is no certificate in it")?;
-    let certificate = pem.parse_x509().map_err(|error| error.to_string())?;
-    Ok(certificate.validity().not_after.timestamp())
-}
 
 /// Whether the certificate of a file holds, and for how long.
 #[must_use]

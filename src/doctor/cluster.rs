@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use akrida_api::{ApiError, ClusterStatus, INSECURE, MasterRole, NOT_LET_IN};
+
 use super::Finding;
-use crate::api::{ApiError, ClusterStatus, INSECURE, MasterRole, NOT_LET_IN};
 
 /// Clocks that differ more make logs and reports hard to read together. Nothing that a cluster decides depends on them.
 const CLOCKS_APART_MS: i64 = 1_000;
@@ -150,8 +151,9 @@ fn warnings(statuses: &[&ClusterStatus]) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_api::MemberStatus;
+
     use super::*;
-    use crate::api::MemberStatus;
     use crate::doctor::Verdict;
 
     fn member(name: &str, is_reachable: bool) -> MemberStatus {

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use akrida_core::state::drill::DrillNote;
+use akrida_api::Drill;
+use akrida_state::drill::DrillNote;
 
 use super::load::Load;
-use crate::api::Drill;
 
 /// What was measured from the outside while one drill was done.
 #[derive(Clone, Debug, PartialEq)]

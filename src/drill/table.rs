@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use akrida_api::Drill;
+
 use super::outcome::Outcome;
 use super::verdict::Goals;
-use crate::api::Drill;
 
 /// The heads of the columns, in two lines.
 #[must_use]

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use akrida_api::Drill;
+
 use super::outcome::Outcome;
-use crate::api::Drill;
 
 /// All workers are attached again within this time.
 pub const ATTACHED_WITHIN: Duration = Duration::from_secs(15);

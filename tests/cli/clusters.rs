@@ -5,7 +5,7 @@ use std::time::Duration;
 use akrida::api::MasterUrl;
 use akrida::cli::run_options::Log;
 use akrida::cli::{ClusterCommand, ClusterRun, Exit, ExportTo, Invocation, RunOptions, RunsCommand, StartMode};
-use akrida_core::state::command::LossPolicy;
+use akrida_state::command::LossPolicy;
 
 use super::surroundings::Surroundings;
 

@@ -1,10 +1,15 @@
 //! Masters and workers: which of them the process is, and where that comes from.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use akrida::cli::flags::logging::LogLevel;
-use akrida::cli::{Exit, Invocation, StartMode};
+use akrida::cli::{self, Environment, Exit, Invocation, StartMode};
+use akrida_node::worker::profile;
+use akrida_run::runnable::Origin;
 
 use super::surroundings::Surroundings;
 
@@ -279,4 +284,22 @@ fn questions_about_a_scenario_are_answered_by_any_role() {
     assert!(matches!(surroundings.parse(&["worker", "--show-task-ratio"]), Ok(Invocation::TaskRatio { .. })));
     let help = surroundings.parse(&["master", "--help"]).expect_err("help");
     assert!(help.exit() == Exit::Passed && help.text().contains("--master-bind-port"), "{help}");
+}
+
+#[test]
+fn a_locustfile_gets_as_many_cores_as_it_has_processes() {
+    let cores = NonZeroUsize::new(8).expect("not 0");
+    let variables = BTreeMap::new();
+    let machine = Environment { cores, variables, home: None, ..Environment::of_process() };
+    for (arguments, millis) in [
+        (&["-f", "l.py"][..], 1_000),
+        (&[], 8_000),
+        (&["-f", "-", "--processes", "2"], 2_000),
+        (&["-f", "l.py", "--processes", "-1"], 8_000),
+        (&["-f", "l.py", "--listen", "127.0.0.1:5557"], 8_000),
+    ] {
+        let line = ["akrida", "--worker"].iter().chain(arguments).map(OsString::from);
+        let Ok(Invocation::Worker(role)) = cli::parse(line, &machine) else { panic!("{arguments:?} is no worker") };
+        assert_eq!(profile(&Origin::File, &role).cpu_millis, millis, "{arguments:?}");
+    }
 }

@@ -9,8 +9,8 @@ use akrida::config::monitoring::MonitoringConfig;
 use akrida::config::network::{MasterAddress, SocketBind};
 use akrida::config::secret::Secret;
 use akrida::config::worker::Performance;
-use akrida_core::state::access::Role;
-use akrida_core::state::command::{LossPolicy, Strategy};
+use akrida_state::access::Role;
+use akrida_state::command::{LossPolicy, Strategy};
 
 use super::machine::Machine;
 

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use akrida_core::limits;
+use akrida_model::limits;
 
 use super::stand_in::{Answer, Front};
 use crate::support::balancer::{Kind, program, text_of};

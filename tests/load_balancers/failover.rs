@@ -1,17 +1,16 @@
 //! Three masters behind each balancer. A client that repeats nothing sends 40 requests a second while the leader is taken
 //! away; each must take effect once.
 
-use std::fmt;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fmt, thread};
 
 use akrida::raft::store::backup;
-use akrida_core::state::ClusterState;
-use akrida_core::state::request::RequestKey;
+use akrida_state::ClusterState;
+use akrida_state::request::RequestKey;
 
 use crate::support::balancer::{Balancer, Kind};
 use crate::support::cluster::{Cluster, Options};

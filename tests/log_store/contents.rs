@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use akrida::raft::store::backup::{read_backup, write_backup};
 use akrida::raft::store::{Identity, LogStore, StoreError, Stored};
-use akrida_core::ids::{ClusterId, RaftId};
+use akrida_model::ids::{ClusterId, RaftId};
 use raft::eraftpb::EntryType;
 
 use super::{entries, entry, hard_state, open, reload, snapshot};

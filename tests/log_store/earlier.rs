@@ -5,7 +5,7 @@ use std::process::Command;
 
 use akrida::raft::store::backup::{read_backup, write_backup};
 use akrida::raft::store::{Identity, LogStore, Stored};
-use akrida_core::ids::{ClusterId, RaftId};
+use akrida_model::ids::{ClusterId, RaftId};
 
 use super::{entries, entry, hard_state, open, snapshot};
 

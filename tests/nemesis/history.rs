@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use akrida::api::run_id;
 use akrida::client::{ClusterClient, Patience};
-use akrida_core::limits::INCIDENTS_KEPT_MAX;
-use akrida_core::state::drill::DrillNote;
+use akrida_model::limits::INCIDENTS_KEPT_MAX;
+use akrida_state::drill::DrillNote;
 
 use crate::support::cluster::Cluster;
 

@@ -6,11 +6,9 @@
 
 use std::rc::Rc;
 
-use akrida_core::chunks::ChunkHash;
-use akrida_core::limits::CHUNK_BYTES;
-use history::History;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::limits::CHUNK_BYTES;
 use serde_json::{Value, json};
-use tools::Tool;
 
 use crate::support::cluster::run::{Run, assert_exact, await_requests};
 use crate::support::cluster::{Cluster, Options};
@@ -18,6 +16,8 @@ use crate::support::network::Network;
 use crate::support::raw_http;
 use crate::support::target::Target;
 use crate::support::waiting::eventually;
+use history::History;
+use tools::Tool;
 
 mod history;
 mod tools;

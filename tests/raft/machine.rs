@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use actix::{Actor, Context, Handler};
 use akrida::raft::RaftHandle;
 use akrida_actors::coordinator::log::{LogEvent, ReplicatedLog, Told};
-use akrida_core::ids::{LogIndex, ProposalId};
+use akrida_model::ids::{LogIndex, ProposalId};
 use bytes::Bytes;
 
 /// What the actor knows, for the test to see.

@@ -6,11 +6,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use akrida::raft::store::{LogStore, RedbStore, Stored};
-use akrida_core::ids::{LogIndex, ProposalId, RaftId};
-use akrida_core::replica::event::LogEvent;
-use akrida_core::replica::output::Write;
-use akrida_core::replica::stored::NamedMember;
-use akrida_core::replica::{Output, Replica, ReplicaConfig};
+use akrida_model::ids::{LogIndex, ProposalId, RaftId};
+use akrida_replica::event::LogEvent;
+use akrida_replica::output::Write;
+use akrida_replica::stored::NamedMember;
+use akrida_replica::{Output, Replica, ReplicaConfig};
 
 #[test]
 fn a_master_goes_on_from_the_snapshot_before_if_the_newest_is_damaged() {

@@ -31,7 +31,7 @@ impl TlsClient {
         let mut roots = RootCertStore::empty();
         let authority = CertificateDer::from_pem_file(authority).expect("the certificate of an authority");
         roots.add(authority).expect("the certificate of an authority");
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(akrida_tls::crypto_provider());
         let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let config = config.expect("the default versions").with_root_certificates(roots).with_no_client_auth();
         Self { address: format!("127.0.0.1:{port}"), config: config.into() }

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use akrida::api::{EditRun, MasterUrl, StartRun};
 use akrida::client::{ClientError, ClusterClient, Patience, follow};
-use akrida_core::coordinator::Order;
-use akrida_core::plan::rate::SpawnRate;
-use akrida_core::view::{RunView, Status};
+use akrida_cluster::coordinator::Order;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::view::{RunView, Status};
 use futures_util::future::join;
 
 use super::fake_master::{Master, bundle};
@@ -110,7 +110,7 @@ async fn what_is_refused_is_not_repeated() {
     assert!(matches!(refused, ClientError::Refused { status: 409, .. }), "{refused:?}");
     assert_eq!(refused.to_string(), "a run is active");
     assert_eq!(leader.orders().len(), 2);
-    let unknown = client.view(akrida_core::ids::RunId(1)).await.unwrap_err();
+    let unknown = client.view(akrida_model::ids::RunId(1)).await.unwrap_err();
     assert!(unknown.is_no_such_run());
 }
 
@@ -169,7 +169,7 @@ fn is(view: &Option<Arc<RunView>>, status: Status) -> bool {
 #[actix_rt::test]
 async fn a_run_that_the_cluster_forgot_is_lost() {
     let leader = Master::leader();
-    let followed = follow(Rc::new(client(&[leader.port], 30)), akrida_core::ids::RunId(7));
+    let followed = follow(Rc::new(client(&[leader.port], 30)), akrida_model::ids::RunId(7));
     let mut views = followed.views();
     assert!(views.changed().await.is_err(), "there is no view");
     assert_eq!(followed.lost().as_deref(), Some("the cluster no longer knows run 0000000000000007"));

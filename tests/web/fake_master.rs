@@ -12,19 +12,19 @@ use akrida::web::{
     WebAddress, WebServer, WebSetup, start,
 };
 use akrida_actors::coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
-use akrida_core::chunks::ChunkHash;
-use akrida_core::coordinator::Order;
-use akrida_core::ids::{RunId, WorkerId};
-use akrida_core::scenario::Format;
-use akrida_core::scenario::bundle::{Bundle, BundleKind, BundleSelection};
-use akrida_core::state::access::{Access, AccessChange, RelayKey};
-use akrida_core::state::audit::{Audited, Author};
-use akrida_core::state::command::{Command, Refusal, RunSpec, StopReason, WorkerPolicy};
-use akrida_core::state::request::{Reply, RequestKey};
-use akrida_core::state::worker::WorkerProfile;
-use akrida_core::state::{ClusterState, Entry};
-use akrida_core::view::RunView;
-use akrida_core::view::line::RunLine;
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::{RunId, WorkerId};
+use akrida_scenario::Format;
+use akrida_state::access::{Access, AccessChange, RelayKey};
+use akrida_state::audit::{Audited, Author};
+use akrida_state::command::{Command, Refusal, RunSpec, StopReason, WorkerPolicy};
+use akrida_state::request::{Reply, RequestKey};
+use akrida_state::view::RunView;
+use akrida_state::view::line::RunLine;
+use akrida_state::worker::WorkerProfile;
+use akrida_state::{ClusterState, Entry};
 use bytes::Bytes;
 use serde_json::json;
 use tokio::sync::watch;
@@ -95,7 +95,7 @@ impl FakeMaster {
         command: Command,
         request: Option<RequestKey>,
     ) -> Result<Reply, Refusal> {
-        let index = akrida_core::ids::LogIndex(behind.state.applied().0 + 1);
+        let index = akrida_model::ids::LogIndex(behind.state.applied().0 + 1);
         let entry = Entry { index, time_ms: 1_000 * index.0, request, command };
         behind.state.apply(&entry).reply?;
         let view = behind.state.run().map(|run| Arc::new(RunView::of(run)));
@@ -348,7 +348,7 @@ impl Master {
             views: Arc::new(watch::channel(None).0),
             placed_views: Arc::new(watch::channel(PlacedView::default()).0),
         };
-        let (worker, incarnation) = (WorkerId("w".into()), akrida_core::ids::Incarnation(1));
+        let (worker, incarnation) = (WorkerId("w".into()), akrida_model::ids::Incarnation(1));
         fake.apply(Command::RegisterWorker { worker, incarnation, profile: WorkerProfile::default() }).unwrap();
         // As the first leader does.
         fake.change_access_now(AccessChange::SetRelayKey(RelayKey([7; 32])), Author::default());

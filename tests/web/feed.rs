@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_core::limits;
+use akrida_model::limits;
 use serde_json::Value;
 
 use super::fake_master::Master;

@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use akrida::web::ControlError;
-use akrida_core::limits;
+use akrida_model::limits;
 use socket2::{Domain, Socket, Type};
 
 use super::fake_master::Master;
@@ -180,7 +180,7 @@ fn the_view_of_whoever_looks_on_asks_no_leader() {
     master.fake.follows(None);
     let view = get(&master.url, "/api/v1/runs/current/view?wait_ms=10");
     assert_eq!((view.status, view.header("content-type")), (200, Some("application/msgpack")));
-    let view: akrida_core::view::RunView = rmp_serde::from_slice(&view.body).unwrap();
+    let view: akrida_state::view::RunView = rmp_serde::from_slice(&view.body).unwrap();
     assert_eq!(view.run.id.to_string(), run);
     assert_eq!(get(&master.url, "/api/v1/cluster/snapshot").body, b"snapshot");
 }

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use akrida::web::ControlError;
-use akrida_core::state::command::Refusal;
+use akrida_state::command::Refusal;
 
 use super::fake_master::{Master, SCENARIO};
 use crate::support::raw_http::{get, send};

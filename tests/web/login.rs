@@ -5,9 +5,9 @@ use std::thread;
 
 use akrida::config::credentials::{Proof, WebUser};
 use akrida::config::secret::Secret;
-use akrida_core::limits;
-use akrida_core::state::access::{AccessChange, Role, SecretHash};
-use akrida_core::state::audit::Author;
+use akrida_model::limits;
+use akrida_state::access::{AccessChange, Role, SecretHash};
+use akrida_state::audit::Author;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sha2::{Digest, Sha256};
@@ -50,9 +50,9 @@ fn basic(user: &str, password: &str) -> String {
 /// Every path that the web port knows, taken from where they are registered.
 fn paths() -> BTreeSet<String> {
     let sources = [
-        include_str!("../../src/web/routes.rs"),
-        include_str!("../../src/web/documents.rs"),
-        include_str!("../../src/api/paths.rs"),
+        include_str!("../../crates/web/src/routes.rs"),
+        include_str!("../../crates/web/src/documents.rs"),
+        include_str!("../../crates/api/src/paths.rs"),
     ];
     let literals = sources.iter().flat_map(|text| text.split('"').skip(1).step_by(2));
     let paths = literals.filter(|text| text.starts_with('/') && !text.contains(char::is_whitespace));

@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use akrida::api::StartRun;
 use akrida::web::{ControlError, MemberChange};
-use akrida_core::limits;
-use akrida_core::scenario::bundle::Bundle;
-use akrida_core::state::command::Refusal;
+use akrida_model::bundle::Bundle;
+use akrida_model::limits;
+use akrida_state::command::Refusal;
 
 use super::fake_master::{Master, bundle};
 use crate::support::raw_http::{connect, get, send};

@@ -1,4 +1,4 @@
-//! The coordinator actor: connects the master's part (`akrida_core::master`) with the log, the workers and the rest of
+//! The coordinator actor: connects the master's part (`akrida_cluster::master`) with the log, the workers and the rest of
 //! the process.
 
 use std::fmt;
@@ -6,14 +6,16 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use actix::{Actor, AsyncContext, Context, Recipient};
-use akrida_core::coordinator::{Now, Settings};
-use akrida_core::ids::{RaftId, WorkerId};
-use akrida_core::limits;
-use akrida_core::master::{Deed, Done, Master, Outcome};
-use akrida_core::state::cluster_version;
-use akrida_core::state::command::Command;
-use akrida_core::wire::refused::RefusedCallers;
-use akrida_core::wire::{Leadership, MasterPlace, ToWorker};
+use akrida_cluster::coordinator::{Now, Settings};
+use akrida_cluster::master::{Deed, Done, Master, Outcome};
+use akrida_cluster::wire::refused::RefusedCallers;
+use akrida_cluster::wire::{Leadership, MasterPlace, ToWorker};
+use akrida_model::ids::{RaftId, WorkerId};
+use akrida_model::limits;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::cluster_version;
+use akrida_state::command::Command;
+use akrida_transport::Downlink;
 use tokio::sync::oneshot;
 
 use super::log::{Committed, LogEvent, ReplicatedLog, Told};
@@ -21,8 +23,6 @@ use super::published::{Published, Publisher};
 use super::sessions::Sessions;
 use super::worker_logs::WorkerLogs;
 use super::{changes, counters};
-use crate::link::Downlink;
-use crate::wall_clock::now_unix_ms;
 
 /// Opens a log that tells its events to this recipient.
 pub type OpenLog = Box<dyn FnOnce(Recipient<Told>) -> Box<dyn ReplicatedLog> + Send>;

@@ -1,7 +1,7 @@
 //! Logs which workers are left out, lost or let in again, for operators.
 
-use akrida_core::state::command::Command;
-use akrida_core::state::worker::LossReason;
+use akrida_state::command::Command;
+use akrida_state::worker::LossReason;
 
 /// Says it of a command that was carried out.
 pub(super) fn log(command: &Command) {

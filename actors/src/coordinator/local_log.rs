@@ -1,7 +1,7 @@
 //! The log of a group of one: a proposal is committed at once, in memory only.
 
 use actix::Recipient;
-use akrida_core::ids::{LogIndex, ProposalId};
+use akrida_model::ids::{LogIndex, ProposalId};
 use bytes::Bytes;
 
 use super::log::{Committed, LogEvent, ReplicatedLog, Told};

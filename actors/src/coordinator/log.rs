@@ -1,8 +1,8 @@
 //! The interface between a coordinator and its replicated log.
 
 use actix::Message;
-use akrida_core::ids::{LogIndex, ProposalId};
-pub use akrida_core::replica::event::{Committed, LogEvent};
+use akrida_model::ids::{LogIndex, ProposalId};
+pub use akrida_replica::event::{Committed, LogEvent};
 use bytes::Bytes;
 
 /// A log that masters agree on. Nothing here waits; what comes of it arrives as [`LogEvent`]s.

@@ -1,20 +1,20 @@
 //! The messages that other parts of the process send to a coordinator.
 
 use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
-use akrida_core::coordinator::{Coordinator, Now, Order};
-use akrida_core::ids::{RaftId, WorkerId};
-use akrida_core::master::{Master, OrderError, Outcome};
-use akrida_core::state::ClusterState;
-use akrida_core::state::command::Command;
-use akrida_core::state::request::{Reply, RequestKey};
-use akrida_core::wire::{FromWorker, ToWorker};
+use akrida_cluster::coordinator::{Coordinator, Now, Order};
+use akrida_cluster::master::{Master, OrderError, Outcome};
+use akrida_cluster::wire::{FromWorker, ToWorker};
+use akrida_model::ids::{RaftId, WorkerId};
+use akrida_state::ClusterState;
+use akrida_state::command::Command;
+use akrida_state::request::{Reply, RequestKey};
+use akrida_transport::{Attach, Detach, Downlink, Uplink};
 use tokio::sync::oneshot;
 
 use super::actor::{Asker, CoordinatorActor};
 use super::counters;
 use super::log::Told;
 use super::worker_logs::WorkerLogs;
-use crate::link::{Attach, Detach, Downlink, Uplink};
 
 /// An operator's order; answered when it is applied.
 #[derive(Debug, Message)]

@@ -1,4 +1,4 @@
-//! The coordinator: the shell around a master's part (`akrida_core::master`).
+//! The coordinator: the shell around a master's part (`akrida_cluster::master`).
 //!
 //! - [`log`]: the interface of a replicated log; [`LocalLog`] is that of a group of one
 //! - [`messages`]: messages from other parts of the process
@@ -19,8 +19,9 @@ mod sessions;
 mod view_maker;
 mod worker_logs;
 
+pub use akrida_cluster::master::{OrderError, Outcome};
+
 pub use actor::{CoordinatorActor, OpenLog};
-pub use akrida_core::master::{OrderError, Outcome};
 pub use local_log::LocalLog;
 pub use no_log::NoLog;
 pub use published::{PlacedView, PlacedViewReceiver, Published, ViewReceiver};

@@ -1,6 +1,6 @@
 //! Stands in for a log that could not be opened, until the process ends for that reason.
 
-use akrida_core::ids::{LogIndex, ProposalId};
+use akrida_model::ids::{LogIndex, ProposalId};
 use bytes::Bytes;
 
 use super::log::ReplicatedLog;

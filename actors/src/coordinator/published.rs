@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_core::ids::{LogIndex, RunId};
-use akrida_core::limits;
-use akrida_core::scenario::bundle::Bundle;
-use akrida_core::state::ClusterState;
-use akrida_core::state::access::Access;
-use akrida_core::state::member::Member;
-use akrida_core::state::run::{Run, RunPhase};
-use akrida_core::view::RunView;
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{LogIndex, RunId};
+use akrida_model::limits;
+use akrida_state::ClusterState;
+use akrida_state::access::Access;
+use akrida_state::member::Member;
+use akrida_state::run::{Run, RunPhase};
+use akrida_state::view::RunView;
 use tokio::sync::watch;
 use tokio::sync::watch::error::RecvError;
 

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use actix::Recipient;
-use akrida_core::ids::{Incarnation, WorkerId};
-
-use crate::link::{Attach, Detach, Downlink};
+use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_transport::{Attach, Detach, Downlink};
 
 /// The links of all lives of all workers; of each life the one that came last if there are several. Two processes may say
 /// that they are the same worker: they are different lives.

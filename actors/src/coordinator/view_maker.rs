@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
-use akrida_core::ids::LogIndex;
-use akrida_core::state::run::Run;
-use akrida_core::view::RunView;
+use akrida_model::ids::LogIndex;
+use akrida_state::run::Run;
+use akrida_state::view::RunView;
 use tokio::sync::watch;
 
 use super::published::{PlacedView, PlacedViewReceiver, ViewReceiver};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_core::ids::WorkerId;
-use akrida_core::limits;
+use akrida_model::ids::WorkerId;
+use akrida_model::limits;
 
 /// The last lines of the log of each worker, oldest first. They are for people who look on, and are not replicated: a new
 /// leader is told anew.

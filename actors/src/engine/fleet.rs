@@ -4,13 +4,13 @@ use std::fmt;
 use std::future::ready;
 use std::sync::Arc;
 
-use akrida_core::data::ranges::RowRange;
-use akrida_core::ids::UserIndex;
-use akrida_core::plan::arrivals::ArrivalPlan;
-use akrida_core::plan::slots::SlotSet;
-use akrida_core::scenario::model::Scenario;
-use akrida_core::wire::Assignment;
-use akrida_core::worker::Sealed;
+use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
 
 use super::RunLinks;

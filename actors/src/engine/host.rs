@@ -4,9 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 
 use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
-use akrida_core::ids::UserIndex;
-use akrida_core::limits;
-use akrida_core::worker::open_load::OpenLoad;
+use akrida_cluster::worker::open_load::OpenLoad;
+use akrida_model::ids::UserIndex;
+use akrida_model::limits;
 
 use super::alarm::Alarm;
 use super::waiting::Waiting;

@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use actix::fut::{ActorFutureExt, WrapFuture};
 use actix::{AsyncContext, Context};
-use akrida_core::limits;
-use akrida_core::plan::arrivals::{Arrival, LatePolicy};
-use akrida_core::worker::open_load::OpenLoad;
+use akrida_cluster::worker::open_load::OpenLoad;
+use akrida_model::limits;
+use akrida_model::plan::arrivals::{Arrival, LatePolicy};
 
 use super::host::UserHost;
 use crate::user::context::UserSpec;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use actix::{Context, Handler, Message, ResponseFuture};
-use akrida_core::ids::UserIndex;
-use akrida_core::limits;
-use akrida_core::plan::arrivals::ArrivalPlan;
-use akrida_core::plan::slots::SlotSet;
+use akrida_model::ids::UserIndex;
+use akrida_model::limits;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::slots::SlotSet;
 
 use super::host::UserHost;
 use crate::clock::PlanClock;

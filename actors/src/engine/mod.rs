@@ -25,9 +25,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
-use akrida_core::data::Feeder;
-use akrida_core::wire::Assignment;
-use akrida_core::worker::open_load::{OpenLoad, Place};
+use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::open_load::{OpenLoad, Place};
+use akrida_scenario::data::Feeder;
 use futures_util::future::{LocalBoxFuture, join_all};
 use tokio::sync::oneshot;
 

@@ -3,12 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_core::scenario::bundle::Bundle;
-use akrida_core::scenario::model::Scenario;
-use akrida_core::wire::Assignment;
+use akrida_cluster::wire::Assignment;
+use akrida_http::HttpOptions;
+use akrida_model::bundle::Bundle;
+use akrida_scenario::model::Scenario;
 
 use super::fleet::Guests;
-use crate::http::HttpOptions;
 use crate::user::native::registry::NativeUsers;
 
 /// What an engine runs, and on how many arbiters.

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, Message};
-use akrida_core::data::ranges::RowRange;
-use akrida_core::ids::UserIndex;
-use akrida_core::plan::arrivals::ArrivalPlan;
-use akrida_core::plan::mixed;
-use akrida_core::plan::slots::SlotSet;
-use akrida_core::stats::measurements::Measurements;
-use akrida_core::worker::Sealed;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::mixed;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::measurements::Measurements;
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::fleet::{Fleet, Taken};

@@ -1,7 +1,7 @@
 //! The stats collector: drains what the users of its arbiter recorded.
 
 use actix::{Actor, Context, Handler, Message, MessageResult};
-use akrida_core::stats::measurements::Measurements;
+use akrida_model::stats::measurements::Measurements;
 
 use super::cpu::ThreadCpu;
 use crate::user::context::SharedContext;

@@ -1,8 +1,8 @@
 //! Keeps track of who waits for users of an arbiter to end.
 
 use actix::ResponseFuture;
-use akrida_core::ids::UserIndex;
-use akrida_core::plan::slots::SlotSet;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::slots::SlotSet;
 use tokio::sync::oneshot;
 
 /// Those who wait for users of one arbiter to end.

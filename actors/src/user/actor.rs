@@ -10,8 +10,8 @@ use actix::fut::wrap_future;
 use actix::{
     Actor, ActorContext as _, ActorFutureExt as _, Addr, AsyncContext as _, Context, Handler, Message, Recipient,
 };
-use akrida_core::ids::UserIndex;
-use akrida_core::limits;
+use akrida_model::ids::UserIndex;
+use akrida_model::limits;
 use futures_util::FutureExt as _;
 
 use super::context::{SharedContext, StopMode, UserSpec};

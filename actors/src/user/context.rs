@@ -5,10 +5,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_core::data::Feeder;
-use akrida_core::ids::UserIndex;
-use akrida_core::scenario::model::Scenario;
-use akrida_core::stats::recorder::Recorder;
+use akrida_http::HttpOptions;
+use akrida_http::observe::{Event, Observer};
+use akrida_model::ids::UserIndex;
+use akrida_model::stats::recorder::Recorder;
+use akrida_scenario::data::Feeder;
+use akrida_scenario::model::Scenario;
 
 use super::desk::ArrivalDesk;
 use super::feeders::source::OwnLeases;
@@ -16,8 +18,6 @@ use super::feeders::{DrawPlace, RunFeeders};
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
 use crate::clock::{ArbiterClock, PlanClock};
-use crate::http::HttpOptions;
-use crate::observe::{Event, Observer};
 
 /// Shared by the users of one arbiter and the stats collector that drains the recorder. Single-threaded: no locks.
 #[derive(Debug)]

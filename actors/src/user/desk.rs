@@ -9,9 +9,9 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-use akrida_core::ids::UserIndex;
-use akrida_core::plan::arrivals::Arrival;
-use akrida_core::worker::backlog::{Backlog, class_in_need, furthest_behind};
+use akrida_cluster::worker::backlog::{Backlog, class_in_need, furthest_behind};
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::arrivals::Arrival;
 
 /// Idle users and waiting arrivals, per class.
 #[derive(Debug)]
@@ -235,7 +235,7 @@ impl Drop for Sitting<'_> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_core::limits;
+    use akrida_model::limits;
     use futures_util::FutureExt;
 
     use super::*;

@@ -1,8 +1,8 @@
 //! The end of a run that has nothing left to do.
 
 use actix::{Message, Recipient};
-use akrida_core::ids::RunId;
-use akrida_core::state::command::StopReason;
+use akrida_model::ids::RunId;
+use akrida_state::command::StopReason;
 
 /// Nothing is left for the users of a run to do, and it is to end. Sent once in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use akrida_core::scenario::plain_function::{PlainFunction, Prepare, Write};
+use akrida_scenario::plain_function::{PlainFunction, Prepare, Write};
 use fastrand::Rng;
 use jiff::Timestamp;
 use jiff::fmt::strtime;
@@ -145,7 +145,7 @@ fn date(at_ms: i64, format: &str) -> Result<String, Error> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_core::scenario::template::Templates;
+    use akrida_scenario::template::Templates;
     use minijinja::context;
 
     use super::*;

@@ -3,22 +3,22 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_core::limits;
-use akrida_core::scenario::connection::ConnectionRules;
-use akrida_core::scenario::model::{
+use akrida_http::connect::Network;
+use akrida_http::target::Target;
+use akrida_model::limits;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::{EndpointId, Recorder};
+use akrida_scenario::connection::ConnectionRules;
+use akrida_scenario::model::{
     Iterations, RequestDefaults, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };
-use akrida_core::scenario::template::{Condition, Template, Templates};
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::{EndpointId, Recorder};
+use akrida_scenario::template::{Condition, Template, Templates};
 
 use super::context::ArbiterContext;
 use super::native::names::NativeNames;
 use super::request_program::RequestProgram;
 use super::tasks::WeightTable;
 use super::websocket_program::WebSocketProgram;
-use crate::http::connect::Network;
-use crate::http::target::Target;
 
 /// What cannot work in a scenario, although its file is well formed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -247,7 +247,7 @@ impl Compiler<'_> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_core::scenario::{Format, Source, load};
+    use akrida_scenario::{Format, Source, load};
 
     use super::super::functions::register;
     use super::*;

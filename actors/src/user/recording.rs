@@ -3,18 +3,18 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use akrida_core::limits;
-use akrida_core::stats::recorder::{EndpointId, Phases, Sample};
+use akrida_http::client::Outcome;
+use akrida_http::error::{GeneratorFault, HttpError};
+use akrida_http::meter::Meter;
+use akrida_http::observe::Event;
+use akrida_http::request::Outgoing;
+use akrida_http::websocket::WebSocket;
+use akrida_model::limits;
+use akrida_model::stats::recorder::{EndpointId, Phases, Sample};
 
 use super::context::SharedContext;
 use super::runner::{Flow, Runner};
 use super::stop::{Phase, StopSignal};
-use crate::http::client::Outcome;
-use crate::http::error::{GeneratorFault, HttpError};
-use crate::http::meter::Meter;
-use crate::http::request::Outgoing;
-use crate::http::websocket::WebSocket;
-use crate::observe::Event;
 
 /// What the statistics say of a group whose steps failed.
 const GROUP_FAILURE: &str = "a step in the group failed";

@@ -3,22 +3,22 @@
 use std::borrow::Cow;
 use std::rc::Rc;
 
-use akrida_core::scenario::body::ParsedBody;
-use akrida_core::scenario::check::Check;
-use akrida_core::scenario::extract::Extract;
-use akrida_core::scenario::render::Renderer;
-use akrida_core::scenario::response::ResponseView;
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::EndpointId;
+use akrida_http::client::Outcome;
+use akrida_http::observe::{Event, Observer};
+use akrida_http::request::Outgoing;
+use akrida_http::response::Response;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::body::ParsedBody;
+use akrida_scenario::check::Check;
+use akrida_scenario::extract::Extract;
+use akrida_scenario::render::Renderer;
+use akrida_scenario::response::ResponseView;
 use minijinja::Value;
 use minijinja::value::Serde;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use super::runner::{Flow, Runner};
-use crate::http::client::Outcome;
-use crate::http::request::Outgoing;
-use crate::http::response::Response;
-use crate::observe::{Event, Observer};
 
 /// The status that asks for credentials.
 const UNAUTHORIZED: u16 = 401;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_core::scenario::model::{Body, Part, PartContent};
-use akrida_core::scenario::render::Renderer;
+use akrida_scenario::model::{Body, Part, PartContent};
+use akrida_scenario::render::Renderer;
 use bytes::Bytes;
 
 use super::request_program::{encoded_pairs, is_literal, text, value_is_literal};

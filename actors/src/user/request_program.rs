@@ -6,14 +6,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix_http::header::{ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
-use akrida_core::scenario::check::{Check, HeaderExpectation, JsonExpectation};
-use akrida_core::scenario::extract::{Extract, ExtractFrom};
-use akrida_core::scenario::hosts::url_without_login;
-use akrida_core::scenario::model::{Auth, Body, Request, RequestDefaults, ValueTemplate};
-use akrida_core::scenario::render::Renderer;
-use akrida_core::scenario::template::Template;
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::EndpointId;
+use akrida_http::request::Outgoing;
+use akrida_http::target::Target;
+use akrida_http::{HeaderName, HeaderValue, Method};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_model::url_credentials::url_without_login;
+use akrida_scenario::check::{Check, HeaderExpectation, JsonExpectation};
+use akrida_scenario::extract::{Extract, ExtractFrom};
+use akrida_scenario::model::{Auth, Body, Request, RequestDefaults, ValueTemplate};
+use akrida_scenario::render::Renderer;
+use akrida_scenario::template::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
@@ -22,9 +25,6 @@ use url::form_urlencoded;
 
 use super::program::Compiler;
 use super::request_body::{body_is_literal, content_type, rendered};
-use crate::http::request::Outgoing;
-use crate::http::target::Target;
-use crate::http::{self, HeaderName, HeaderValue, Method};
 
 /// A compiled request.
 #[derive(Debug)]
@@ -252,7 +252,7 @@ pub(super) fn completed(
         headers.push((AUTHORIZATION, credentials.clone()));
     }
     if !has(&headers, &USER_AGENT) {
-        headers.push((USER_AGENT, HeaderValue::from_static(http::USER_AGENT)));
+        headers.push((USER_AGENT, HeaderValue::from_static(akrida_http::USER_AGENT)));
     }
     if !has(&headers, &ACCEPT_ENCODING) {
         // As browsers and Locust's users do, so that the target has the same work. Other codings are not undone for checks.

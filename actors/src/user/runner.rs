@@ -5,8 +5,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_core::plan::arrivals::Arrival;
-use akrida_core::scenario::model::{Iterations, WaitTime};
+use akrida_http::client::Client;
+use akrida_http::observe::Event;
+use akrida_model::plan::arrivals::Arrival;
+use akrida_scenario::model::{Iterations, WaitTime};
 use tokio::time::Instant;
 
 use super::context::{SharedContext, StopMode, UserSpec};
@@ -18,8 +20,6 @@ use super::session::Session;
 use super::stop::{Phase, StopSignal};
 use super::tasks::Picks;
 use super::wait;
-use crate::http::client::Client;
-use crate::observe::Event;
 
 /// How steps ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

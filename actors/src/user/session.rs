@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use akrida_core::plan::mixed::finalised;
-use akrida_core::scenario::render::Renderer;
-use akrida_core::scenario::template::Templates;
+use akrida_http::client::Client;
+use akrida_model::plan::mixed::finalised;
+use akrida_scenario::render::Renderer;
+use akrida_scenario::template::Templates;
 use fastrand::Rng;
 use minijinja::Value;
 
 use super::context::UserSpec;
 use super::functions::with_random;
 use super::variables::Variables;
-use crate::http::client::Client;
 
 /// The state of one user.
 pub(super) struct Session {
@@ -74,12 +74,12 @@ fn mixed(seed: u64, index: u64) -> u64 {
 mod tests {
     use std::rc::Rc;
 
-    use akrida_core::ids::UserIndex;
+    use akrida_http::HttpOptions;
+    use akrida_http::connect::Network;
+    use akrida_model::ids::UserIndex;
 
     use super::super::functions::register;
     use super::*;
-    use crate::http::HttpOptions;
-    use crate::http::connect::Network;
 
     fn session(index: u64) -> Session {
         let spec = UserSpec { index: UserIndex(index), class: 0, intended_start_us: 0 };

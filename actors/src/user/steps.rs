@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use akrida_core::scenario::model::ValueTemplate;
-use akrida_core::scenario::template::{Condition, Template};
-use akrida_core::stats::recorder::EndpointId;
+use akrida_http::observe::Event;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::model::ValueTemplate;
+use akrida_scenario::template::{Condition, Template};
 use minijinja::Value;
 use minijinja::value::Serde;
 
 use super::program::{Action, Times, repetitions};
 use super::runner::{Flow, Runner};
-use crate::observe::Event;
 
 /// The variable that counts the rounds of a loop.
 pub(super) const LOOP_INDEX: &str = "loop_index";

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use akrida_core::limits;
+use akrida_model::limits;
 use tokio::time::{Instant, Sleep};
 
 use super::context::StopMode;

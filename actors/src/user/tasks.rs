@@ -1,6 +1,6 @@
 //! Picks the next task, as a pure function of weights and a number drawn elsewhere.
 
-use akrida_core::scenario::model::TaskOrder;
+use akrida_scenario::model::TaskOrder;
 
 /// Weights of tasks, summed up: the task of position `p` is the first whose end is beyond it.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use akrida_core::ids::UserIndex;
+use akrida_model::ids::UserIndex;
 use minijinja::Value;
 use minijinja::value::{Enumerator, Object};
 

@@ -4,13 +4,13 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use akrida_core::ids::UserIndex;
+use akrida_http::observe::Event;
+use akrida_model::ids::UserIndex;
 
 use super::context::{SharedContext, StopMode, UserSpec};
 use super::program::{ClassProgram, Program, SetProgram, TaskProgram};
 use super::runner::{Flow, Runner};
 use super::stop::{Phase, StopSignal};
-use crate::observe::Event;
 
 /// Lives as one user of a class, an index into the scenario's classes. With a run time it lives as in a run of that
 /// length, without one it runs `on_start`, each task that has a weight once, in the order of the file and without pauses

@@ -4,13 +4,16 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use akrida_core::limits;
-use akrida_core::scenario::body::ParsedBody;
-use akrida_core::scenario::render::Renderer;
-use akrida_core::scenario::response::{Headers, ResponseView};
-use akrida_core::scenario::template::Condition;
-use akrida_core::scenario::websocket::bytes_of;
-use akrida_core::stats::recorder::{EndpointId, Phases};
+use akrida_http::error::HttpError;
+use akrida_http::observe::Event;
+use akrida_http::websocket::{Message, MessageKind, WebSocket};
+use akrida_model::limits;
+use akrida_model::stats::recorder::{EndpointId, Phases};
+use akrida_scenario::body::ParsedBody;
+use akrida_scenario::render::Renderer;
+use akrida_scenario::response::{Headers, ResponseView};
+use akrida_scenario::template::Condition;
+use akrida_scenario::websocket::bytes_of;
 use minijinja::Value;
 
 use super::program::Action;
@@ -18,9 +21,6 @@ use super::recording::{Exchanged, InFlight};
 use super::runner::{Flow, Runner};
 use super::steps::LOOP_INDEX;
 use super::websocket_program::{ExpectProgram, Said, SocketAction, WebSocketProgram};
-use crate::http::error::HttpError;
-use crate::http::websocket::{Message, MessageKind, WebSocket};
-use crate::observe::Event;
 
 /// A conversation under way.
 struct Conversation {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use akrida_core::scenario::check::Check;
-use akrida_core::scenario::extract::Extract;
-use akrida_core::scenario::model::ValueTemplate;
-use akrida_core::scenario::template::{Condition, Template};
-use akrida_core::scenario::websocket::{Expectation, METHOD, WebSocket, WebSocketStep};
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::EndpointId;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::check::Check;
+use akrida_scenario::extract::Extract;
+use akrida_scenario::model::ValueTemplate;
+use akrida_scenario::template::{Condition, Template};
+use akrida_scenario::websocket::{Expectation, METHOD, WebSocket, WebSocketStep};
 
 use super::program::{Action, Compiler, Times};
 use super::request_program::{EndpointSource, RequestProgram};

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
-use akrida_core::ids::{Incarnation, RunId, WorkerId};
-use akrida_core::limits;
-use akrida_core::state::worker::WorkerProfile;
-use akrida_core::wire::{Assignment, FromWorker, Vitals};
-use akrida_core::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_cluster::wire::{Assignment, FromWorker};
+use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::limits;
+use akrida_os::memory;
+use akrida_state::worker::{Vitals, WorkerProfile};
 use tokio::sync::{oneshot, watch};
 
 use super::load::{Done, Load};
@@ -18,7 +19,6 @@ use super::measured::Measured;
 use super::orders::WorkerEnd;
 use super::sight::WorkerSight;
 use crate::engine::{Engine, EngineOptions, RunLinks};
-use crate::memory;
 use crate::user::permit::SendPermit;
 
 /// Runs users for a leader, whichever of the masters that is.
@@ -187,7 +187,7 @@ impl WorkerActor {
             Output::Abandon { run, lost_deltas } => self.abandon(run, lost_deltas, context),
             Output::Retired { lost_deltas } => self.end_with(WorkerEnd::Retired { lost_deltas }, context),
             Output::PutOff { reason } => self.log_put_off(reason),
-            Output::Die => crate::die("a drill"),
+            Output::Die => akrida_os::die("a drill"),
             Output::Rejected { reason } => {
                 tracing::error!(%reason, "this worker cannot go on");
                 self.end_with(WorkerEnd::Rejected { reason }, context);

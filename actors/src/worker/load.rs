@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use akrida_core::ids::{RunId, UserIndex};
-use akrida_core::limits;
-use akrida_core::plan::arrivals::ArrivalPlan;
-use akrida_core::plan::slots::SlotSet;
-use akrida_core::worker::open_load::{handover_us, served_from_us};
-use akrida_core::worker::{Sealed, UserStart};
+use akrida_cluster::worker::open_load::{handover_us, served_from_us};
+use akrida_cluster::worker::{Sealed, UserStart};
+use akrida_model::ids::{RunId, UserIndex};
+use akrida_model::limits;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::slots::SlotSet;
 use futures_util::future::LocalBoxFuture;
 
 use crate::clock::PlanClock;
@@ -100,7 +100,7 @@ impl Load {
         self.users.memory_bytes()
     }
 
-    pub(super) fn give_rows(&self, feeder: u32, rows: &[akrida_core::data::ranges::RowRange]) {
+    pub(super) fn give_rows(&self, feeder: u32, rows: &[akrida_model::rows::ranges::RowRange]) {
         self.users.give_rows(feeder, rows);
     }
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_core::limits;
-use akrida_core::wire::FromWorker;
+use akrida_cluster::wire::FromWorker;
+use akrida_model::limits;
 
 /// Gives the last lines of the log of this process, oldest first.
 pub type ReadLog = fn() -> Vec<String>;

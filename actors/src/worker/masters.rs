@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use actix::Recipient;
-use akrida_core::ids::{Incarnation, WorkerId};
-use akrida_core::wire::FromWorker;
-use akrida_core::worker::Input;
-use akrida_core::worker::leader::Leader;
-
-use crate::link::{Downlink, Heard, LinkEvent, LinkId, Says, Uplink};
+use akrida_cluster::wire::FromWorker;
+use akrida_cluster::worker::Input;
+use akrida_cluster::worker::leader::Leader;
+use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_transport::{Downlink, Heard, LinkEvent, LinkId, Says, Uplink};
 
 /// The link to a master in the same process.
 pub(super) const LOCAL: LinkId = LinkId(u16::MAX);
@@ -138,8 +137,8 @@ impl Masters {
 #[cfg(test)]
 mod tests {
     use actix::{Actor, Context, Handler};
-    use akrida_core::ids::RunId;
-    use akrida_core::wire::ToWorker;
+    use akrida_cluster::wire::ToWorker;
+    use akrida_model::ids::RunId;
 
     use super::*;
 

@@ -1,9 +1,9 @@
 //! The totals of what a worker has measured since it started, over all runs.
 
-use akrida_core::limits;
-use akrida_core::stats::endpoint::EndpointKind;
-use akrida_core::stats::histogram::Histogram;
-use akrida_core::stats::measurements::Measurements;
+use akrida_model::limits;
+use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::measurements::Measurements;
 
 /// What a worker has measured since it started.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl Measured {
 
 #[cfg(test)]
 mod tests {
-    use akrida_core::stats::endpoint::EndpointKey;
+    use akrida_model::stats::endpoint::EndpointKey;
 
     use super::*;
 

@@ -1,4 +1,4 @@
-//! The worker: the shell around `akrida_core::worker`.
+//! The worker: the shell around `akrida_cluster::worker`.
 //!
 //! - [`WorkerActor`]: gives the core its messages and its time, and carries its decisions to the engine and the leader
 //! - `orders`: messages from other parts of the process

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use actix::{Context, Handler, Message, Recipient, ResponseFuture};
-use akrida_core::worker::{Input, RunEvent};
+use akrida_cluster::worker::{Input, RunEvent};
+use akrida_transport::{Downlink, Heard, LinkEvent, Uplink};
 
 use super::actor::WorkerActor;
 use super::masters::LOCAL;
-use crate::link::{Downlink, Heard, LinkEvent, Uplink};
 use crate::user::exhausted::RunExhausted;
 use crate::user::feeders::source::{AskRows, Demand, RowsAsk};
 

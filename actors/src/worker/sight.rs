@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use actix::{Context, Handler, Message, MessageResult};
-use akrida_core::ids::RunId;
-use akrida_core::wire::Vitals;
+use akrida_model::ids::RunId;
+use akrida_state::worker::Vitals;
 
 use super::actor::WorkerActor;
 use super::measured::Measured;

@@ -12,30 +12,31 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::clock::PlanClock;
-use akrida_actors::http::HttpOptions;
 use akrida_actors::user::actor::{UserActor, UserEnded, start_user};
 use akrida_actors::user::context::{ArbiterContext, SharedContext, UserSpec};
 use akrida_actors::user::functions;
 use akrida_actors::user::native::User;
 use akrida_actors::user::native::registry::NativeUsers;
 use akrida_actors::user::program::Program;
-use akrida_core::ids::{RunId, UserIndex};
-use akrida_core::plan::Plan;
-use akrida_core::plan::classes::ClassShare;
-use akrida_core::plan::rate::SpawnRate;
-use akrida_core::plan::slots::SlotSet;
-use akrida_core::scenario::model::Scenario;
-use akrida_core::scenario::native::{Settings, scenario};
-use akrida_core::scenario::template::RegisterFunctions;
-use akrida_core::scenario::{Format, Source, load_with};
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::measurements::Measurements;
-use akrida_core::wire::Assignment;
+use akrida_cluster::wire::Assignment;
+use akrida_http::HttpOptions;
+use akrida_model::ids::{RunId, UserIndex};
+use akrida_model::plan::Plan;
+use akrida_model::plan::classes::ClassShare;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::Measurements;
+use akrida_scenario::model::Scenario;
+use akrida_scenario::native::{Settings, scenario};
+use akrida_scenario::template::RegisterFunctions;
+use akrida_scenario::{Format, Source, load_with};
 use minijinja::{Environment, Error};
 use socket2::SockRef;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
+#[path = "../../../crates/http/tests/certificates/mod.rs"]
 pub mod tls;
 
 /// What a server does with a request that it has read.
@@ -318,7 +319,7 @@ pub fn assignment() -> Assignment {
 
 /// Requests, failures and exchanges.
 pub fn counts(measured: &Measurements) -> (u64, u64, u64) {
-    let sum = |of: fn(&akrida_core::stats::measurements::EndpointMeasurements) -> u64| {
+    let sum = |of: fn(&akrida_model::stats::measurements::EndpointMeasurements) -> u64| {
         measured.endpoints.values().map(of).sum()
     };
     (sum(|endpoint| endpoint.requests()), sum(|endpoint| endpoint.failures()), measured.http_exchanges)

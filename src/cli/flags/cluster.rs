@@ -3,14 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use akrida_config::base_path;
+use akrida_config::credentials::Credentials;
+use akrida_config::network::{self, HostAndPort};
+use akrida_config::written::{worker_name, worker_tag};
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::span;
-use crate::cli::values;
-use crate::config::base_path;
-use crate::config::credentials::Credentials;
-use crate::config::network::{self, HostAndPort};
-use crate::config::written::{worker_name, worker_tag};
+use crate::cli::{span, values};
 
 /// Masters and workers.
 #[derive(clap::Args, Clone, Debug)]

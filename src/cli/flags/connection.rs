@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use akrida_actors::http::allowed_hosts::AllowedHost;
-use akrida_core::scenario::dns::DnsPolicy;
+use akrida_http::allowed_hosts::AllowedHost;
+use akrida_scenario::dns::DnsPolicy;
 
 /// How long an answer of the name service is used with `--dns ttl`. The system's resolver does not tell the time to
 /// live of a record, so this stands for it.

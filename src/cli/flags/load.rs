@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_core::threshold::Threshold;
+use akrida_model::threshold::Threshold;
 
 use crate::cli::span;
 use crate::cli::values::{self, Autoquit, Processes};

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::config::logging::LoggingOverrides;
-pub use crate::config::logging::{LogFormat, LogLevel};
+use akrida_config::logging::LoggingOverrides;
+pub use akrida_config::logging::{LogFormat, LogLevel};
 
 /// What is logged.
 #[derive(clap::Args, Clone, Debug)]

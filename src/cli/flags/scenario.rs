@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::config::quantity::bytes_of;
+use akrida_config::quantity::bytes_of;
 
 /// Which scenario, and which part of it.
 #[derive(clap::Args, Clone, Debug)]

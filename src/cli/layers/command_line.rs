@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 
+use akrida_run::option_problem::{Origin, Problem};
 use clap::builder::ValueParser;
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -9,7 +10,7 @@ use clap::{Arg, ArgMatches};
 
 use super::{Reading, Setting, SettingValue};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
-use crate::cli::{CliError, Origin, Problem, argument_text, command};
+use crate::cli::{CliError, argument_text, command};
 
 /// Unknown options that are reported; each costs a parse.
 const UNKNOWN_OPTIONS_MAX: usize = 20;

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
+use akrida_run::option_problem::{Origin, Problem};
+
 use super::{Setting, SettingValue};
+use crate::cli::argument_text;
 use crate::cli::flags::removed;
-use crate::cli::{Origin, Problem, argument_text};
 
 /// The strongest setting of each option, by the option's key.
 #[derive(Clone, Debug)]

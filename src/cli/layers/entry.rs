@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use akrida_run::option_problem::{Origin, Problem};
+
 use super::{Reading, Setting, SettingValue, UnknownKey};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
-use crate::cli::{Origin, Problem, values};
+use crate::cli::values;
 
 /// How alike, from 0 to 1, a known key must be to be suggested.
 const SUGGESTION_LIKENESS_MIN: f64 = 0.7;

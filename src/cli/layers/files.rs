@@ -3,11 +3,12 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use akrida_core::limits::CONFIG_BYTES_MAX;
+use akrida_model::limits::CONFIG_BYTES_MAX;
+use akrida_os::file::read_up_to;
+use akrida_run::option_problem::{Origin, Problem};
 
 use super::{Reading, Setting, SettingValue, entry, key_value_file, toml_file};
-use crate::cli::environment::read_up_to;
-use crate::cli::{Environment, Origin, Problem};
+use crate::cli::Environment;
 
 /// A place where a configuration file may lie.
 struct Place {

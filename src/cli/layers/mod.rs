@@ -14,9 +14,10 @@ mod variables;
 
 use std::ffi::OsString;
 
-use super::option_table::OptionSpec;
-use super::{CliError, Environment, Origin, Problem};
+use akrida_run::option_problem::{Origin, Problem};
 
+use super::option_table::OptionSpec;
+use super::{CliError, Environment};
 pub use effective::Effective;
 pub(crate) use effective::with_valid_values;
 pub(in crate::cli) use files::is_cluster_file;

@@ -1,9 +1,9 @@
 //! The section `[tool.locust]` of a TOML file, such as `pyproject.toml`.
 
+use akrida_run::option_problem::Problem;
 use toml_edit::{Document, Item, TableLike, Value};
 
 use super::entry::{Entry, EntryValue};
-use crate::cli::Problem;
 
 /// Reads the section of `text`, the content of the file `name`; `None` if there is no such section.
 ///

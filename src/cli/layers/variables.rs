@@ -5,9 +5,11 @@
 
 use std::ffi::OsStr;
 
+use akrida_run::option_problem::{Origin, Problem};
+
 use super::{Reading, Setting, SettingValue};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
-use crate::cli::{Environment, Origin, Problem, values};
+use crate::cli::{Environment, values};
 
 /// Reads the variables. An empty one counts as not set.
 pub(super) fn read(environment: &Environment) -> Reading {

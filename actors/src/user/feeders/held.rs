@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use akrida_core::data::row::Row;
+use akrida_scenario::data::row::Row;
 
 use super::super::context::SharedContext;
 use super::super::runner::{Flow, Runner};

@@ -12,8 +12,8 @@ pub mod unique;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use akrida_core::data::ranges::RowRange;
-use akrida_core::data::{Feeder, OnExhausted, Per, Pick, pick};
+use akrida_model::rows::ranges::RowRange;
+use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, pick};
 use fastrand::Rng;
 
 use super::exhausted::ExhaustedNotice;

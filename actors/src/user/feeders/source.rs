@@ -4,10 +4,10 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actix::{Message, Recipient};
-use akrida_core::data::leases::{NotLeased, RowLeases};
-use akrida_core::data::ranges::RowRange;
-use akrida_core::data::{Feeder, OnExhausted, Pick};
-use akrida_core::ids::{RunId, WorkerId};
+use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::rows::leases::{NotLeased, RowLeases};
+use akrida_model::rows::ranges::RowRange;
+use akrida_scenario::data::{Feeder, OnExhausted, Pick};
 
 use super::unique::UniqueRows;
 

@@ -8,11 +8,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use akrida_core::data::leases::LeasedRows;
-use akrida_core::data::ranges::RowRange;
-use akrida_core::data::{Feeder, OnExhausted, Per};
-use akrida_core::limits;
-use akrida_core::state::command::StopReason;
+use akrida_model::limits;
+use akrida_model::rows::leases::LeasedRows;
+use akrida_model::rows::ranges::RowRange;
+use akrida_scenario::data::{Feeder, OnExhausted, Per};
+use akrida_state::command::StopReason;
 use tokio::sync::Notify;
 
 use super::source::{Demand, RowSource};

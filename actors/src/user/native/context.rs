@@ -6,8 +6,10 @@ use std::future::{Future, pending};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::{self, EndpointId, Phases};
+use akrida_http::observe::Event;
+use akrida_http::target::Target;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::{self, EndpointId, Phases};
 use fastrand::Rng;
 
 use super::UserContext;
@@ -15,8 +17,6 @@ use super::error::{Reason, TaskError, TaskResult};
 use super::http::Http;
 use super::names::NativeNames;
 use super::sample::{ClientError, Content, Sample, judged};
-use crate::http::target::Target;
-use crate::observe::Event;
 use crate::user::recording::InFlight;
 use crate::user::runner::Flow;
 use crate::user::stop::Phase;

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_core::scenario::model::{TaskOrder, WaitTime};
-use akrida_core::scenario::native::{NativeClass, NativeTask};
+use akrida_scenario::model::{TaskOrder, WaitTime};
+use akrida_scenario::native::{NativeClass, NativeTask};
 
 use super::error::TaskResult;
 use super::registry::{ClassCode, CodeOf, TaskCode};

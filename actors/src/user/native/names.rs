@@ -5,12 +5,12 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_core::limits;
-use akrida_core::stats::endpoint::EndpointKey;
-use akrida_core::stats::recorder::{EndpointId, Recorder};
+use akrida_http::target::Target;
+use akrida_model::limits;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::{EndpointId, Recorder};
 
 use super::super::request_program::is_absolute;
-use crate::http::target::Target;
 
 /// The names that are known. Those beyond the bound are looked up anew each time.
 #[derive(Debug)]

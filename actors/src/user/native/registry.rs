@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_core::scenario::native::NativeClass;
+use akrida_scenario::native::NativeClass;
 use futures_util::future::LocalBoxFuture;
 
 use super::error::TaskResult;

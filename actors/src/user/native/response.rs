@@ -3,17 +3,15 @@
 use std::str::Utf8Error;
 use std::time::Duration;
 
-use akrida_core::scenario::body::without_mark;
-use akrida_core::scenario::response::Headers as _;
+use akrida_scenario::body::without_mark;
+use akrida_scenario::response::Headers as _;
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
-
-use crate::http;
 
 /// A response that was read to its end.
 #[derive(Debug)]
 pub struct Response {
-    pub(super) received: http::response::Response,
+    pub(super) received: akrida_http::response::Response,
     pub(super) elapsed: Duration,
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::future::pending;
 
-use akrida_core::data::row::Row;
+use akrida_scenario::data::row::Row;
 use serde::de::DeserializeOwned;
 
 use super::UserContext;

@@ -4,13 +4,13 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_core::limits;
+use akrida_http::observe::Event;
+use akrida_model::limits;
 
 use super::super::program::ClassProgram;
 use super::super::runner::{Flow, Runner};
 use super::super::stop::Phase;
 use super::error::{Reason, TaskError};
-use crate::observe::Event;
 
 impl Runner {
     /// Starts the user; if it is code that fails, again and again until it succeeds.

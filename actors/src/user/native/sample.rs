@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::error::Error;
 use std::time::Duration;
 
+use akrida_http::error::{GeneratorFault, HttpError};
 use bytes::Bytes;
 
 use super::error::text_of;
-use crate::http::error::{GeneratorFault, HttpError};
 
 /// A request that was measured elsewhere, for [`UserContext::record`](super::UserContext::record).
 #[derive(Clone, Debug)]

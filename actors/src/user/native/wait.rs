@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_core::scenario::model::WaitTime;
+use akrida_scenario::model::WaitTime;
 
 /// Always the same pause.
 #[must_use]

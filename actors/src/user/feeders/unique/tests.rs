@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use akrida_core::data::{Pick, csv};
+use akrida_scenario::data::{Pick, csv};
 use futures_util::FutureExt as _;
 
 use super::super::source::OwnLeases;

@@ -1,0 +1,164 @@
+//! Logins, sessions, API tokens and the audit over HTTP.
+
+use akrida_state::access::{ApiToken, Role, Session};
+use akrida_state::audit::Audited;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::openapi::of_core;
+
+/// Signs somebody in.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Login {
+    /// The name.
+    pub user: String,
+    /// The password.
+    pub password: String,
+}
+
+/// Who makes a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Identity {
+    /// The name of a person, `token:` and that of an API token, or `anonymous` as long as nobody has to sign in.
+    pub name: String,
+    /// What they may do.
+    #[schema(schema_with = of_core::role)]
+    pub role: Role,
+    /// Whether people have to sign in, and so can sign out.
+    pub may_sign_out: bool,
+}
+
+impl Identity {
+    /// Somebody who has signed in.
+    #[must_use]
+    pub fn of(name: &str, role: Role) -> Self {
+        Self { name: name.to_owned(), role, may_sign_out: true }
+    }
+}
+
+/// Makes an API token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MakeToken {
+    /// Its name; no other token has it.
+    pub name: String,
+    /// What it may do.
+    #[schema(schema_with = of_core::role)]
+    pub role: Role,
+    /// How many days it lives; for ever if it is left out.
+    #[serde(default)]
+    pub days: Option<u32>,
+}
+
+/// A new API token. It is told this once.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MadeToken {
+    /// Its name.
+    pub name: String,
+    /// The token itself.
+    pub token: String,
+}
+
+/// Names an API token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NamedToken {
+    /// Its name.
+    pub name: String,
+}
+
+/// Names a person.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NamedUser {
+    /// The name with which they sign in.
+    pub user: String,
+}
+
+/// An API token in a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TokenListed {
+    /// Its name.
+    pub name: String,
+    /// What it may do.
+    #[schema(schema_with = of_core::role)]
+    pub role: Role,
+    /// Who made it.
+    pub made_by: String,
+    /// When, in milliseconds since the Unix epoch.
+    pub made_unix_ms: u64,
+    /// When it ends; never if `None`.
+    pub expires_unix_ms: Option<u64>,
+}
+
+impl TokenListed {
+    /// A token as it is listed.
+    #[must_use]
+    pub fn of(name: &str, token: &ApiToken) -> Self {
+        Self {
+            name: name.to_owned(),
+            role: token.role,
+            made_by: token.made_by.to_string(),
+            made_unix_ms: token.made_ms,
+            expires_unix_ms: token.expires_ms,
+        }
+    }
+}
+
+/// Somebody who is signed in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SessionListed {
+    /// Who.
+    pub user: String,
+    /// From which address.
+    pub from: String,
+    /// Since when, in milliseconds since the Unix epoch.
+    pub since_unix_ms: u64,
+    /// When it was last used, to some minutes.
+    pub used_unix_ms: u64,
+}
+
+impl SessionListed {
+    /// A session as it is listed.
+    #[must_use]
+    pub fn of(session: &Session) -> Self {
+        Self {
+            user: session.user.to_string(),
+            from: session.from.to_string(),
+            since_unix_ms: session.since_ms,
+            used_unix_ms: session.used_ms,
+        }
+    }
+}
+
+/// Something that was done, or refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditListed {
+    /// Its number: 1 for the first one ever.
+    pub number: u64,
+    /// When, in milliseconds since the Unix epoch.
+    pub unix_ms: u64,
+    /// Who.
+    pub who: String,
+    /// From which address.
+    pub from: String,
+    /// What.
+    pub what: String,
+    /// What exactly, such as the run; may be empty.
+    pub detail: String,
+    /// Why it was refused; `None` if it was done.
+    pub refusal: Option<String>,
+}
+
+impl AuditListed {
+    /// An action as it is listed.
+    #[must_use]
+    pub fn of(audited: &Audited) -> Self {
+        Self {
+            number: audited.number,
+            unix_ms: audited.time_ms,
+            who: audited.author.who.to_string(),
+            from: audited.author.from.to_string(),
+            what: audited.author.what.to_string(),
+            detail: audited.detail.to_string(),
+            refusal: audited.refusal.as_deref().map(str::to_owned),
+        }
+    }
+}

@@ -1,0 +1,235 @@
+//! The masters that a client asks: their URLs, the certificates to trust, and the login.
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use akrida_model::limits;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use rustls::ClientConfig;
+
+use crate::WEB_PORT;
+
+/// The URL of a master's web port, with the certificates to trust and the login to use there.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MasterUrl {
+    host: String,
+    port: u16,
+    is_https: bool,
+    trust: Option<Trust>,
+    authorization: Option<Authorization>,
+}
+
+/// Which certificates are believed to be those of masters.
+#[derive(Clone)]
+pub struct Trust(pub Arc<ClientConfig>);
+
+impl fmt::Debug for Trust {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Trust")
+    }
+}
+
+impl PartialEq for Trust {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for Trust {}
+
+/// What a client signs in with: the value of the header `Authorization`. It is not printed by mistake.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Authorization(Arc<str>);
+
+impl fmt::Debug for Authorization {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("***")
+    }
+}
+
+impl Authorization {
+    /// An API token.
+    ///
+    /// # Errors
+    /// When it cannot be one, without the text.
+    pub fn of_token(token: &str) -> Result<Self, String> {
+        if token.is_empty() || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err("this is no API token; allowed: visible ASCII characters".to_owned());
+        }
+        Ok(Self(format!("Bearer {token}").into()))
+    }
+
+    /// A name and a password.
+    ///
+    /// # Errors
+    /// When they are not, without the text.
+    pub fn of_login(text: &str) -> Result<Self, String> {
+        match text.split_once(':') {
+            Some((user, password)) if !user.is_empty() && !password.is_empty() => {
+                Ok(Self(format!("Basic {}", BASE64_STANDARD.encode(text)).into()))
+            }
+            _ => Err("this is not a user and a password, expected `user:password`".to_owned()),
+        }
+    }
+
+    /// The value of the header.
+    #[must_use]
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+}
+
+impl MasterUrl {
+    /// What to sign in with, if anything.
+    #[must_use]
+    pub fn authorization(&self) -> Option<&Authorization> {
+        self.authorization.as_ref()
+    }
+
+    /// The same master with this to sign in with, unless its address says something else.
+    #[must_use]
+    pub fn or_with(mut self, authorization: Option<&Authorization>) -> Self {
+        self.authorization = self.authorization.or_else(|| authorization.cloned());
+        self
+    }
+
+    /// Whether it speaks HTTPS.
+    #[must_use]
+    pub fn is_https(&self) -> bool {
+        self.is_https
+    }
+
+    /// The same master, which speaks HTTPS with one of these certificates.
+    #[must_use]
+    pub fn with_trust(self, trust: Trust) -> Self {
+        Self { is_https: true, trust: Some(trust), ..self }
+    }
+
+    /// Which certificates it may have.
+    #[must_use]
+    pub fn trust(&self) -> Option<&Trust> {
+        self.trust.as_ref()
+    }
+
+    /// The URL of a path, which begins with `/`, on this master.
+    #[must_use]
+    pub fn url(&self, path: &str) -> String {
+        format!("{}://{self}{path}", if self.is_https { "https" } else { "http" })
+    }
+}
+
+impl FromStr for MasterUrl {
+    type Err = String;
+
+    /// Reads `host`, `host:port`, `http://host:port` or `https://host:port`; an IPv6 address with a port is in brackets. A name
+    /// and a password may stand before the host, as in `ann:secret@host`.
+    fn from_str(text: &str) -> Result<Self, String> {
+        // What stands before the last @ is secret.
+        let (scheme, rest) = text.split_once("://").map_or(("", text), |(scheme, rest)| (scheme, rest));
+        let (login, place) = rest.rsplit_once('@').map_or((None, rest), |(login, place)| (Some(login), place));
+        let authorization = login.map(Authorization::of_login).transpose()?;
+        let text = if scheme.is_empty() { place.to_owned() } else { format!("{scheme}://{place}") };
+        let text = text.as_str();
+        let wrong = || format!("\"{text}\" is not a master; allowed: HOST or HOST:PORT, such as m1:{WEB_PORT}");
+        let is_https = scheme == "https";
+        let place = text.strip_prefix(if is_https { "https://" } else { "http://" }).unwrap_or(text);
+        let place = place.strip_suffix('/').unwrap_or(place);
+        let (host, port) = match place.rsplit_once(':') {
+            // An address of IPv6 without a port.
+            Some((front, _)) if front.contains(':') && !front.ends_with(']') => (place, None),
+            Some((host, port)) => (host, Some(port)),
+            None => (place, None),
+        };
+        let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+        let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '%');
+        if host.is_empty() || !host.chars().all(is_name) {
+            return Err(wrong());
+        }
+        let port = port.map_or(Ok(WEB_PORT), |port| port.parse().map_err(|_| wrong()))?;
+        if port == 0 {
+            return Err(wrong());
+        }
+        Ok(Self { host: host.to_owned(), port, is_https, trust: None, authorization })
+    }
+}
+
+/// Host and port as they stand in a URL.
+impl fmt::Display for MasterUrl {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.host.contains(':') {
+            write!(f, "[{}]:{}", self.host, self.port)
+        } else {
+            write!(f, "{}:{}", self.host, self.port)
+        }
+    }
+}
+
+/// Reads masters apart by commas or blanks; at least one.
+///
+/// # Errors
+/// What is wrong with the first that is no master, or with their number.
+pub fn parse_list(text: &str) -> Result<Vec<MasterUrl>, String> {
+    let parts = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|part| !part.is_empty());
+    let masters: Vec<MasterUrl> = parts.map(str::parse).collect::<Result<_, _>>()?;
+    match masters.len() {
+        0 => Err("no master is named".to_owned()),
+        count if count > limits::CLIENT_MASTERS_MAX => {
+            Err(format!("{count} masters are named; allowed: up to {}", limits::CLIENT_MASTERS_MAX))
+        }
+        _ => Ok(masters),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown(text: &str) -> Vec<String> {
+        parse_list(text).expect(text).iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn a_master_that_speaks_https_has_such_urls() {
+        let masters = parse_list("https://m1/ https://ann:x@[::1]:443 m2").expect("three masters");
+        let urls: Vec<_> = masters.iter().map(|master| master.url("/x")).collect();
+        assert_eq!(urls, ["https://m1:8089/x", "https://[::1]:443/x", "http://m2:8089/x"]);
+    }
+
+    #[test]
+    fn masters_have_a_port_or_the_usual_one() {
+        assert_eq!(shown("m1, m2:80 http://m3:90/"), ["m1:8089", "m2:80", "m3:90"]);
+        assert_eq!(
+            shown("10.0.0.1,[::1]:70,::1,[fe80::1]"),
+            ["10.0.0.1:8089", "[::1]:70", "[::1]:8089", "[fe80::1]:8089"]
+        );
+    }
+
+    #[test]
+    fn a_login_stands_before_the_host_and_is_not_shown() {
+        let masters = parse_list("http://ann:se:cr@et@m1:80 m2").expect("two masters");
+        assert_eq!(masters[0].to_string(), "m1:80");
+        assert!(!format!("{masters:?}").contains("et"), "{masters:?}");
+        let value = masters[0].authorization().map(Authorization::expose);
+        assert_eq!(value, Some(&*format!("Basic {}", BASE64_STANDARD.encode("ann:se:cr@et"))));
+        let token = Authorization::of_token("akrida_x").expect("a token");
+        let both = masters.into_iter().map(|master| master.or_with(Some(&token)));
+        let values: Vec<_> = both.map(|master| master.authorization().map(|it| it.expose().len())).collect();
+        assert_eq!(values, [Some(22), Some("Bearer akrida_x".len())], "the address says more");
+        for bad in ["hidden@m1", "a:hidden@m/1", "a:hidden@"] {
+            let message = bad.parse::<MasterUrl>().expect_err("wrong");
+            assert!(!message.contains("hidden"), "{message}");
+        }
+    }
+
+    #[test]
+    fn what_is_no_master_is_refused() {
+        for bad in
+            ["", " , ", "m1:", "m1:0", "m1:65536", ":80", "ftp://m1", "m1/x", "a@b", ":x@b", "a:@b", "m1:8089/x?y", "ä"]
+        {
+            assert!(parse_list(bad).is_err(), "{bad}");
+        }
+        assert!(parse_list(&"m,".repeat(limits::CLIENT_MASTERS_MAX + 1)).is_err());
+    }
+}

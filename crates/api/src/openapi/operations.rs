@@ -1,0 +1,136 @@
+//! The operations of the OpenAPI document: each path with its methods.
+
+use utoipa::openapi::Ref;
+
+use super::of_core::{anything, bytes, drill_note};
+use super::run_summary;
+use super::writer::Writer;
+use crate::{
+    AddMember, AuditListed, BYTES, Chunks, ClusterStatus, DescribeRun, Done, EditRun, Fault, FaultBegins, Identity,
+    JSON, KeepScenario, Login, MSGPACK, MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker,
+    RunListed, ScenarioText, SessionListed, StartRun, Started, StateDigest, TokenListed, Transfer, paths,
+};
+
+/// What holds for all of them.
+pub(super) const ABOUT: &str = "\
+Any master answers everything; what concerns a run is passed on to the leader. While there is none, a request waits for some \
+seconds, then the answer is 503. Unknown keys of a request are ignored.";
+
+/// Writes all of them down.
+pub(super) fn write(api: &mut Writer) {
+    runs(api);
+    scenario(api);
+    cluster(api);
+    access(api);
+    api.get("getDocument", paths::OPENAPI, "This document.").gives_as(200, JSON, anything());
+}
+
+fn runs(api: &mut Writer) {
+    api.get("listRuns", paths::RUNS, "Lists the runs that are remembered, the newest first.").lists::<RunListed>();
+    api.post("startRun", paths::RUNS, "Starts a run.").takes::<StartRun>().gives::<Started>(201);
+    let summary = Ref::from_schema_name(run_summary::NAME);
+    api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
+    api.get("getRunView", paths::RUN_VIEW, "The whole view of a run.").gives_as(200, MSGPACK, bytes());
+    api.get(
+        "getCurrentView",
+        paths::CURRENT_VIEW,
+        "The whole view of the active or last run, as this master knows it.",
+    )
+    .asked::<u64>("wait_ms", "How long to wait for news.")
+    .fails(&[400, 404])
+    .gives_as(200, MSGPACK, bytes());
+    api.post("stopRun", paths::RUN_STOP, "Stops a run.").gives::<Done>(200);
+    api.post("editRun", paths::RUN_EDIT, "Changes the users of a run.").takes::<EditRun>().gives::<Done>(200);
+    api.post("resetRun", paths::RUN_RESET, "Forgets the statistics of a run so far.").gives::<Done>(200);
+    api.post("describeRun", paths::RUN_DESCRIBE, "Changes the label and the notes of a run.")
+        .takes::<DescribeRun>()
+        .gives::<Done>(200);
+    api.get("getRunLatencies", paths::RUN_LATENCIES, "How the latencies of a run were spread.")
+        .asked::<String>("method", "The method of an endpoint that is looked at beside the whole.")
+        .asked::<String>("name", "Its name.")
+        .fails(&[400])
+        .gives_as(200, JSON, anything());
+    api.get("compareRuns", paths::RUN_COMPARE, "What has become worse in a run since another one, beyond a tolerance.")
+        .asked::<String>("base", "The run that it is held against.")
+        .asked::<f64>("tolerance", "How much worse figures may be, as a share: 0.1 unless it is said.")
+        .fails(&[400])
+        .gives_as(200, JSON, anything());
+    api.get(
+        "getRunFile",
+        paths::RUN_FILE,
+        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv or junit.xml.",
+    )
+    .gives_texts(200, &["text/html", "text/csv", "text/xml"]);
+    api.post("noteDrill", paths::RUN_DRILLS, "Notes in a run what a drill has cost it.")
+        .takes_as(JSON, drill_note())
+        .gives::<Done>(200);
+    api.post("listLackingChunks", paths::CHUNKS_LACKING, "Tells which parts of data files no master has.")
+        .takes::<Chunks>()
+        .gives::<Chunks>(200);
+    api.put("putChunk", paths::CHUNK, "Takes in a part of a data file, named by its SHA-256.")
+        .takes_as(BYTES, bytes())
+        .gives::<Done>(200);
+    api.get("openFeed", paths::FEED, "The live feed, a WebSocket with an event a second.")
+        .asked::<u64>("after", "Only what came after this entry of the log.")
+        .fails(&[400])
+        .gives_nothing(101);
+}
+
+fn scenario(api: &mut Writer) {
+    api.get("getScenario", paths::SCENARIO, "The scenario of runs that bring none.").fails(&[404]).gives_as(
+        200,
+        JSON,
+        anything(),
+    );
+    api.post("keepScenario", paths::SCENARIO, "Puts another one in its place.")
+        .takes::<KeepScenario>()
+        .gives::<Done>(200);
+    api.post("checkScenario", paths::SCENARIO_CHECK, "What a run of this text would be, or what is wrong with it.")
+        .takes::<ScenarioText>()
+        .gives_as(200, JSON, anything());
+}
+
+fn cluster(api: &mut Writer) {
+    api.get("getCluster", paths::CLUSTER, "Masters, workers and the run.")
+        .asked::<bool>("local", "Whether as the asked master knows them, and not the leader.")
+        .fails(&[400])
+        .gives::<ClusterStatus>(200);
+    api.post("transferLead", paths::CLUSTER_TRANSFER, "Hands the lead to another master.")
+        .takes::<Transfer>()
+        .gives::<Done>(200);
+    api.post("addMaster", paths::CLUSTER_ADD, "Adds a master.").takes::<AddMember>().gives::<Done>(200);
+    api.post("removeMaster", paths::CLUSTER_REMOVE, "Removes a master.").takes::<NamedMember>().gives::<Done>(200);
+    api.post("replaceMaster", paths::CLUSTER_REPLACE, "Lets a master that lost its data folder in again.")
+        .takes::<NamedMember>()
+        .gives::<Done>(200);
+    api.get("getDigest", paths::CLUSTER_DIGEST, "What the asked master has applied, in short.")
+        .gives::<StateDigest>(200);
+    api.get("getSnapshot", paths::CLUSTER_SNAPSHOT, "The replicated state, as the asked master has applied it.")
+        .gives_as(200, BYTES, bytes());
+    api.post("readmitWorker", paths::WORKERS_READMIT, "Lets a worker come back that was lost too often.")
+        .takes::<NamedWorker>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    api.post("causeFault", paths::FAULTS, "Has a master or worker do something to itself, for a drill.")
+        .takes::<Fault>()
+        .gives::<FaultBegins>(200);
+}
+
+fn access(api: &mut Writer) {
+    api.get("getSession", paths::SESSION, "Who makes the request.").gives::<Identity>(200);
+    api.post("login", paths::LOGIN, "Signs somebody in.").takes::<Login>().fails(&[429]).gives::<Identity>(200);
+    api.post("logout", paths::LOGOUT, "Signs somebody out.").gives_nothing(204);
+    api.get("listTokens", paths::TOKENS, "Lists the API tokens.").lists::<TokenListed>();
+    api.post("makeToken", paths::TOKENS, "Makes an API token, and tells it this once.")
+        .takes::<MakeToken>()
+        .gives::<MadeToken>(201);
+    api.post("revokeToken", paths::TOKENS_REVOKE, "Ends an API token.")
+        .takes::<NamedToken>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    api.get("listSessions", paths::SESSIONS, "Lists who is signed in.").lists::<SessionListed>();
+    api.post("endSessions", paths::SESSIONS_END, "Signs somebody out everywhere.")
+        .takes::<NamedUser>()
+        .gives::<Done>(200);
+    api.get("listAudit", paths::AUDIT, "What was done recently, and by whom, the newest first.").lists::<AuditListed>();
+}

@@ -1,0 +1,305 @@
+//! Runs over HTTP.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use akrida_state::view::line::RunLine;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::openapi::of_core;
+use crate::worker_policy::{OnLoss, Strategy};
+
+/// A run to start.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct StartRun {
+    /// What the users do; that of the masters' own configuration if there is none.
+    #[serde(default)]
+    #[schema(schema_with = of_core::bundle)]
+    pub bundle: Option<Arc<Bundle>>,
+    /// The text of the scenario, in place of that of the bundle or of the masters; their data files stay.
+    #[serde(default)]
+    pub text: Option<String>,
+    /// The base URL of the target, in place of the scenario's.
+    #[serde(default)]
+    pub host: Option<String>,
+    /// The user classes that run; all that were selected if there are none.
+    #[serde(default)]
+    pub classes: Vec<ClassWish>,
+    /// The peak number of users.
+    #[serde(default = "one")]
+    pub users: u64,
+    /// Users started per second.
+    #[serde(default = "one_per_second")]
+    pub spawn_rate_per_s: f64,
+    /// How long the run lasts, from its start; until it is stopped if `None`.
+    #[serde(default)]
+    pub run_time_ms: Option<u64>,
+    /// How long running tasks may take to end when the run stops.
+    #[serde(default)]
+    pub stop_timeout_ms: u64,
+    /// Whether the statistics start afresh once all users are spawned.
+    #[serde(default)]
+    pub reset_stats: bool,
+    /// The label of the run.
+    #[serde(default)]
+    pub profile: Option<String>,
+    /// What the run is held to, beside the thresholds of its scenario: texts such as `p95 < 300ms`.
+    #[serde(default)]
+    pub thresholds: Vec<String>,
+    /// Only workers with all these tags take part; all if there are none.
+    #[serde(default)]
+    pub select_tags: Vec<String>,
+    /// What happens when a worker is lost; as the masters are configured if `None`.
+    #[serde(default)]
+    pub on_loss: Option<OnLoss>,
+    /// How the users are dealt to the workers; as the masters are configured if `None`.
+    #[serde(default)]
+    pub strategy: Option<Strategy>,
+    /// Other values for the options that a locustfile adds, by their names, as texts: several for a list.
+    #[serde(default)]
+    pub options: BTreeMap<String, Vec<String>>,
+    /// The load shape of a locustfile that says how much load there is; its first one if `None`, and none if it is `Default`.
+    #[serde(default)]
+    pub shape: Option<String>,
+}
+
+impl Default for StartRun {
+    /// One user of the masters' own scenario, until it is stopped.
+    fn default() -> Self {
+        Self {
+            bundle: None,
+            text: None,
+            host: None,
+            classes: Vec::new(),
+            users: one(),
+            spawn_rate_per_s: one_per_second(),
+            run_time_ms: None,
+            stop_timeout_ms: 0,
+            reset_stats: false,
+            profile: None,
+            thresholds: Vec::new(),
+            select_tags: Vec::new(),
+            on_loss: None,
+            strategy: None,
+            options: BTreeMap::new(),
+            shape: None,
+        }
+    }
+}
+
+fn one() -> u64 {
+    1
+}
+
+fn one_per_second() -> f64 {
+    1.0
+}
+
+/// The load that a master offers for runs that are started from a page: what its own options say.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct OfferedLoad {
+    /// The peak number of users.
+    pub users: u64,
+    /// Users started per second.
+    pub spawn_rate_per_s: f64,
+    /// How long the run lasts; until it is stopped if `None`.
+    pub run_time_ms: Option<u64>,
+    /// How long running tasks may take to end when the run stops.
+    pub stop_timeout_ms: u64,
+    /// Whether the statistics start afresh once all users are spawned.
+    pub reset_stats: bool,
+    /// What the run is held to, beside the thresholds of its scenario.
+    pub thresholds: Vec<String>,
+}
+
+impl Default for OfferedLoad {
+    /// As runs are that say nothing.
+    fn default() -> Self {
+        let start = StartRun::default();
+        Self {
+            users: start.users,
+            spawn_rate_per_s: start.spawn_rate_per_s,
+            run_time_ms: start.run_time_ms,
+            stop_timeout_ms: start.stop_timeout_ms,
+            reset_stats: start.reset_stats,
+            thresholds: start.thresholds,
+        }
+    }
+}
+
+/// A user class of a run, and how much of it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ClassWish {
+    /// Its name.
+    pub name: String,
+    /// Its share among the weighted classes; as the scenario says if `None`.
+    #[serde(default)]
+    pub weight: Option<f64>,
+    /// Exactly this many users, 0 for none; as the scenario says if `None`.
+    #[serde(default)]
+    pub fixed_count: Option<u64>,
+    /// The base URL of its target; as the run or the scenario says if `None`.
+    #[serde(default)]
+    pub host: Option<String>,
+    /// The only tasks of it that run; all if `None`.
+    #[serde(default)]
+    pub tasks: Option<Vec<String>>,
+}
+
+/// What people say of a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DescribeRun {
+    /// Its label, and none if it is empty; as it was if `None`.
+    #[serde(default)]
+    pub label: Option<String>,
+    /// Whatever is worth knowing about it; as it was if `None`.
+    #[serde(default)]
+    pub notes: Option<String>,
+}
+
+/// A scenario as a text.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ScenarioText {
+    /// The text, in the format of the masters' scenario, or else YAML.
+    pub text: String,
+}
+
+/// A scenario for the masters to keep, for runs that bring none.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct KeepScenario {
+    /// The scenario with its files; that of the masters if there is none.
+    #[serde(default)]
+    #[schema(schema_with = of_core::bundle)]
+    pub bundle: Option<Arc<Bundle>>,
+    /// The text, in place of that of this scenario, and in its format, or else YAML.
+    #[serde(default)]
+    pub text: Option<String>,
+}
+
+/// Chunks of data files, by their hashes: those that somebody wants to know of, or those that are lacking.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Chunks {
+    /// Which.
+    #[schema(schema_with = of_core::hashes)]
+    pub chunks: Vec<ChunkHash>,
+}
+
+/// A run that was started.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Started {
+    /// Its id.
+    pub run: String,
+}
+
+/// A change of the users of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EditRun {
+    /// New target.
+    pub users: u64,
+    /// Users started or stopped per second to get there.
+    pub spawn_rate_per_s: f64,
+}
+
+/// The answer to what has no other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Done {
+    /// Always true.
+    pub done: bool,
+}
+
+/// A run in a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RunListed {
+    /// Its id.
+    pub id: String,
+    /// The name of the scenario file.
+    pub scenario: String,
+    /// Its label.
+    #[serde(default)]
+    pub profile: Option<String>,
+    /// What people wrote about it.
+    #[serde(default)]
+    pub notes: String,
+    /// Where it stands, in Locust's words.
+    pub status: String,
+    /// Start, milliseconds since the Unix epoch.
+    pub started_unix_ms: u64,
+    /// End, once it has ended.
+    #[serde(default)]
+    pub ended_unix_ms: Option<u64>,
+    /// Users that exist.
+    #[serde(default)]
+    pub users: u64,
+    /// Requests, failed ones included.
+    #[serde(default)]
+    pub requests: u64,
+    /// Failed requests.
+    #[serde(default)]
+    pub failures: u64,
+    /// Thresholds that were not kept.
+    #[serde(default)]
+    pub thresholds_missed: u64,
+    /// Whether the generator spoiled the measurement.
+    #[serde(default)]
+    pub validity: String,
+}
+
+impl RunListed {
+    /// The line of a run.
+    #[must_use]
+    pub fn of(line: &RunLine) -> Self {
+        Self {
+            id: line.run.id.to_string(),
+            scenario: line.run.scenario.to_string(),
+            profile: line.run.profile.as_deref().map(str::to_owned),
+            notes: line.run.notes.to_string(),
+            status: line.status.as_str().to_owned(),
+            started_unix_ms: line.run.started_unix_ms,
+            ended_unix_ms: line.run.ended_unix_ms,
+            users: line.user_count,
+            requests: line.requests,
+            failures: line.failures,
+            thresholds_missed: line.thresholds_missed,
+            validity: line.validity.as_str().to_owned(),
+        }
+    }
+}
+
+/// A run's id from its text: 16 hexadecimal digits.
+#[must_use]
+pub fn run_id(text: &str) -> Option<RunId> {
+    let is_id = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    is_id.then(|| u64::from_str_radix(text, 16).ok().map(RunId)).flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ids_are_read_as_they_are_written() {
+        for id in [0, 1, u64::MAX, 0x0123_4567_89ab_cdef] {
+            assert_eq!(run_id(&RunId(id).to_string()), Some(RunId(id)));
+        }
+        for bad in ["", "1", "+000000000000001", "0123456789abcdeg", "00123456789abcdef", "０１２３４５"] {
+            assert_eq!(run_id(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_start_needs_nothing_but_what_has_no_default() {
+        let start: StartRun = serde_json::from_str("{}").expect("a start");
+        assert_eq!((start.users, start.bundle), (1, None));
+    }
+
+    #[test]
+    fn a_start_says_how_workers_are_used_in_the_words_of_configuration_files() {
+        let start: StartRun =
+            serde_json::from_str(r#"{"on_loss": "continue", "strategy": "least_loaded"}"#).expect("a start");
+        assert_eq!((start.on_loss, start.strategy), (Some(OnLoss::Continue), Some(Strategy::LeastLoaded)));
+    }
+}

@@ -1,0 +1,382 @@
+//! The client of a cluster, with a method for each request.
+
+use std::cmp::Reverse;
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use akrida_api::cluster::HEARS_NO_LEADER;
+use akrida_api::{
+    AddMember, ApiError, BYTES, Chunks, ClusterStatus, Done, EditRun, Fault, FaultBegins, JSON, KeepScenario, MSGPACK,
+    MasterUrl, NamedMember, NamedWorker, RunListed, StartRun, Started, StateDigest, Transfer, paths, run_id,
+};
+use akrida_model::bundle::Bundle;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use akrida_model::limits;
+use akrida_state::drill::DrillNote;
+use akrida_state::view::RunView;
+use awc::http::Method;
+use bytes::Bytes;
+use futures_util::future::join;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::error::ClientError;
+use crate::exchange::{Answer, Masters, NO_ANSWER, Request};
+use crate::retry::Patience;
+
+/// A client of a cluster. It stays on the thread of an actix system.
+pub struct ClusterClient {
+    masters: Masters,
+}
+
+impl fmt::Debug for ClusterClient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ClusterClient")
+    }
+}
+
+impl ClusterClient {
+    /// A client of these masters; at least one.
+    #[must_use]
+    pub fn new(masters: Vec<MasterUrl>, patience: Patience) -> Self {
+        Self { masters: Masters::new(masters, patience) }
+    }
+
+    /// Starts a run.
+    ///
+    /// # Errors
+    /// When the cluster refuses it or cannot act.
+    pub async fn start(&self, start: &StartRun) -> Result<RunId, ClientError> {
+        let body = rmp_serde::to_vec_named(start).expect("writing to memory does not fail");
+        let answer = self
+            .masters
+            .send(&Request {
+                method: Method::POST,
+                path: paths::RUNS.to_owned(),
+                body: Some((MSGPACK, body.into())),
+                answer_wait: limits::CLIENT_LONG_ANSWER_WAIT,
+                answer_bytes_max: limits::WEB_ANSWER_BYTES_MAX,
+            })
+            .await?;
+        let started: Started = parsed(&answer)?;
+        run_id(&started.run).ok_or_else(|| malformed(&answer, "no run id"))
+    }
+
+    /// Has the masters keep a scenario for runs that bring none.
+    ///
+    /// # Errors
+    /// When the cluster refuses it or cannot act.
+    pub async fn keep_scenario(&self, bundle: &Arc<Bundle>) -> Result<(), ClientError> {
+        let keep = KeepScenario { bundle: Some(Arc::clone(bundle)), text: None };
+        let body = rmp_serde::to_vec_named(&keep).expect("writing to memory does not fail");
+        let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
+        let body = Some((MSGPACK, body.into()));
+        let request = Request { method: Method::POST, body, answer_wait, ..get(paths::SCENARIO) };
+        parsed::<Done>(&self.masters.send(&request).await?)?;
+        Ok(())
+    }
+
+    /// Those of these chunks of data files that no master has.
+    ///
+    /// # Errors
+    /// When no master answers.
+    pub async fn lacking_chunks(&self, chunks: Vec<ChunkHash>) -> Result<Vec<ChunkHash>, ClientError> {
+        let body = rmp_serde::to_vec_named(&Chunks { chunks }).expect("writing to memory does not fail");
+        let request = Request {
+            method: Method::POST,
+            body: Some((MSGPACK, body.into())),
+            answer_wait: limits::CLIENT_LONG_ANSWER_WAIT,
+            ..get(paths::CHUNKS_LACKING)
+        };
+        Ok(parsed::<Chunks>(&self.masters.send(&request).await?)?.chunks)
+    }
+
+    /// Has the cluster keep a chunk of a data file: a majority of the masters has it then.
+    ///
+    /// # Errors
+    /// When the cluster refuses it or cannot act.
+    pub async fn keep_chunk(&self, chunk: ChunkHash, content: Bytes) -> Result<(), ClientError> {
+        let request = Request {
+            method: Method::PUT,
+            body: Some((BYTES, content)),
+            answer_wait: limits::CLIENT_LONG_ANSWER_WAIT,
+            ..get(&paths::of_chunk(&chunk.to_string()))
+        };
+        parsed::<Done>(&self.masters.send(&request).await?)?;
+        Ok(())
+    }
+
+    /// The whole view of a run.
+    ///
+    /// # Errors
+    /// When there is no such run, or the cluster cannot act.
+    pub async fn view(&self, run: RunId) -> Result<RunView, ClientError> {
+        let answer = self.masters.send(&get(&paths::of_run(paths::RUN_VIEW, &run.to_string()))).await?;
+        rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
+    }
+
+    /// The summary of a run.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::view`].
+    pub async fn summary(&self, run: RunId) -> Result<Value, ClientError> {
+        parsed(&self.masters.send(&get(&paths::of_run(paths::RUN, &run.to_string()))).await?)
+    }
+
+    /// The runs that are remembered, the newest first.
+    ///
+    /// # Errors
+    /// When the cluster cannot act.
+    pub async fn runs(&self) -> Result<Vec<RunListed>, ClientError> {
+        parsed(&self.masters.send(&get(paths::RUNS)).await?)
+    }
+
+    /// Stops a run.
+    ///
+    /// # Errors
+    /// When it is not active, or the cluster cannot act.
+    pub async fn stop(&self, run: RunId) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::RUN_STOP, &run.to_string()), &Value::Null).await
+    }
+
+    /// Forgets the statistics of a run so far.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::stop`].
+    pub async fn reset(&self, run: RunId) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::RUN_RESET, &run.to_string()), &Value::Null).await
+    }
+
+    /// Changes the users of a run.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::stop`].
+    pub async fn edit(&self, run: RunId, edit: &EditRun) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::RUN_EDIT, &run.to_string()), edit).await
+    }
+
+    /// The state of the cluster. All masters are asked: one that waits to be let in knows nothing of the cluster, and
+    /// whoever asks wants to know most of all which of them does not answer.
+    ///
+    /// # Errors
+    /// When no master answers.
+    pub async fn status(&self) -> Result<ClusterStatus, ClientError> {
+        // What the leader says, through whichever master; and what each of them sees.
+        let (of_cluster, by_itself) = (get(paths::CLUSTER), get(&format!("{}?local=true", paths::CLUSTER)));
+        let asked = (self.masters.send_to_each(&of_cluster), self.masters.send_to_each(&by_itself));
+        let (heard, each) = join(asked.0, asked.1).await;
+        let mut statuses = Vec::new();
+        let mut silent = Vec::new();
+        for answer in heard {
+            match answer.and_then(|answer| understood::<ClusterStatus>(&answer)) {
+                Ok(status) => statuses.push(status),
+                Err(error) => silent.push(error.reason),
+            }
+        }
+        let Some(best) = best_of(&statuses) else {
+            return parsed(&self.masters.send(&get(paths::CLUSTER)).await?);
+        };
+        let mut best = statuses.swap_remove(best);
+        let each = each.into_iter().filter_map(|answer| parsed::<ClusterStatus>(&answer.ok()?).ok());
+        let told: Vec<_> = each.flat_map(|other| said_of(other, &best)).collect();
+        best.warnings.extend(told.into_iter().chain(silent));
+        Ok(best)
+    }
+
+    /// What each master knows by itself, in their order: its address, its status and how far its clock is ahead of this
+    /// host's, in milliseconds; or why it does not answer.
+    pub async fn each(&self) -> Vec<(String, Result<(ClusterStatus, i64), ApiError>)> {
+        let began_unix_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
+        let ahead = |status: &ClusterStatus, took: Duration| {
+            // It was read half-way, as far as anybody can tell.
+            status.clock_unix_ms.cast_signed() - began_unix_ms - took.as_millis() as i64 / 2
+        };
+        let answers = self.masters.send_to_each(&get(&format!("{}?local=true", paths::CLUSTER))).await;
+        let read = |answer: Answer| {
+            let status: ClusterStatus = understood(&answer)?;
+            let ahead_ms = ahead(&status, answer.took);
+            Ok((status, ahead_ms))
+        };
+        self.masters.addresses().zip(answers.into_iter().map(|answer| answer.and_then(read))).collect()
+    }
+
+    /// Hands the lead to another master.
+    ///
+    /// # Errors
+    /// When it cannot be done, or the cluster cannot act.
+    pub async fn transfer(&self, to: &str) -> Result<(), ClientError> {
+        self.change(paths::CLUSTER_TRANSFER.to_owned(), &Transfer { to: to.to_owned() }).await
+    }
+
+    /// Has a master or worker do something to itself, for a drill.
+    ///
+    /// # Errors
+    /// When it does no drills, or the cluster cannot act.
+    pub async fn order_fault(&self, fault: &Fault) -> Result<FaultBegins, ClientError> {
+        let body = serde_json::to_vec(fault).expect("writing to memory does not fail");
+        let (method, path) = (Method::POST, paths::FAULTS.to_owned());
+        let answer_wait = limits::CLIENT_ANSWER_WAIT;
+        parsed(
+            &self.masters.send(&Request { method, body: Some((JSON, body.into())), answer_wait, ..get(&path) }).await?,
+        )
+    }
+
+    /// Notes in a run what a drill has cost it.
+    ///
+    /// # Errors
+    /// When the run is over, or the cluster cannot act.
+    pub async fn note_drill(&self, run: RunId, drill: &DrillNote) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::RUN_DRILLS, &run.to_string()), drill).await
+    }
+
+    /// Adds a master.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::transfer`].
+    pub async fn add(&self, member: &AddMember) -> Result<(), ClientError> {
+        self.change(paths::CLUSTER_ADD.to_owned(), member).await
+    }
+
+    /// Removes a master.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::transfer`].
+    pub async fn remove(&self, name: &str) -> Result<(), ClientError> {
+        self.change(paths::CLUSTER_REMOVE.to_owned(), &NamedMember { name: name.to_owned() }).await
+    }
+
+    /// Lets a master with an empty data folder take the place of the one of its name.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::transfer`].
+    pub async fn replace(&self, name: &str) -> Result<(), ClientError> {
+        self.change(paths::CLUSTER_REPLACE.to_owned(), &NamedMember { name: name.to_owned() }).await
+    }
+
+    /// Lets a worker come back that was lost too often.
+    ///
+    /// # Errors
+    /// When there is no such worker, or the cluster cannot act.
+    pub async fn readmit(&self, worker: &str) -> Result<(), ClientError> {
+        self.change(paths::WORKERS_READMIT.to_owned(), &NamedWorker { name: worker.to_owned() }).await
+    }
+
+    /// A backup of the replicated state, of the master that has applied most of those that answer: without a leader they
+    /// may differ.
+    ///
+    /// # Errors
+    /// When no master answers.
+    pub async fn snapshot(&self) -> Result<Bytes, ClientError> {
+        let digests = self.masters.send_to_each(&get(paths::CLUSTER_DIGEST)).await;
+        let applied = |answer: &Result<Answer, ApiError>| {
+            answer.as_ref().ok().and_then(|answer| parsed::<StateDigest>(answer).ok()).map(|digest| digest.applied)
+        };
+        let best = digests.iter().enumerate().filter_map(|(at, answer)| Some((applied(answer)?, Reverse(at)))).max();
+        if let Some((_, Reverse(at))) = best {
+            self.masters.prefer(at);
+        }
+        let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
+        // As large as what masters send each other.
+        let answer_bytes_max = limits::PEER_MESSAGE_BYTES_MAX;
+        Ok(self.masters.send(&Request { answer_wait, answer_bytes_max, ..get(paths::CLUSTER_SNAPSHOT) }).await?.body)
+    }
+
+    async fn change(&self, path: String, body: &impl Serialize) -> Result<(), ClientError> {
+        let body = serde_json::to_vec(body).expect("writing to memory does not fail");
+        let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
+        let request = Request { method: Method::POST, body: Some((JSON, body.into())), answer_wait, ..get(&path) };
+        parsed::<Done>(&self.masters.send(&request).await?)?;
+        Ok(())
+    }
+}
+
+/// Which of these is shown: of the cluster that most of the masters belong to, what the leader says, or else whoever knows
+/// the latest term. A master with the disk of another cluster may lead that one, in any term.
+fn best_of(statuses: &[ClusterStatus]) -> Option<usize> {
+    let of_cluster = |id: &str| statuses.iter().filter(|other| !id.is_empty() && other.cluster_id == id).count();
+    (0..statuses.len()).max_by_key(|at| {
+        let status = &statuses[*at];
+        (of_cluster(&status.cluster_id), status.ready, status.term, Reverse(*at))
+    })
+}
+
+/// What the status of another master adds to the one that is shown.
+fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
+    let ClusterStatus { name, cluster_id, warnings, .. } = other;
+    if !cluster_id.is_empty() && !best.cluster_id.is_empty() && cluster_id != best.cluster_id {
+        return vec![format!(
+            "{name} belongs to another cluster: {cluster_id}; to have it in this one, start it with an empty data folder and \
+             run 'akrida cluster replace {name}'"
+        )];
+    }
+    // What it says of itself would read as if nobody led.
+    let warnings = warnings.into_iter().filter(|said| !(best.ready && said.starts_with(HEARS_NO_LEADER)));
+    let news = warnings.filter(|said| name != best.name && !best.warnings.contains(said));
+    news.map(|said| format!("{name}: {said}")).collect()
+}
+
+fn get(path: &str) -> Request {
+    let (answer_wait, answer_bytes_max) = (limits::CLIENT_ANSWER_WAIT, limits::WEB_ANSWER_BYTES_MAX);
+    Request { method: Method::GET, path: path.to_owned(), body: None, answer_wait, answer_bytes_max }
+}
+
+fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {
+    serde_json::from_slice(&answer.body).map_err(|error| malformed(answer, &error.to_string()))
+}
+
+/// What one master said that was asked by itself.
+fn understood<T: DeserializeOwned>(answer: &Answer) -> Result<T, ApiError> {
+    parsed(answer).map_err(|error| ApiError::new(NO_ANSWER, error.to_string()))
+}
+
+fn malformed(answer: &Answer, reason: &str) -> ClientError {
+    ClientError::Malformed { master: answer.master.clone(), reason: reason.to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn status(name: &str, cluster: &str, ready: bool, term: u64) -> ClusterStatus {
+        let warnings = vec![format!("said by {name}")];
+        let (name, cluster_id) = (name.to_owned(), cluster.to_owned());
+        ClusterStatus { name, cluster_id, ready, term, warnings, ..ClusterStatus::default() }
+    }
+
+    fn shown(statuses: &[ClusterStatus]) -> &str {
+        best_of(statuses).map(|best| statuses[best].name.as_str()).expect("there are some")
+    }
+
+    #[test]
+    fn the_cluster_of_most_masters_is_shown_and_the_stray_one_is_named() {
+        let stray = status("c", "2", true, 9);
+        let statuses = [stray.clone(), status("a", "1", true, 3), status("a", "1", true, 3)];
+        assert_eq!(shown(&statuses), "a");
+        let said = said_of(stray, &statuses[1]).remove(0);
+        assert!(said.starts_with("c belongs to another cluster: 2; "), "{said}");
+        assert!(said.contains("akrida cluster replace c"), "{said}");
+    }
+
+    #[test]
+    fn of_one_cluster_the_leader_with_the_latest_term_is_shown_and_those_that_wait_are_heard() {
+        let waiting = status("c", "", false, 0);
+        let statuses = [waiting.clone(), status("b", "1", true, 3), waiting.clone(), status("a", "1", true, 4)];
+        assert_eq!(shown(&statuses), "a");
+        assert_eq!(said_of(waiting, &statuses[3]), ["c: said by c"]);
+        assert_eq!(said_of(statuses[1].clone(), &statuses[3]), ["b: said by b"]);
+        assert_eq!(said_of(statuses[3].clone(), &statuses[3]), Vec::<String>::new(), "it is shown already");
+        let again = ClusterStatus { warnings: statuses[3].warnings.clone(), ..statuses[1].clone() };
+        assert_eq!(said_of(again, &statuses[3]), Vec::<String>::new(), "so is that");
+    }
+
+    #[test]
+    fn a_master_that_hears_no_leader_does_not_say_so_while_another_one_leads() {
+        let mut lonely = status("b", "1", false, 3);
+        lonely.warnings.push(format!("{HEARS_NO_LEADER}; and so on"));
+        assert_eq!(said_of(lonely.clone(), &status("a", "1", true, 3)), ["b: said by b"]);
+        assert_eq!(said_of(lonely, &status("a", "1", false, 3)).len(), 2);
+    }
+}

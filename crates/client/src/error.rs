@@ -1,0 +1,63 @@
+//! The errors of requests to a cluster.
+
+use std::time::Duration;
+
+use akrida_api::{ApiError, FILES_LACKING};
+
+/// Why there is no good answer.
+#[derive(Debug, thiserror::Error)]
+pub enum ClientError {
+    /// No master answered, or none that could act, for as long as the client was patient. What was asked may have been
+    /// done all the same.
+    #[error("no master of {masters} could act for {} s: {last}", .waited.as_secs())]
+    Unreachable {
+        /// Who was asked.
+        masters: String,
+        /// For how long.
+        waited: Duration,
+        /// What the last one said, or why it said nothing.
+        last: String,
+    },
+    /// No master can be spoken with until somebody changes an address or a certificate. Nothing was asked.
+    #[error("{0}")]
+    Insecure(String),
+    /// The cluster refuses.
+    #[error("{error}")]
+    Refused {
+        /// The status of the answer.
+        status: u16,
+        /// Why.
+        error: ApiError,
+    },
+    /// A data file that the cluster needs cannot be sent.
+    #[error("{0}")]
+    File(std::io::Error),
+    /// The answer is none of a master of Akrida.
+    #[error("{master} gave an answer that is none of Akrida's: {reason}")]
+    Malformed {
+        /// Who answered.
+        master: String,
+        /// What is wrong.
+        reason: String,
+    },
+}
+
+impl ClientError {
+    /// Whether the cluster says that there is no such run.
+    #[must_use]
+    pub fn is_no_such_run(&self) -> bool {
+        matches!(self, Self::Refused { error, .. } if error.error == "no_such_run")
+    }
+
+    /// Whether the cluster says that it is busy with another run.
+    #[must_use]
+    pub fn is_run_active(&self) -> bool {
+        matches!(self, Self::Refused { error, .. } if error.error == "run_is_active")
+    }
+
+    /// Whether the cluster says that data files of the run have to be sent first.
+    #[must_use]
+    pub fn is_files_lacking(&self) -> bool {
+        matches!(self, Self::Refused { error, .. } if error.error == FILES_LACKING)
+    }
+}

@@ -1,0 +1,195 @@
+//! Sends a request to one master after the other until one answers it.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl};
+use awc::http::Method;
+use awc::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use bytes::Bytes;
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use crate::error::ClientError;
+use crate::fault::Fault;
+use crate::http_client::http_client;
+use crate::retry::{self, Patience};
+
+/// The word for a master that has given no answer, or none that can be used.
+pub(super) const NO_ANSWER: &str = "no_answer";
+
+/// A request.
+#[derive(Clone, Debug)]
+pub(super) struct Request {
+    pub(super) method: Method,
+    pub(super) path: String,
+    /// Its media type and bytes.
+    pub(super) body: Option<(&'static str, Bytes)>,
+    /// How long one master may take.
+    pub(super) answer_wait: Duration,
+    /// How large an answer may be.
+    pub(super) answer_bytes_max: usize,
+}
+
+/// A good answer.
+#[derive(Clone, Debug)]
+pub(super) struct Answer {
+    /// Who gave it.
+    pub(super) master: String,
+    pub(super) body: Bytes,
+    /// How long it took.
+    pub(super) took: Duration,
+}
+
+/// The masters of a cluster, and which of them answered last.
+pub(super) struct Masters {
+    all: Vec<MasterUrl>,
+    preferred: Cell<usize>,
+    /// Whether any has ever answered.
+    answered: Cell<bool>,
+    patience: Patience,
+    http: awc::Client,
+}
+
+/// What one master made of a request.
+enum Outcome {
+    Answered(Answer),
+    /// No master will do better.
+    Refused(ClientError),
+    /// Another one may, or the same one later; why.
+    MayPass(Fault),
+}
+
+impl Masters {
+    pub(super) fn new(all: Vec<MasterUrl>, patience: Patience) -> Self {
+        let http = http_client(all.iter().find_map(MasterUrl::trust), None, None);
+        Self { all, preferred: Cell::new(0), answered: Cell::new(false), patience, http }
+    }
+
+    /// Makes a request with one key, until a master answers it or patience ends. There is none with masters that have never
+    /// answered and cannot without a change of options or certificates.
+    pub(super) async fn send(&self, request: &Request) -> Result<Answer, ClientError> {
+        let started = Instant::now();
+        let key = (request.method != Method::GET).then(|| format!("{:032x}", fastrand::u128(..)));
+        let mut rounds = 0;
+        loop {
+            let mut last = Fault::passing("there are no masters");
+            let mut may_pass = self.answered.get();
+            for (place, master) in self.in_turn() {
+                match self.ask_one(master, request, key.as_deref()).await {
+                    Outcome::Answered(answer) => return Ok(answer),
+                    Outcome::Refused(error) => return Err(error),
+                    Outcome::MayPass(fault) => {
+                        may_pass |= !fault.is_lasting;
+                        last = fault;
+                        self.pass_over(place);
+                    }
+                }
+            }
+            let last = last.reason;
+            if !may_pass {
+                return Err(ClientError::Insecure(last));
+            }
+            rounds += 1;
+            let pause = self.patience.pause(rounds, fastrand::f64());
+            if started.elapsed() + pause > self.patience.total {
+                return Err(ClientError::Unreachable { masters: self.names(), waited: started.elapsed(), last });
+            }
+            if rounds == 1 {
+                let total_s = self.patience.total.as_secs();
+                tracing::warn!(
+                    "no master can act at the moment ({last}); trying again for {total_s} s (--masters or AKRIDA_MASTERS \
+                     names others)"
+                );
+            }
+            sleep(pause).await;
+        }
+    }
+
+    /// The next request goes to the master at this place first.
+    pub(super) fn prefer(&self, place: usize) {
+        self.preferred.set(place);
+    }
+
+    /// All masters with their places, the preferred one first.
+    fn in_turn(&self) -> impl Iterator<Item = (usize, &MasterUrl)> {
+        self.all.iter().enumerate().cycle().skip(self.preferred.get()).take(self.all.len())
+    }
+
+    /// The next request goes to the master after this one, unless another request has found that out already.
+    fn pass_over(&self, place: usize) {
+        if self.preferred.get() == place {
+            self.prefer((place + 1) % self.all.len());
+        }
+    }
+
+    /// The addresses of all masters.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = String> {
+        self.all.iter().map(ToString::to_string)
+    }
+
+    /// Makes a request that reads of all masters at once, of each once. Gives the answers in their order, or why there is
+    /// none.
+    pub(super) async fn send_to_each(&self, request: &Request) -> Vec<Result<Answer, ApiError>> {
+        let ask = async |master: &MasterUrl| match self.ask_one(master, request, None).await {
+            Outcome::Answered(answer) => Ok(answer),
+            Outcome::Refused(ClientError::Refused { error, .. }) => {
+                Err(ApiError { reason: format!("{master}: {error}"), ..error })
+            }
+            Outcome::Refused(error) => Err(ApiError::new(NO_ANSWER, format!("{master}: {error}"))),
+            Outcome::MayPass(Fault { reason, is_lasting }) => {
+                Err(ApiError::new(if is_lasting { INSECURE } else { NO_ANSWER }, reason))
+            }
+        };
+        join_all(self.all.iter().map(ask)).await
+    }
+
+    async fn ask_one(&self, master: &MasterUrl, request: &Request, key: Option<&str>) -> Outcome {
+        let mut sending = self.http.request(request.method.clone(), master.url(&request.path));
+        if let Some(authorization) = master.authorization() {
+            sending = sending.insert_header((AUTHORIZATION, authorization.expose()));
+        }
+        if let Some(key) = key {
+            sending = sending.insert_header((IDEMPOTENCY_KEY, key));
+        }
+        let mut body = Bytes::new();
+        if let Some((media_type, bytes)) = &request.body {
+            sending = sending.insert_header((CONTENT_TYPE, *media_type));
+            body = bytes.clone();
+        }
+        let began = Instant::now();
+        let exchange = async {
+            let mut answer = sending.send_body(body).await.map_err(|error| Fault::of(&error))?;
+            let status = answer.status().as_u16();
+            let body = answer.body().limit(request.answer_bytes_max).await;
+            Ok::<_, Fault>((status, body.map_err(|error| Fault::passing(error.to_string()))?))
+        };
+        match tokio::time::timeout(request.answer_wait, exchange).await {
+            Err(_) => Outcome::MayPass(Fault::passing(format!("{master} does not answer"))),
+            Ok(Err(fault)) => Outcome::MayPass(Fault { reason: format!("{master}: {}", fault.reason), ..fault }),
+            Ok(Ok((status, body))) => {
+                self.answered.set(true);
+                judged(master, status, body, began.elapsed())
+            }
+        }
+    }
+
+    fn names(&self) -> String {
+        self.all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    }
+}
+
+fn judged(master: &MasterUrl, status: u16, body: Bytes, took: Duration) -> Outcome {
+    if (200..300).contains(&status) {
+        return Outcome::Answered(Answer { master: master.to_string(), body, took });
+    }
+    let error = serde_json::from_slice::<ApiError>(&body).ok();
+    if retry::may_pass(status) {
+        let reason = error.map_or_else(|| format!("status {status}"), |error| error.reason);
+        return Outcome::MayPass(Fault::passing(format!("{master}: {reason}")));
+    }
+    Outcome::Refused(match error {
+        Some(error) => ClientError::Refused { status, error },
+        None => ClientError::Malformed { master: master.to_string(), reason: format!("status {status}") },
+    })
+}

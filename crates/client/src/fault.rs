@@ -1,0 +1,79 @@
+//! Why a master has given no answer, in words that say what to do.
+
+use akrida_tls::fault;
+use awc::error::{ConnectError, SendRequestError};
+use rustls::{CertificateError, Error};
+
+/// Why a master has given no answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Fault {
+    pub(super) reason: String,
+    /// Whether waiting does not mend it: somebody has to change an address, a certificate or whom to trust.
+    pub(super) is_lasting: bool,
+}
+
+impl Fault {
+    /// One that may pass.
+    pub(super) fn passing(reason: impl Into<String>) -> Self {
+        Self { reason: reason.into(), is_lasting: false }
+    }
+
+    /// Why a request was not answered.
+    pub(super) fn of(error: &SendRequestError) -> Self {
+        match error {
+            SendRequestError::Connect(ConnectError::Io(cause)) => {
+                fault::of_stream(cause).map_or_else(|| Self::passing(error.to_string()), Self::of_tls)
+            }
+            // It stands for a connection that has ended before the answer.
+            SendRequestError::Connect(ConnectError::Disconnected) => {
+                Self::passing("the connection was closed without an answer: the master ended, or this is no web port")
+            }
+            _ => Self::passing(error.to_string()),
+        }
+    }
+
+    fn of_tls(fault: &Error) -> Self {
+        let advice = match fault {
+            Error::InvalidMessage(_) => "leave out https:// before its address",
+            Error::InvalidCertificate(reason) => match reason {
+                CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_) => {
+                    "name who signed it, or the certificate itself, with --masters-ca"
+                }
+                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
+                    "call the master by a name that is on it"
+                }
+                _ => "renew it, and see whether the clocks are right",
+            },
+            _ => return Self::passing(fault::text(fault)),
+        };
+        Self { reason: format!("{}; {advice}", fault::text(fault)), is_lasting: true }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+
+    use super::*;
+
+    fn of_stream(error: io::Error) -> Fault {
+        Fault::of(&SendRequestError::Connect(ConnectError::Io(error)))
+    }
+
+    fn of_certificate(reason: CertificateError) -> Fault {
+        of_stream(io::Error::new(io::ErrorKind::InvalidData, Error::InvalidCertificate(reason)))
+    }
+
+    #[test]
+    fn a_certificate_that_is_not_trusted_stays_so_until_somebody_says_whom_to_trust() {
+        let fault = of_certificate(CertificateError::UnknownIssuer);
+        assert!(fault.is_lasting && fault.reason.contains("--masters-ca"), "{fault:?}");
+        let fault = of_certificate(CertificateError::Expired);
+        assert!(fault.is_lasting && !fault.reason.contains("--masters-ca"), "{fault:?}");
+    }
+
+    #[test]
+    fn a_port_that_nobody_listens_on_may_be_served_later() {
+        assert!(!of_stream(io::ErrorKind::ConnectionRefused.into()).is_lasting);
+    }
+}

@@ -1,0 +1,30 @@
+//! The HTTP client that talks to masters.
+
+use std::time::Duration;
+
+use akrida_api::masters::{Authorization, Trust};
+use akrida_model::limits;
+use awc::http::header::AUTHORIZATION;
+
+/// An HTTP client that follows no redirects. `trust` is needed for masters that speak HTTPS; each request signs in with
+/// `authorization`, unless it says something else, and may take as long as `timeout`, or for ever.
+#[must_use]
+pub fn http_client(
+    trust: Option<&Trust>,
+    authorization: Option<&Authorization>,
+    timeout: Option<Duration>,
+) -> awc::Client {
+    let mut connector = awc::Connector::new().timeout(limits::CLIENT_CONNECT_WAIT);
+    if let Some(Trust(trust)) = trust {
+        connector = connector.rustls_0_23(trust.clone());
+    }
+    let mut builder = awc::Client::builder().connector(connector).disable_redirects();
+    builder = match timeout {
+        Some(timeout) => builder.timeout(timeout),
+        None => builder.disable_timeout(),
+    };
+    if let Some(authorization) = authorization {
+        builder = builder.add_default_header((AUTHORIZATION, authorization.expose()));
+    }
+    builder.finish()
+}

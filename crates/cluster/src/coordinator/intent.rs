@@ -1,0 +1,70 @@
+//! The purpose of a proposal, so that no two with the same purpose are under way at a time.
+
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_state::command::Command;
+
+/// The purpose of a command, whatever its instant.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Intent {
+    Register(WorkerId, Incarnation),
+    Lose(WorkerId, Incarnation),
+    SetScenario,
+    Intend(RunId),
+    CancelIntended(RunId),
+    Start(RunId),
+    Launch(RunId),
+    Exclude(RunId, WorkerId),
+    Rebalance(RunId),
+    Admit(RunId, WorkerId, Incarnation),
+    Release(RunId, WorkerId, Incarnation),
+    LeaseRows(RunId, WorkerId, u32),
+    CloseRows(RunId, WorkerId, u32),
+    SetMembers,
+    Edit(RunId),
+    Reset(RunId),
+    Stop(RunId),
+    NoteElection(RunId),
+    Merge,
+    End(RunId),
+    NoteDrill(RunId),
+    RaiseVersion,
+    NoteLeader(u64),
+    Describe(RunId),
+    NoteRequest,
+    Access,
+    Readmit(WorkerId),
+}
+
+impl Intent {
+    pub(super) fn of(command: &Command) -> Self {
+        match command {
+            Command::RegisterWorker { worker, incarnation, .. } => Self::Register(worker.clone(), *incarnation),
+            Command::LoseWorker { worker, incarnation, .. } => Self::Lose(worker.clone(), *incarnation),
+            Command::SetScenario { .. } => Self::SetScenario,
+            Command::IntendRun { run, .. } => Self::Intend(*run),
+            Command::CancelIntended { run, .. } => Self::CancelIntended(*run),
+            Command::StartRun { run, .. } => Self::Start(*run),
+            Command::LaunchRun { run } => Self::Launch(*run),
+            Command::ExcludeWorker { run, worker, .. } => Self::Exclude(*run, worker.clone()),
+            Command::Rebalance { run } => Self::Rebalance(*run),
+            Command::AdmitWorker { run, worker, incarnation } => Self::Admit(*run, worker.clone(), *incarnation),
+            Command::ReleaseSlots { run, worker, incarnation, .. } => Self::Release(*run, worker.clone(), *incarnation),
+            Command::LeaseRows { run, worker, feeder, .. } => Self::LeaseRows(*run, worker.clone(), *feeder),
+            Command::CloseRows { run, worker, feeder, .. } => Self::CloseRows(*run, worker.clone(), *feeder),
+            Command::SetMembers(_) | Command::ChangeMembers { .. } => Self::SetMembers,
+            Command::EditRun { run, .. } => Self::Edit(*run),
+            Command::ResetStatistics { run, .. } => Self::Reset(*run),
+            Command::StopRun { run, .. } => Self::Stop(*run),
+            Command::NoteElection { run, .. } => Self::NoteElection(*run),
+            Command::MergeDeltas(_) => Self::Merge,
+            Command::EndRun { run, .. } => Self::End(*run),
+            Command::NoteDrill { run, .. } => Self::NoteDrill(*run),
+            Command::RaiseVersion(_) => Self::RaiseVersion,
+            Command::NoteLeader { term, .. } => Self::NoteLeader(*term),
+            Command::DescribeRun { run, .. } => Self::Describe(*run),
+            Command::NoteRequest => Self::NoteRequest,
+            Command::Access { .. } => Self::Access,
+            Command::ReadmitWorker { worker } => Self::Readmit(worker.clone()),
+        }
+    }
+}

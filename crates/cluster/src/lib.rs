@@ -1,0 +1,15 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! The decisions of masters and workers, and the messages between them.
+//!
+//! Everything here is a function of its arguments. The actors and the simulator are shells around it.
+//!
+//! - [`coordinator`]: the leader's decisions
+//! - [`master`]: a master's copy of the state, and its part as the leader
+//! - [`worker`]: a worker's decisions
+//! - [`wire`]: the messages between masters and workers
+
+pub mod coordinator;
+pub mod master;
+pub mod wire;
+pub mod worker;

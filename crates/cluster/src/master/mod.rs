@@ -1,0 +1,397 @@
+//! A master's copy of the replicated state, and its part as the leader.
+//!
+//! What the log, workers and people say comes in, with the time; what is to be done about it comes out as [`Deed`]s. While
+//! this master leads, the [`Coordinator`] decides.
+//!
+//! - `proposals`, `reads`: what waits for the log
+//! - `unproved`: what only a leader may say that proves that it leads
+
+mod proposals;
+mod reads;
+#[cfg(test)]
+mod tests;
+mod unproved;
+
+use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, WorkerId};
+use akrida_model::limits;
+use akrida_replica::event::Committed;
+use akrida_state::command::{Command, Refusal};
+use akrida_state::format::FormatError;
+use akrida_state::record::Record;
+use akrida_state::request::{Reply, RequestKey};
+use akrida_state::{Applied, ClusterState, Entry};
+use bytes::Bytes;
+
+use crate::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
+use crate::wire::{FromWorker, Leadership, ToWorker};
+use proposals::{Proposals, Waiting};
+use reads::{Reader, Reads};
+use unproved::Unproved;
+
+/// What became of an order.
+pub type Outcome = Result<Reply, OrderError>;
+
+/// Why an order was not carried out, or may not have been.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OrderError {
+    /// It was refused, and changed nothing.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// This master does not lead. Nothing was changed.
+    #[error("this master does not lead")]
+    NotLeading,
+    /// The leader changed, or did not answer in time, before the order was known to be carried out. It may still be:
+    /// whoever repeats it with the same key does no harm.
+    #[error("nobody knows yet whether the order was carried out")]
+    Unknown,
+}
+
+/// A master without its log, its links and its clocks. An `A` stands for somebody who waits for an answer.
+#[derive(Debug)]
+pub struct Master<A> {
+    settings: Settings,
+    state: ClusterState,
+    role: Role,
+    proposals: Proposals<A>,
+    reads: Reads<A>,
+    unproved: Unproved,
+    /// [`Command::since`]; tests know of other versions.
+    since: fn(&Command) -> u32,
+    deeds: Vec<Deed<A>>,
+}
+
+/// What this master is in the group.
+#[derive(Debug)]
+enum Role {
+    Leads { term: u64, core: Box<Coordinator> },
+    Follows { term: u64, leader: Option<RaftId> },
+}
+
+/// One thing to be done.
+#[derive(Debug)]
+pub enum Deed<A> {
+    /// Propose a record to the log.
+    Propose(ProposalId, Bytes),
+    /// Ask the log for proof that this master leads. [`Master::readable`] is told of it by this number.
+    Read(u64),
+    /// Tell one life of a worker something.
+    Tell(WorkerId, Incarnation, ToWorker),
+    /// Tell all workers who leads, as [`Master::leadership`] has it.
+    Announce,
+    /// Tell somebody what became of what he asked for.
+    Answer(A, Outcome),
+}
+
+/// A command that was applied, and from which nothing has followed yet.
+#[derive(Debug)]
+pub struct Done<A> {
+    /// Whose proposal it was.
+    pub proposal: ProposalId,
+    /// What was done.
+    pub command: Command,
+    /// What it gave.
+    pub applied: Applied,
+    /// Whether it is a request that was answered as it had been the first time.
+    pub is_repeated: bool,
+    own: Option<Waiting<A>>,
+}
+
+impl<A> Done<A> {
+    /// Whether this life of this master has proposed it.
+    #[must_use]
+    pub fn is_own(&self) -> bool {
+        self.own.is_some()
+    }
+}
+
+impl<A> Master<A> {
+    /// A master that has applied nothing. `seed` differs with each life of its process.
+    #[must_use]
+    pub fn new(settings: Settings, seed: u64) -> Self {
+        Self {
+            settings,
+            state: ClusterState::default(),
+            role: Role::Follows { term: 0, leader: None },
+            proposals: Proposals::new(seed),
+            reads: Reads::default(),
+            unproved: Unproved::default(),
+            since: Command::since,
+            deeds: Vec::new(),
+        }
+    }
+
+    /// What is to be done since the last time, in order.
+    #[must_use]
+    pub fn take(&mut self) -> Vec<Deed<A>> {
+        std::mem::take(&mut self.deeds)
+    }
+
+    /// The state as it is applied here.
+    #[must_use]
+    pub fn state(&self) -> &ClusterState {
+        &self.state
+    }
+
+    /// The leader's part, if this master leads.
+    #[must_use]
+    pub fn coordinator(&self) -> Option<&Coordinator> {
+        match &self.role {
+            Role::Leads { core, .. } => Some(core),
+            Role::Follows { .. } => None,
+        }
+    }
+
+    /// Who else leads, as far as this master knows.
+    #[must_use]
+    pub fn leader(&self) -> Option<RaftId> {
+        match &self.role {
+            Role::Leads { .. } => None,
+            Role::Follows { leader, .. } => *leader,
+        }
+    }
+
+    /// What workers are told of who leads.
+    #[must_use]
+    pub fn leadership(&self) -> Leadership {
+        match &self.role {
+            Role::Leads { term, .. } => Leadership::Leads { term: *term },
+            Role::Follows { term, .. } => Leadership::Follows { term: *term },
+        }
+    }
+
+    /// How many proposals of this master are not applied yet.
+    #[must_use]
+    pub fn pending(&self) -> usize {
+        self.proposals.len()
+    }
+
+    /// Who waits for what becomes of a proposal.
+    #[must_use]
+    pub fn asker_of(&self, proposal: ProposalId) -> Option<&A> {
+        self.proposals.get(proposal)?.asker.as_ref()
+    }
+
+    /// Applies a committed entry. What follows from it is to be had by [`Self::follow_up`], before the next entry. `None` if
+    /// the log made it for itself.
+    ///
+    /// # Errors
+    /// When it cannot be read. A master that cannot apply what the others apply must not go on.
+    pub fn apply(&mut self, Committed { index, record }: &Committed) -> Result<Option<Done<A>>, FormatError> {
+        if record.is_empty() {
+            self.state.note(*index);
+            return Ok(None);
+        }
+        let Record { proposal, time_ms, request, command } = Record::from_bytes(record)?;
+        let entry = Entry { index: *index, time_ms, request, command };
+        let is_repeated = entry.request.as_ref().is_some_and(|request| self.has_answered(request));
+        let applied = self.state.apply(&entry);
+        let own = self.proposals.take(proposal);
+        Ok(Some(Done { proposal, command: entry.command, applied, is_repeated, own }))
+    }
+
+    /// Does what follows from an entry that was applied.
+    pub fn follow_up(&mut self, done: Option<Done<A>>, now: Now) {
+        match done {
+            Some(Done { applied, own: Some(Waiting { command, asker, .. }), .. }) => {
+                self.answer(asker, applied.reply.clone().map_err(OrderError::Refused));
+                self.step(Input::Applied { command, applied }, now);
+            }
+            // While this master leads, it is its own, and was given up before.
+            Some(Done { command, applied, own: None, .. }) => self.step(Input::AppliedLate { command, applied }, now),
+            None => {}
+        }
+        let ended = self.reads.applied(self.state.applied());
+        self.end_reads(ended, &Ok(()), now);
+    }
+
+    /// Puts the state of a snapshot in place of what was applied.
+    ///
+    /// # Errors
+    /// When it cannot be read. A master that does not have the state of the others must not go on.
+    pub fn restore(&mut self, state: &[u8]) -> Result<(), FormatError> {
+        self.state = ClusterState::from_bytes(state)?;
+        Ok(())
+    }
+
+    /// This master leads since this term, and its first entry is applied.
+    pub fn lead(&mut self, term: u64, now: Now) {
+        let core = Coordinator::lead(self.settings.clone(), now, &self.state);
+        self.role = Role::Leads { term, core: Box::new(core) };
+        self.deeds.push(Deed::Announce);
+    }
+
+    /// This master does not lead.
+    pub fn follow(&mut self, term: u64, leader: Option<RaftId>) {
+        self.role = Role::Follows { term, leader };
+        for waiting in self.proposals.take_all() {
+            self.answer(waiting.asker, Err(OrderError::Unknown));
+        }
+        for reader in self.reads.take_all() {
+            if let Reader::Asker(asker) = reader {
+                self.answer(Some(asker), Err(OrderError::NotLeading));
+            }
+        }
+        self.unproved = Unproved::default();
+        self.deeds.push(Deed::Announce);
+    }
+
+    /// The log has not taken a proposal.
+    pub fn dropped(&mut self, proposal: ProposalId, now: Now) {
+        if let Some(dropped) = self.proposals.take(proposal) {
+            self.give_up(dropped, OrderError::NotLeading, now);
+        }
+    }
+
+    /// This master led after it had asked the log with this number; so much was committed then.
+    pub fn readable(&mut self, read: u64, index: LogIndex, now: Now) {
+        let ended = self.reads.readable(read, index, self.state.applied());
+        self.end_reads(ended, &Ok(()), now);
+    }
+
+    /// Time has passed.
+    pub fn tick(&mut self, now: Now) {
+        for overdue in self.proposals.take_overdue(now.mono_us) {
+            self.give_up(overdue, OrderError::Unknown, now);
+        }
+        let overdue = self.reads.take_overdue(now.mono_us);
+        self.end_reads(overdue, &Err(OrderError::Unknown), now);
+        self.step(Input::Tick, now);
+        self.ask_for_proof(now);
+    }
+
+    /// A worker's life says something.
+    pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
+        let waits = self.gives_leases() && matches!(message, FromWorker::Hello { .. });
+        match &mut self.role {
+            Role::Leads { core, .. } if waits => {
+                core.hears_of(&worker, incarnation, &message, now, &self.state);
+                self.unproved.keep_hello(worker, incarnation, message, now);
+            }
+            _ => self.step(Input::Message { worker, incarnation, message }, now),
+        }
+        self.ask_for_proof(now);
+    }
+
+    /// The link of a worker's life has ended; `died` if its process is certainly gone.
+    pub fn unlinked(&mut self, worker: WorkerId, incarnation: Incarnation, died: bool, now: Now) {
+        self.unproved.forget(&worker, incarnation);
+        self.step(Input::Unlinked { worker, incarnation, died }, now);
+    }
+
+    /// Whether a request was carried out before; it is answered as it was then.
+    #[must_use]
+    pub fn has_answered(&self, request: &RequestKey) -> bool {
+        self.state.outcome_of(request).is_some()
+    }
+
+    /// Somebody gives an order. He is answered when it is applied.
+    pub fn order(&mut self, order: Order, request: Option<RequestKey>, asker: A, now: Now) {
+        let Role::Leads { core, .. } = &self.role else {
+            return self.answer(Some(asker), Err(OrderError::NotLeading));
+        };
+        // Before anything else: what has become of the run since is no reason to refuse a repeat.
+        if let Some(outcome) = request.as_ref().and_then(|request| self.state.outcome_of(request)) {
+            return self.answer(Some(asker), outcome.map_err(OrderError::Refused));
+        }
+        match core.order(order, now, &self.state) {
+            Ok(command) => self.propose(command, request, Some(asker), now),
+            Err(refusal) => self.answer(Some(asker), Err(refusal.into())),
+        }
+    }
+
+    /// Somebody wants a command as it is. He is answered when it is applied.
+    pub fn command(&mut self, command: Command, request: Option<RequestKey>, asker: A, now: Now) {
+        match self.role {
+            Role::Leads { .. } => self.propose(command, request, Some(asker), now),
+            Role::Follows { .. } => self.answer(Some(asker), Err(OrderError::NotLeading)),
+        }
+    }
+
+    /// Somebody wants proof that this master leads. He is answered when it is there, and everything is applied that was
+    /// committed before he asked.
+    pub fn prove(&mut self, asker: A, now: Now) {
+        match self.role {
+            Role::Leads { .. } => self.read(Reader::Asker(asker), now),
+            Role::Follows { .. } => self.answer(Some(asker), Err(OrderError::NotLeading)),
+        }
+    }
+
+    fn read(&mut self, reader: Reader<A>, now: Now) {
+        let read = self.reads.add(reader, now.mono_us);
+        self.deeds.push(Deed::Read(read));
+    }
+
+    fn end_reads(&mut self, ended: Vec<Reader<A>>, outcome: &Result<(), OrderError>, now: Now) {
+        for reader in ended {
+            match reader {
+                Reader::Asker(asker) => self.answer(Some(asker), outcome.clone().map(|()| Reply::Done)),
+                Reader::Workers => self.end_proof(outcome.is_ok(), now),
+            }
+        }
+    }
+
+    fn answer(&mut self, asker: Option<A>, outcome: Outcome) {
+        self.deeds.extend(asker.map(|asker| Deed::Answer(asker, outcome)));
+    }
+
+    /// Gives the coordinator something to decide, and does what it says; nothing while this master does not lead.
+    fn step(&mut self, input: Input, now: Now) {
+        let Role::Leads { core, .. } = &mut self.role else { return };
+        // What is applied was committed by this leader, and a greeting comes here only after the proof.
+        let is_proved = matches!(
+            input,
+            Input::Applied { .. }
+                | Input::AppliedLate { .. }
+                | Input::Message { message: FromWorker::Hello { .. }, .. }
+        );
+        let outputs = core.step(input, now, &self.state);
+        self.carry_out(outputs, is_proved, now);
+    }
+
+    /// `is_proved` tells whether this master led after what the outputs answer had come.
+    fn carry_out(&mut self, outputs: Vec<Output>, is_proved: bool, now: Now) {
+        for output in outputs {
+            match output {
+                Output::Propose(command) => self.propose(command, None, None, now),
+                Output::Send(worker, message) => {
+                    let Some(life) = self.coordinator().and_then(|core| core.life_of(&worker)) else { continue };
+                    match message {
+                        ToWorker::HeartbeatHeard { sent_us, plan } if self.gives_leases() => {
+                            self.unproved.keep_heartbeat(worker, life, sent_us, plan, now);
+                        }
+                        welcome @ ToWorker::Welcome { .. } if self.gives_leases() && !is_proved => {
+                            self.unproved.keep_welcome(worker, life, welcome);
+                        }
+                        message => self.deeds.push(Deed::Tell(worker, life, message)),
+                    }
+                }
+                Output::SendTo(worker, life, message) => self.deeds.push(Deed::Tell(worker, life, message)),
+            }
+        }
+    }
+
+    fn propose(&mut self, command: Command, request: Option<RequestKey>, asker: Option<A>, now: Now) {
+        let refused = if (self.since)(&command) > self.state.cluster_version() {
+            Some(OrderError::Refused(Refusal::NotKnownToAll))
+        } else {
+            (self.proposals.len() >= limits::PROPOSALS_MAX).then_some(OrderError::Unknown)
+        };
+        if let Some(refused) = refused {
+            self.answer(asker, Err(refused));
+            return self.step(Input::Dropped { command }, now);
+        }
+        let proposal = self.proposals.add(command.clone(), asker, now.mono_us);
+        let record = Record { proposal, time_ms: now.unix_ms, request, command };
+        self.deeds.push(Deed::Propose(proposal, record.to_bytes().into()));
+    }
+
+    fn give_up(&mut self, Waiting { command, asker, .. }: Waiting<A>, why: OrderError, now: Now) {
+        self.answer(asker, Err(why));
+        self.step(Input::Dropped { command }, now);
+    }
+
+    /// Whether workers stop their users when no leader answers.
+    fn gives_leases(&self) -> bool {
+        self.settings.lease.is_some()
+    }
+}

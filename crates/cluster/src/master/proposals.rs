@@ -1,0 +1,65 @@
+//! Proposals that are not yet known to be applied.
+
+use std::collections::BTreeMap;
+
+use akrida_model::ids::ProposalId;
+use akrida_model::limits;
+use akrida_state::command::Command;
+
+/// Proposals of this life of a master, oldest first.
+#[derive(Debug)]
+pub(super) struct Proposals<A> {
+    next: ProposalId,
+    waiting: BTreeMap<ProposalId, Waiting<A>>,
+}
+
+/// A proposal that waits.
+#[derive(Debug)]
+pub(super) struct Waiting<A> {
+    pub(super) command: Command,
+    /// Who wants to know what becomes of it.
+    pub(super) asker: Option<A>,
+    since_us: u64,
+}
+
+impl<A> Proposals<A> {
+    /// None yet. The ids of different lives of a master differ, so that an entry from before a restart is nobody's.
+    pub(super) fn new(seed: u64) -> Self {
+        Self { next: ProposalId(seed), waiting: BTreeMap::new() }
+    }
+
+    /// Takes note of a proposal.
+    pub(super) fn add(&mut self, command: Command, asker: Option<A>, now_us: u64) -> ProposalId {
+        let id = self.next;
+        self.next = ProposalId(id.0.wrapping_add(1));
+        self.waiting.insert(id, Waiting { command, asker, since_us: now_us });
+        id
+    }
+
+    /// The proposal with this id, if it waits.
+    pub(super) fn get(&self, id: ProposalId) -> Option<&Waiting<A>> {
+        self.waiting.get(&id)
+    }
+
+    /// The proposal with this id, which no longer waits then.
+    pub(super) fn take(&mut self, id: ProposalId) -> Option<Waiting<A>> {
+        self.waiting.remove(&id)
+    }
+
+    /// Those that have waited too long.
+    pub(super) fn take_overdue(&mut self, now_us: u64) -> Vec<Waiting<A>> {
+        let limit_us = limits::PROPOSAL_WAIT.as_micros() as u64;
+        let is_overdue = |waiting: &mut Waiting<A>| now_us.saturating_sub(waiting.since_us) > limit_us;
+        self.waiting.extract_if(.., |_, waiting| is_overdue(waiting)).map(|(_, waiting)| waiting).collect()
+    }
+
+    /// All of them.
+    pub(super) fn take_all(&mut self) -> Vec<Waiting<A>> {
+        std::mem::take(&mut self.waiting).into_values().collect()
+    }
+
+    /// How many wait.
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len()
+    }
+}

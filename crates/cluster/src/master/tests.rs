@@ -1,0 +1,204 @@
+//! Tests of a master, in which the test stands in for the log.
+
+use akrida_model::ids::RunId;
+use akrida_model::plan::Plan;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::command::RunSpec;
+use akrida_state::worker::{Vitals, WorkerProfile};
+
+use super::*;
+
+const SECOND_US: u64 = 1_000_000;
+
+struct Group {
+    master: Master<&'static str>,
+    now: Now,
+    entries: u64,
+}
+
+impl Group {
+    /// A master that leads workers with leases.
+    fn led() -> Self {
+        let settings = Settings { lease: Some(std::time::Duration::from_secs(10)), ..Settings::default() };
+        let now = Now { mono_us: SECOND_US, unix_ms: 1_000 };
+        let mut group = Self { master: Master::new(settings, 7), now, entries: 0 };
+        group.master.lead(1, now);
+        assert!(matches!(group.settle()[..], [Deed::Announce]));
+        group
+    }
+
+    /// Commits what is proposed. Gives what else is to be done.
+    fn settle(&mut self) -> Vec<Deed<&'static str>> {
+        let mut others = Vec::new();
+        loop {
+            let deeds = self.master.take();
+            if deeds.is_empty() {
+                return others;
+            }
+            for deed in deeds {
+                match deed {
+                    Deed::Propose(_, record) => self.commit(record),
+                    other => others.push(other),
+                }
+            }
+        }
+    }
+
+    fn commit(&mut self, record: Bytes) {
+        self.entries += 1;
+        let done = self.master.apply(&Committed { index: LogIndex(self.entries), record }).expect("its own record");
+        self.master.follow_up(done, self.now);
+    }
+
+    /// Commits what is proposed when it has counted as lost for a moment. Gives what else is to be done.
+    fn settle_late(&mut self) -> Vec<Deed<&'static str>> {
+        let record_of = |deed| match deed {
+            Deed::Propose(_, record) => Some(record),
+            _ => None,
+        };
+        let records: Vec<Bytes> = self.master.take().into_iter().filter_map(record_of).collect();
+        self.now.mono_us += limits::PROPOSAL_WAIT.as_micros() as u64 + 1;
+        self.master.tick(self.now);
+        records.into_iter().for_each(|record| self.commit(record));
+        self.settle()
+    }
+
+    fn say(&mut self, message: FromWorker) {
+        self.master.hear(WorkerId("w".into()), Incarnation(1), message, self.now);
+    }
+
+    fn greet(&mut self) {
+        self.say(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 });
+    }
+
+    fn beat(&mut self, sent_us: u64) {
+        self.say(FromWorker::Heartbeat { sent_us, running: None, vitals: Vitals::default() });
+    }
+
+    fn start(&mut self, asker: &'static str) {
+        let spec = RunSpec::of_one_class("test", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
+        self.master.order(Order::Start(RunId(9), Box::new(spec)), None, asker, self.now);
+    }
+}
+
+/// What is told to workers, and for what proofs are wanted.
+fn told<'a>(deeds: &'a [Deed<&'static str>]) -> (Vec<&'a ToWorker>, Vec<u64>) {
+    let messages = deeds.iter().filter_map(|deed| match deed {
+        Deed::Tell(_, _, message) => Some(message),
+        _ => None,
+    });
+    let reads = deeds.iter().filter_map(|deed| match deed {
+        Deed::Read(read) => Some(*read),
+        _ => None,
+    });
+    (messages.collect(), reads.collect())
+}
+
+#[test]
+fn a_proof_is_for_what_came_before_the_question() {
+    let mut group = Group::led();
+    group.greet();
+    let deeds = group.settle();
+    let (said, reads) = told(&deeds);
+    assert!(said.is_empty() && reads.len() == 1, "{deeds:?}");
+    group.greet();
+    assert!(group.settle().is_empty(), "the next question waits for the answer to this one");
+
+    group.master.readable(reads[0], LogIndex(0), group.now);
+    let deeds = group.settle();
+    let (said, next) = told(&deeds);
+    assert!(matches!(said[..], [ToWorker::Welcome { .. }]) && next.len() == 1, "{deeds:?}");
+
+    group.beat(5);
+    group.master.follow(2, None);
+    group.master.lead(3, group.now);
+    group.master.readable(next[0], LogIndex(0), group.now);
+    assert_eq!(told(&group.settle()), (vec![], vec![]), "what came before it was deposed is said to others");
+}
+
+#[test]
+fn the_answer_to_a_heartbeat_waits_for_the_proof_and_for_what_was_committed_before_it() {
+    let mut group = Group::led();
+    group.greet();
+    let reads = told(&group.settle()).1;
+    group.master.readable(reads[0], LogIndex(0), group.now);
+    group.settle();
+    group.beat(5);
+    let reads = told(&group.settle()).1;
+    group.master.readable(reads[0], LogIndex(group.entries + 1), group.now);
+    assert!(group.settle().is_empty());
+    group.commit(Bytes::new());
+    let deeds = group.settle();
+    assert!(matches!(told(&deeds).0[..], [ToWorker::HeartbeatHeard { sent_us: 5, .. }]), "{deeds:?}");
+}
+
+#[test]
+fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
+    let mut group = Group::led();
+    group.start("without workers");
+    assert!(matches!(group.settle()[..], [Deed::Answer("without workers", Err(OrderError::Refused(_)))]));
+    group.master.command(Command::NoteRequest, None, "applied", group.now);
+    assert!(matches!(group.settle()[..], [Deed::Answer("applied", Ok(Reply::Done))]));
+
+    group.master.command(Command::NoteRequest, None, "dropped", group.now);
+    let [Deed::Propose(proposal, _)] = group.master.take()[..] else { panic!("a proposal") };
+    assert_eq!(group.master.asker_of(proposal), Some(&"dropped"));
+    group.master.dropped(proposal, group.now);
+    assert!(matches!(group.settle()[..], [Deed::Answer("dropped", Err(OrderError::NotLeading))]));
+
+    group.master.command(Command::NoteRequest, None, "never heard of", group.now);
+    drop(group.master.take());
+    group.master.prove("never proved", group.now);
+    drop(group.master.take());
+    group.now.mono_us += limits::PROPOSAL_WAIT.as_micros() as u64 + 1;
+    group.master.tick(group.now);
+    let unknown = |deed: &Deed<_>| matches!(deed, Deed::Answer(_, Err(OrderError::Unknown)));
+    let deeds = group.settle();
+    assert!(deeds.len() == 2 && deeds.iter().all(unknown), "{deeds:?}");
+    assert_eq!(group.master.pending(), 0);
+}
+
+#[test]
+fn what_some_master_may_not_know_is_not_written() {
+    let mut group = Group::led();
+    let before = group.entries;
+    group.master.since = |command| u32::from(matches!(command, Command::NoteRequest));
+    group.master.command(Command::NoteRequest, None, "too early", group.now);
+    let deeds = group.settle();
+    let refused = OrderError::Refused(Refusal::NotKnownToAll);
+    assert!(matches!(&deeds[..], [Deed::Answer("too early", Err(why))] if *why == refused), "{deeds:?}");
+    assert_eq!(group.entries, before);
+
+    group.master.command(Command::RaiseVersion(1), None, "all know it", group.now);
+    group.settle();
+    group.master.command(Command::NoteRequest, None, "known", group.now);
+    assert!(matches!(group.settle()[..], [Deed::Answer("known", Ok(Reply::Done))]));
+}
+
+#[test]
+fn a_run_whose_entries_were_given_up_for_lost_and_are_applied_after_all_begins() {
+    let mut group = Group::led();
+    // The leader has led for long when the run is started.
+    for _ in 10..limits::READY_WAIT.as_secs() {
+        group.now.mono_us += SECOND_US;
+        group.master.tick(group.now);
+    }
+    group.greet();
+    let reads = told(&group.settle()).1;
+    group.master.readable(reads[0], LogIndex(0), group.now);
+    group.settle();
+    group.start("slow disk");
+    let deeds = group.settle_late();
+    assert!(matches!(deeds[0], Deed::Answer("slow disk", Err(OrderError::Unknown))), "{deeds:?}");
+    assert!(told(&deeds).0.iter().any(|message| matches!(message, ToWorker::Begin(_))), "{deeds:?}");
+
+    group.now.mono_us += 10 * SECOND_US;
+    group.master.tick(group.now);
+    group.settle();
+    let run = group.master.state().run().expect("it was started");
+    assert_eq!(run.live().count(), 1, "the worker has as much time to get ready as ever");
+
+    group.say(FromWorker::Ready { run: RunId(9) });
+    let deeds = group.settle_late();
+    assert!(told(&deeds).0.iter().any(|message| matches!(message, ToWorker::Launch { .. })), "{deeds:?}");
+}

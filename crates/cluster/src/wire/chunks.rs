@@ -1,0 +1,30 @@
+//! Messages about chunks of files: the questions of masters and workers, and the answers of masters.
+
+use akrida_model::chunks::ChunkHash;
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+
+/// A question or an answer, which are told apart by what they are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChunkMessage {
+    /// The number of the question, as its asker gave it. The answer has the same.
+    pub question: u64,
+    /// What is asked or answered.
+    pub content: ChunkContent,
+}
+
+/// What is asked or answered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ChunkContent {
+    /// Give this one. The only question of workers.
+    Give(ChunkHash),
+    /// Which of these do you lack?
+    Compare(Vec<ChunkHash>),
+    /// Keep this one.
+    Keep(ByteBuf),
+    /// The answer: these are not here. After [`Self::Keep`] nothing is lacking once it is on disk; the chunk is if it
+    /// is not taken.
+    Lacking(Vec<ChunkHash>),
+    /// The answer: this is it. Whoever asked has to look whether it is.
+    Found(ByteBuf),
+}

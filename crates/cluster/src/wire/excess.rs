@@ -1,0 +1,157 @@
+//! Finds what is longer than anything that a worker says. Masters keep what workers say of themselves and measured in the
+//! replicated state, and show it on every page: a single one that says too much would fill the memory of all of them.
+
+use std::sync::Arc;
+
+use akrida_model::limits;
+use akrida_model::stats::delta::Interval;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
+use akrida_state::packed_size::packed_size;
+use akrida_state::worker::WorkerProfile;
+
+use super::FromWorker;
+
+/// What is longer than any worker makes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the worker says more than one may, in {0}")]
+pub struct Excess(&'static str);
+
+impl FromWorker {
+    /// Whether a worker keeps to the bounds that it has itself. What is not looked at here is cut where it is kept.
+    ///
+    /// # Errors
+    /// When it does not: it is none of ours.
+    pub fn check_bounds(&self) -> Result<(), Excess> {
+        match self {
+            Self::Hello { profile, .. } if !is_short(profile) => Err(Excess("its tags and version")),
+            Self::Delta(delta) => check_interval(&delta.interval),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn is_short(profile: &WorkerProfile) -> bool {
+    let is_visible = |text: &Arc<str>| !text.chars().any(char::is_control);
+    packed_size(profile) <= limits::WORKER_PROFILE_BYTES_MAX
+        && profile.tags.iter().chain([&profile.version]).all(is_visible)
+}
+
+fn check_interval(interval: &Interval) -> Result<(), Excess> {
+    let Measurements { endpoints, errors, exceptions, generator_errors, .. } = &interval.measurements;
+    let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
+    holds(interval.users.len() <= limits::USER_CLASSES_TOLD_MAX, "the users of its classes")?;
+    holds(endpoints.keys().all(is_short_name), "the name of a request")?;
+    holds(errors.keys().all(is_short_error), "the text of a failure")?;
+    // The leader says on which worker an exception happened.
+    let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());
+    holds(is_short, "an exception")?;
+    let is_kind = |kind: &Arc<str>| fits(kind, limits::ERROR_TEXT_CHARS_MAX);
+    let is_short = generator_errors.len() <= limits::ERRORS_MAX && generator_errors.keys().all(is_kind);
+    holds(is_short, "its own errors")
+}
+
+fn is_short_name(key: &EndpointKey) -> bool {
+    [&key.name, &key.method].into_iter().all(|text| fits(text, limits::ENDPOINT_NAME_CHARS_MAX))
+}
+
+fn is_short_error(key: &ErrorKey) -> bool {
+    is_short_name(&key.endpoint) && fits(&key.text, limits::ERROR_TEXT_CHARS_MAX)
+}
+
+fn is_short_exception(key: &ExceptionKey) -> bool {
+    fits(&key.message, limits::ERROR_TEXT_CHARS_MAX) && fits(&key.traceback, limits::TRACEBACK_CHARS_MAX)
+}
+
+/// Whether a text may have so many characters and an ellipsis. Told by its length alone: there are thousands a second.
+fn fits(text: &str, chars_max: usize) -> bool {
+    text.len() <= (chars_max + 1) * char::MAX.len_utf8()
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+    use akrida_model::stats::delta::Delta;
+    use akrida_model::stats::measurements::{ErrorCount, ExceptionCount};
+    use akrida_model::stats::recorder::{Phases, Recorder, Sample};
+
+    use super::*;
+
+    /// Longer than any bound, in the longest characters.
+    fn endless() -> String {
+        "\u{1f980}".repeat(100_000)
+    }
+
+    fn told(users: Vec<u64>, measurements: Measurements) -> Result<(), Excess> {
+        FromWorker::Delta(Box::new(Delta {
+            run: RunId(1),
+            worker: WorkerId("w".into()),
+            incarnation: Incarnation(1),
+            seq: Seq(1),
+            interval: Interval { users, measurements, ..Interval::default() },
+            last: false,
+            exchanges_so_far: 0,
+        }))
+        .check_bounds()
+    }
+
+    fn hello(tag: &str, version: &str) -> Result<(), Excess> {
+        let profile = WorkerProfile { tags: vec![tag.into()], version: version.into(), ..WorkerProfile::default() };
+        FromWorker::Hello { profile, running: None, greeted_us: 0 }.check_bounds()
+    }
+
+    #[test]
+    fn whatever_a_worker_measures_it_may_say() {
+        let mut recorder = Recorder::default();
+        let endpoint = recorder.endpoint(&EndpointKey::request(&endless(), &endless()));
+        let text = endless();
+        recorder.record(&Sample {
+            endpoint,
+            latency_us: 1,
+            lag_us: None,
+            ended_us: 1,
+            content_bytes: 0,
+            phases: Phases::default(),
+            failure: Some(&text),
+        });
+        recorder.record_exception(&text, &text);
+        recorder.count_generator_error("no local ports left");
+        assert_eq!(told(vec![1; 1_000], recorder.drain()), Ok(()));
+        assert_eq!(hello("zone:a", "0.1.0"), Ok(()));
+    }
+
+    #[test]
+    fn a_worker_that_says_more_than_any_other_is_found() {
+        let long: Arc<str> = endless().into();
+        let name = EndpointKey::request("GET", &long);
+        let error = |endpoint: &EndpointKey, text: &Arc<str>| Measurements {
+            errors: [(
+                ErrorKey { endpoint: endpoint.clone(), text: Arc::clone(text) },
+                ErrorCount { occurrences: 1, first_seen_us: 0, last_seen_us: 0 },
+            )]
+            .into(),
+            ..Measurements::default()
+        };
+        let exception = |message: &Arc<str>, nodes: &[&str]| Measurements {
+            exceptions: [(
+                ExceptionKey { message: Arc::clone(message), traceback: "".into() },
+                ExceptionCount { count: 1, nodes: nodes.iter().map(|node| WorkerId((*node).into())).collect() },
+            )]
+            .into(),
+            ..Measurements::default()
+        };
+        for measured in [
+            Measurements { endpoints: [(name.clone(), Default::default())].into(), ..Measurements::default() },
+            error(&name, &"".into()),
+            error(&EndpointKey::request("GET", "/"), &long),
+            exception(&long, &[]),
+            exception(&"".into(), &["another"]),
+            Measurements { generator_errors: [(Arc::clone(&long), 1)].into(), ..Measurements::default() },
+        ] {
+            assert!(told(Vec::new(), measured.clone()).is_err(), "{measured:?}");
+        }
+        assert!(told(vec![0; limits::USER_CLASSES_TOLD_MAX + 1], Measurements::default()).is_err());
+        assert!(hello(&long, "0.1.0").is_err() && hello("a", &long).is_err());
+        assert!(hello("a\u{1b}[2J", "0.1.0").is_err() && hello("a", "1\n2").is_err(), "they go to terminals and logs");
+    }
+}

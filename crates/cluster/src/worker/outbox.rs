@@ -1,0 +1,114 @@
+//! Sealed deltas that are not yet known to be safe.
+
+use std::collections::VecDeque;
+
+use akrida_model::ids::Seq;
+use akrida_model::limits;
+use akrida_model::stats::delta::Delta;
+
+/// Sealed deltas, oldest first. They never change; they leave when a majority of masters has them.
+#[derive(Debug, Default)]
+pub struct Outbox {
+    deltas: VecDeque<Delta>,
+    /// How many of them, from the oldest, were sent to the current leader.
+    sent: usize,
+    /// When something was acknowledged last, or the first of those that are on their way was sent last.
+    moved_us: u64,
+    /// The same, but however often it was sent since then. `None` when nothing is on its way.
+    unanswered_since_us: Option<u64>,
+    /// How long the current leader took for its last answer.
+    answer_took_us: u64,
+}
+
+impl Outbox {
+    /// Keeps a delta.
+    pub fn push(&mut self, delta: Delta) {
+        self.deltas.push_back(delta);
+    }
+
+    /// Drops the deltas up to this number.
+    pub fn acknowledge(&mut self, seq: Seq, now_us: u64) {
+        let before = self.deltas.len();
+        while self.deltas.front().is_some_and(|delta| delta.seq <= seq) {
+            self.deltas.pop_front();
+            self.sent = self.sent.saturating_sub(1);
+        }
+        if self.deltas.len() < before {
+            self.answer_took_us = self.unanswered_since_us.map_or(0, |since_us| now_us.saturating_sub(since_us));
+            self.unanswered_since_us = (self.sent > 0).then_some(now_us);
+            self.moved_us = now_us;
+        }
+    }
+
+    /// The deltas that are to be sent now, oldest first: at most `limits::DELTAS_IN_FLIGHT_MAX` are on their way at once,
+    /// so that a link that comes back is not flooded. They count as sent from now on.
+    pub fn take_due(&mut self, now_us: u64) -> Vec<Delta> {
+        let until = self.deltas.len().min(limits::DELTAS_IN_FLIGHT_MAX);
+        if self.sent >= until {
+            return Vec::new();
+        }
+        if self.sent == 0 {
+            self.moved_us = now_us;
+        }
+        self.unanswered_since_us.get_or_insert(now_us);
+        let due = self.deltas.range(self.sent..until).cloned().collect();
+        self.sent = until;
+        due
+    }
+
+    /// A leader has said what it has: everything else is to be sent, whoever was sent it before.
+    pub fn rewind(&mut self) {
+        (self.sent, self.unanswered_since_us, self.answer_took_us) = (0, None, 0);
+    }
+
+    /// Has what has had no answer for too long sent again. A leader with much to merge takes long, and the same deltas again
+    /// and again would only add to that. So it gets twice the time that its last answer took, and after each attempt in vain
+    /// as long again as all of them together. If a delta is lost, it asks for that by itself when the next one comes.
+    pub fn rewind_if_stuck(&mut self, now_us: u64) {
+        let tried_us = self.unanswered_since_us.map_or(0, |since_us| self.moved_us.saturating_sub(since_us));
+        let patience_us = tried_us
+            .max(self.answer_took_us.saturating_mul(2))
+            .clamp(limits::SAY_AGAIN.as_micros() as u64, limits::DELTAS_AGAIN_MAX.as_micros() as u64);
+        if now_us.saturating_sub(self.moved_us) >= patience_us {
+            self.sent = 0;
+        }
+    }
+
+    /// Whether no regular delta may be added: then the open one grows coarser instead.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.deltas.len() >= limits::OUTBOX_DELTAS_MAX
+    }
+
+    /// Whether nothing was measured in any delta: those of a worker that waits without users.
+    #[must_use]
+    pub fn is_without_samples(&self) -> bool {
+        self.with_samples() == 0
+    }
+
+    /// How many deltas hold something that was measured, and are not known to be safe.
+    #[must_use]
+    pub fn with_samples(&self) -> usize {
+        let is_empty = |delta: &&Delta| {
+            let measured = &delta.interval.measurements;
+            let nothing_failed = measured.errors.is_empty() && measured.exceptions.is_empty();
+            nothing_failed
+                && measured.endpoints.is_empty()
+                && measured.generator_errors.is_empty()
+                && (measured.http_exchanges, measured.interrupted) == (0, 0)
+        };
+        self.deltas.iter().filter(|delta| !is_empty(delta)).count()
+    }
+
+    /// Whether everything is safe.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.deltas.is_empty()
+    }
+
+    /// How many deltas are not known to be safe.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.deltas.len()
+    }
+}

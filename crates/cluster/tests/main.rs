@@ -1,0 +1,11 @@
+//! What masters store, and what masters and workers send.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod golden;
+mod state_formats;
+mod state_variants;
+mod wire_formats;
+mod wire_frames;
+mod wire_handshake;
+mod wire_messages;

@@ -1,0 +1,146 @@
+//! A response that was read to its end.
+
+use std::borrow::Cow;
+use std::fmt::Write as _;
+
+use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
+use akrida_scenario::response::Headers;
+use bytes::Bytes;
+
+use crate::lean::header_block::HeaderBlock;
+
+/// A complete response.
+#[derive(Debug)]
+pub struct Response {
+    /// The status code.
+    pub status: u16,
+    /// The headers.
+    pub headers: ResponseHeaders,
+    /// The decoded body as far as it was kept.
+    pub body: Bytes,
+    /// Whether the body was longer than what is kept.
+    pub body_cut: bool,
+    /// Whether the body is not what its `Content-Encoding` says; nothing is kept of it then.
+    pub(super) is_undecodable: bool,
+    /// Length of the whole body as it was sent, before any decoding.
+    pub content_bytes: u64,
+}
+
+/// The headers of a response.
+#[derive(Debug, Default)]
+pub struct ResponseHeaders(Repr);
+
+#[derive(Debug)]
+enum Repr {
+    /// Looked up when asked for.
+    Block { block: HeaderBlock, sets_cookies: bool },
+    /// Boxed: it is large, and a response changes hands often.
+    Map(Box<HeaderMap>),
+}
+
+impl Default for Repr {
+    fn default() -> Self {
+        Self::Block { block: HeaderBlock::default(), sets_cookies: false }
+    }
+}
+
+impl ResponseHeaders {
+    pub(super) fn new(map: HeaderMap) -> Self {
+        Self(Repr::Map(Box::new(map)))
+    }
+
+    /// From a head that was found to be valid.
+    pub(super) fn of_block(block: HeaderBlock, sets_cookies: bool) -> Self {
+        Self(Repr::Block { block, sets_cookies })
+    }
+
+    /// The values of a header, in order.
+    fn values<'a, 'n>(&'a self, name: &'n str) -> impl Iterator<Item = &'a [u8]> + use<'a, 'n> {
+        let (map, block) = match &self.0 {
+            Repr::Map(map) => (Some(&**map), None),
+            Repr::Block { block, .. } => (None, Some(block)),
+        };
+        let of_map = map.into_iter().flat_map(move |map| map.get_all(name)).map(|value| value.as_bytes());
+        of_map.chain(block.into_iter().flat_map(move |block| block.values(name)))
+    }
+
+    /// All headers in order, as text.
+    #[must_use]
+    pub fn all(&self) -> Vec<(String, String)> {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        match &self.0 {
+            Repr::Map(map) => map.iter().map(|(name, value)| (name.to_string(), text(value.as_bytes()))).collect(),
+            Repr::Block { block, .. } => block.all().map(|(name, value)| (text(name), text(value))).collect(),
+        }
+    }
+
+    /// Where a redirect leads, if it says so. What is no text is written as in a URL, as browsers do.
+    pub(super) fn location(&self) -> Option<Cow<'_, str>> {
+        let value = self.values(LOCATION.as_str()).next().filter(|value| !value.is_empty())?;
+        if let Ok(text) = std::str::from_utf8(value) {
+            return Some(text.into());
+        }
+        let mut escaped = String::new();
+        for &byte in value {
+            if byte.is_ascii() {
+                escaped.push(char::from(byte));
+            } else {
+                let _ = write!(escaped, "%{byte:02X}");
+            }
+        }
+        Some(escaped.into())
+    }
+
+    /// The values of all `Set-Cookie` headers that are text.
+    pub(super) fn cookies(&self) -> impl Iterator<Item = &str> {
+        let may_set = !matches!(self.0, Repr::Block { sets_cookies: false, .. });
+        let values = may_set.then(|| self.values(SET_COOKIE.as_str()));
+        values.into_iter().flatten().filter_map(|value| std::str::from_utf8(value).ok())
+    }
+}
+
+impl Headers for ResponseHeaders {
+    fn header(&self, name: &str) -> Option<&str> {
+        self.values(name).next().and_then(|value| std::str::from_utf8(value).ok())
+    }
+
+    fn set_cookie(&self, name: &str) -> Option<String> {
+        let named = self.cookies().filter_map(|cookie| {
+            let (found, value) = cookie.split(';').next()?.split_once('=')?;
+            (found.trim() == name).then(|| value.trim().to_owned())
+        });
+        // A later one replaces an earlier one: servers that renew a session in the same response send both.
+        named.last()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::HeaderValue;
+
+    #[test]
+    fn headers_are_found_whatever_their_case_and_cookies_by_name() {
+        let mut map = HeaderMap::new();
+        map.append(SET_COOKIE, HeaderValue::from_static("a=1; Path=/"));
+        map.append(SET_COOKIE, HeaderValue::from_static("b=old"));
+        map.append(SET_COOKIE, HeaderValue::from_static("b=x=y ;HttpOnly"));
+        let headers = ResponseHeaders::new(map);
+        assert_eq!(headers.header("SET-cookie"), Some("a=1; Path=/"));
+        assert_eq!(headers.header("missing"), None);
+        assert_eq!(headers.set_cookie("b").as_deref(), Some("x=y"));
+        assert_eq!(headers.set_cookie("c"), None);
+    }
+
+    #[test]
+    fn a_redirect_leads_somewhere_whatever_the_charset_of_its_location() {
+        let location = |value: &[u8]| {
+            let mut map = HeaderMap::new();
+            map.append(LOCATION, HeaderValue::from_bytes(value).expect("valid"));
+            ResponseHeaders::new(map).location().map(Cow::into_owned)
+        };
+        assert_eq!(location(b"/caf\xe9?a=b").as_deref(), Some("/caf%E9?a=b"));
+        assert_eq!(location("/café".as_bytes()).as_deref(), Some("/café"));
+        assert_eq!(location(b""), None, "an empty one would lead to itself");
+    }
+}

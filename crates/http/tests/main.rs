@@ -1,0 +1,7 @@
+//! The HTTP clients over real sockets.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod certificates;
+mod http2;
+mod http_conformance;

@@ -1,0 +1,119 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! Scenarios from what other tools have: recordings of browsers (HAR), descriptions of APIs (OpenAPI), collections of
+//! Postman, and locustfiles.
+//!
+//! [`import`] is a function of the file's text. What it cannot translate it leaves out, and says so with the place in the
+//! source: as a [`Note`], and as a comment in the scenario. A locustfile is read by Python's own parser, which whoever
+//! calls runs as [`locust::PARSER`] says; no code of the file is run.
+
+mod draft;
+mod har;
+mod json;
+pub mod locust;
+mod node;
+mod note;
+mod openapi;
+mod postman;
+mod task_names;
+mod text;
+mod tool;
+mod write;
+mod yaml;
+
+use akrida_model::document::problem::{Position, Problem, Problems};
+use akrida_model::document::{Format, Source, read_up_to};
+use akrida_model::limits::{IMPORT_BYTES_MAX, SCENARIO_BYTES_MAX};
+
+pub use note::Note;
+use note::Notes;
+pub use text::decoded;
+pub use tool::Tool;
+
+/// What of a file is wanted.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Wishes {
+    /// Credentials, cookies and passwords too.
+    pub secrets: bool,
+    /// Images, styles, scripts and fonts of a recording too.
+    pub static_files: bool,
+    /// Hosts whose requests are taken too, beside the first page's.
+    pub hosts: Vec<String>,
+}
+
+/// A scenario that was made from a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Imported {
+    /// The scenario file, in YAML.
+    pub scenario: String,
+    /// What was not translated, or needs a look, in the order of the source.
+    pub notes: Vec<Note>,
+}
+
+/// Why there is no scenario.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ImportError {
+    /// The file is broken, or of no kind that is known.
+    #[error("{}", lines(.0))]
+    Problems(Vec<Problem>),
+    /// There is nothing in it that could be a request.
+    #[error("{file}: {reason}")]
+    Nothing {
+        /// The file as it was named.
+        file: String,
+        /// What was looked for.
+        reason: String,
+    },
+    /// A scenario of it would be longer than one may be.
+    #[error("{0}: the scenario would have more than {max} bytes: import a part of it", max = SCENARIO_BYTES_MAX)]
+    TooLong(String),
+}
+
+fn lines(problems: &[Problem]) -> String {
+    problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+}
+
+/// Makes a scenario of a text: a HAR, an OpenAPI description, a Postman collection, or the tree of a locustfile as
+/// [`locust::PARSER`] prints it.
+///
+/// # Errors
+/// When the text is broken, which is said with line and column, or holds no requests.
+pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &Wishes) -> Result<Imported, ImportError> {
+    let refused = |at, message: String| {
+        let mut problems = Problems::of(file);
+        problems.add(at, "", message);
+        ImportError::Problems(problems.in_order())
+    };
+    let mut notes = Notes::default();
+    let nothing = |reason: String| ImportError::Nothing { file: file.to_owned(), reason };
+    let (tool, draft) = if tool == Some(Tool::Locust) {
+        let tree = locust::tree(text).map_err(|error| refused(error.at, error.message))?;
+        (Tool::Locust, locust::draft(&tree, &mut notes).map_err(nothing)?)
+    } else {
+        let mut problems = Problems::of(file);
+        let format = if text.trim_start().starts_with(['{', '[']) { Format::Json } else { Format::Yaml };
+        let document = read_up_to(&Source { name: file, text, format }, IMPORT_BYTES_MAX, &mut problems);
+        let Some(document) = document.filter(|_| problems.is_empty()) else {
+            return Err(ImportError::Problems(problems.in_order()));
+        };
+        let tool = match tool {
+            Some(tool) => tool,
+            None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
+        };
+        let draft = match tool {
+            Tool::Har => har::draft(&document, wishes, &mut notes),
+            Tool::OpenApi => openapi::draft(&document, &mut notes),
+            // `tool::of` never names Locust, whose files are no documents.
+            Tool::Postman | Tool::Locust => postman::draft(&document, wishes, &mut notes),
+        };
+        (tool, draft.map_err(nothing)?)
+    };
+    let scenario = write::scenario(file, tool, draft, &mut notes);
+    if scenario.len() > SCENARIO_BYTES_MAX {
+        return Err(ImportError::TooLong(file.to_owned()));
+    }
+    Ok(Imported { scenario, notes: notes.in_order() })
+}
+
+#[cfg(test)]
+mod tests;

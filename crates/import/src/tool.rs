@@ -1,0 +1,55 @@
+//! Recognises which tool a file comes from.
+
+use akrida_model::document::node::Node;
+
+use crate::node::Look;
+
+/// What a file is of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tool {
+    /// A recording of a browser or proxy, an HTTP archive.
+    Har,
+    /// A description of an API, OpenAPI 3 or Swagger 2.
+    OpenApi,
+    /// A collection of Postman, format 2.
+    Postman,
+    /// Users of Locust in Python.
+    Locust,
+}
+
+impl Tool {
+    /// Its name in sentences.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Har => "an HTTP archive (HAR)",
+            Self::OpenApi => "an OpenAPI description",
+            Self::Postman => "a Postman collection",
+            Self::Locust => "a locustfile",
+        }
+    }
+}
+
+/// Tells by the keys of a document.
+///
+/// # Errors
+/// Why it is of none that is known.
+pub(crate) fn of(document: &Node) -> Result<Tool, String> {
+    let has = |key| document.field(key).is_some();
+    if document.path(&["log", "entries"]).is_some() {
+        Ok(Tool::Har)
+    } else if has("openapi") || has("swagger") {
+        Ok(Tool::OpenApi)
+    } else if has("info") && has("item") {
+        Ok(Tool::Postman)
+    } else if document.path(&["collection", "item"]).is_some() {
+        Err("this is an answer of Postman's API: the collection is what stands under `collection`".into())
+    } else if has("requests") && has("order") {
+        Err("this is a Postman collection of format 1: export it as v2.1".into())
+    } else if has("_postman_variable_scope") {
+        Err("this is an environment of Postman, export the collection instead".into())
+    } else {
+        Err("this is neither a HAR (`log.entries`), nor OpenAPI (`openapi`, `swagger`), nor a Postman collection (`info`, `item`)"
+            .into())
+    }
+}

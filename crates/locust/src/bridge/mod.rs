@@ -1,0 +1,265 @@
+//! The actor between a worker and its Locust processes: gives the session its time and its messages, and carries out what
+//! it decides.
+//!
+//! - [`orders`]: what the worker tells it
+//! - `processes`: Locust processes of its own, started again when they die in the middle of a run
+
+pub mod orders;
+mod processes;
+
+use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant, SystemTime};
+
+use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
+use akrida_actors::clock::PlanClock;
+use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_model::one_line::one_line;
+use akrida_state::command::StopReason;
+use futures_util::FutureExt;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::limits;
+use crate::message::from_worker;
+use crate::message::to_worker::File;
+use crate::session::dealing::Counts;
+use crate::session::{Manners, Send, Session};
+use crate::zmtp::router::{ConnectionId, Event, Router};
+use orders::Spawned;
+use processes::Processes;
+
+/// Serves Locust processes for a worker.
+#[derive(Debug)]
+pub struct Bridge {
+    session: Session,
+    /// When the session began.
+    began: Instant,
+    clock: PlanClock,
+    router: Option<Router>,
+    senders: BTreeMap<ConnectionId, mpsc::Sender<Vec<u8>>>,
+    processes: Processes,
+    /// The class of each user that is wanted, by its index in the plan.
+    users: BTreeMap<u64, usize>,
+    /// How many classes the run has.
+    classes: usize,
+    spawned: Spawned,
+    /// Who is to be told once the code of the locustfile has ended the run.
+    exhausted: Option<ExhaustedNotice>,
+    waiting: Vec<Waiting>,
+    timer: Option<SpawnHandle>,
+}
+
+/// Which Locust processes a bridge serves.
+#[derive(Clone, Debug)]
+pub enum Manner {
+    /// Its own, on this machine, for one run.
+    Owning,
+    /// Whoever connects, for run after run. Gives these files to those that ask for a locustfile.
+    Serving {
+        /// The files.
+        files: Vec<File>,
+    },
+}
+
+/// Somebody who waits for something.
+#[derive(Debug)]
+struct Waiting {
+    what: Awaited,
+    /// When waiting ends in any case.
+    until: Duration,
+    done: oneshot::Sender<Result<(), Arc<str>>>,
+}
+
+/// What is waited for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Awaited {
+    /// So many processes can have users.
+    Ready(usize),
+    /// No more users are left than are wanted.
+    Stopped,
+    /// The last reports are here, and no process of our own is left, whose code may have something to do at its end.
+    Over,
+}
+
+impl Bridge {
+    /// Starts a bridge to which no process has connected. If it panics, the process ends: actix would drop the bridge
+    /// alone, and the worker without it would take runs that it cannot serve.
+    #[must_use]
+    pub fn open(manner: Manner) -> Addr<Self> {
+        let acting = Context::new().into_future(Self::new(manner));
+        let address = acting.address();
+        actix::spawn(async move {
+            if AssertUnwindSafe(acting).catch_unwind().await.is_err() {
+                akrida_os::die("the bridge to Locust has panicked");
+            }
+        });
+        address
+    }
+
+    fn new(manner: Manner) -> Self {
+        let began_s = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
+        let began = Instant::now();
+        Self {
+            session: Session::new(match manner {
+                Manner::Owning => {
+                    Manners { end_with_run: true, absence_max: Duration::ZERO, began_s, files: Vec::new() }
+                }
+                Manner::Serving { files } => {
+                    Manners { end_with_run: false, absence_max: limits::ABSENCE_MAX, began_s, files }
+                }
+            }),
+            began,
+            clock: PlanClock::anchored_at(began),
+            router: None,
+            senders: BTreeMap::new(),
+            processes: Processes::default(),
+            users: BTreeMap::new(),
+            classes: 0,
+            spawned: Spawned::default(),
+            exhausted: None,
+            waiting: Vec::new(),
+            timer: None,
+        }
+    }
+
+    fn now(&self) -> Duration {
+        self.began.elapsed()
+    }
+
+    /// Carries out what is due, and comes back when more is.
+    fn go_on(&mut self, context: &mut Context<Self>) {
+        let due = self.session.tick(self.now());
+        self.deliver(due);
+        // Nothing else is read along with it.
+        self.processes.memory_bytes.store(self.session.memory_bytes(), Ordering::Relaxed);
+        self.tell_who_waits();
+        self.tell_if_all_have_quit();
+        if let Some(timer) = self.timer.take() {
+            context.cancel_future(timer);
+        }
+        let next = self.waiting.iter().map(|waiting| waiting.until).chain(self.session.next_tick()).min();
+        self.timer = next.map(|next| {
+            let delay = next.saturating_sub(self.now()).max(Duration::from_millis(1));
+            context.run_later(delay, |bridge, context| {
+                bridge.timer = None;
+                bridge.go_on(context);
+            })
+        });
+    }
+
+    /// Ends the run if the code of the locustfile has done so in each of our processes. Those that connect by themselves
+    /// come and go: they quit when their machine is shut down, too.
+    fn tell_if_all_have_quit(&mut self) {
+        if self.session.has_been_left_by(self.processes.count())
+            && let Some(exhausted) = self.exhausted.take()
+        {
+            tracing::info!("the code of the locustfile has ended the run");
+            exhausted.tell(StopReason::Quit);
+        }
+    }
+
+    fn deliver(&mut self, sends: impl IntoIterator<Item = Send>) {
+        for Send { to, node, message } in sends {
+            let bytes = crate::zmtp::frame::message(&message.to_bytes(&node));
+            let is_taken = self.senders.get(&to).is_none_or(|sender| sender.try_send(bytes).is_ok());
+            if !is_taken {
+                tracing::warn!(%node, "a Locust process takes no messages; its connection is closed");
+                self.senders.remove(&to);
+            }
+        }
+    }
+
+    /// The users of each class that are wanted.
+    fn want(&mut self, stop_timeout: Option<Duration>) {
+        let mut wanted: Counts = vec![0; self.classes];
+        self.users.values().for_each(|class| wanted[*class] += 1);
+        self.session.want(wanted, stop_timeout, self.now());
+    }
+
+    fn wait_for(&mut self, what: Awaited, within: Duration) -> oneshot::Receiver<Result<(), Arc<str>>> {
+        let (done, told) = oneshot::channel();
+        self.waiting.push(Waiting { what, until: self.now() + within, done });
+        told
+    }
+
+    fn tell_who_waits(&mut self) {
+        let now = self.now();
+        for waiting in std::mem::take(&mut self.waiting) {
+            match self.outcome(&waiting, now) {
+                // Nobody may be left who wants to know.
+                Some(outcome) => _ = waiting.done.send(outcome),
+                None => self.waiting.push(waiting),
+            }
+        }
+    }
+
+    /// What comes of waiting; `None` as long as it goes on.
+    fn outcome(&self, waiting: &Waiting, now: Duration) -> Option<Result<(), Arc<str>>> {
+        let is_late = now >= waiting.until;
+        match waiting.what {
+            Awaited::Ready(count) => {
+                let missing: Vec<_> = self.session.missing_classes().into_iter().collect();
+                if !missing.is_empty() {
+                    return Some(Err(format!("the locustfile has no user class {}", missing.join(", ")).into()));
+                }
+                if let Some(reason) = self.processes.failure() {
+                    return Some(Err(reason));
+                }
+                let worn_out = self.session.worn_out();
+                if !worn_out.is_empty() {
+                    let why = "Locust chooses tasks by tags only once, and an earlier run had other tags";
+                    let workers = worn_out.join(", ");
+                    return Some(Err(format!("{why}: start these Locust workers again: {workers}").into()));
+                }
+                let ready = self.session.ready(now);
+                let late = || match self.session.is_deserted() {
+                    true => Err("no Locust worker is connected to this bridge".into()),
+                    false => Err(format!("{ready} of {count} Locust processes were ready in time").into()),
+                };
+                if ready >= count { Some(Ok(())) } else { is_late.then(late) }
+            }
+            Awaited::Stopped => (is_late || self.session.has_stopped_enough()).then_some(Ok(())),
+            Awaited::Over => (is_late || (self.session.is_over() && !self.processes.are_running())).then_some(Ok(())),
+        }
+    }
+}
+
+impl Actor for Bridge {
+    type Context = Context<Self>;
+
+    fn started(&mut self, context: &mut Self::Context) {
+        context.set_mailbox_capacity(limits::MAILBOX);
+    }
+}
+
+impl Handler<Event> for Bridge {
+    type Result = ();
+
+    fn handle(&mut self, event: Event, context: &mut Context<Self>) {
+        let now = self.now();
+        match event {
+            Event::Joined { connection, identity, sender } => {
+                tracing::debug!(%identity, "a Locust process has connected");
+                self.senders.insert(connection, sender);
+                self.session.join(&identity, connection, now);
+            }
+            Event::Says { connection, body } => match from_worker::read(&body) {
+                Ok(said) => {
+                    let answer = self.session.hear(connection, said, now, self.clock.now_us());
+                    self.deliver(answer);
+                }
+                Err(error) => {
+                    let error = one_line(&error.to_string());
+                    tracing::warn!(%error, "a message of a Locust process is not understood");
+                }
+            },
+            Event::Left { connection } => {
+                self.senders.remove(&connection);
+                self.session.leave(connection, now);
+            }
+        }
+        self.go_on(context);
+    }
+}

@@ -1,0 +1,247 @@
+//! The messages that a worker sends to its bridge.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use actix::{ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture};
+use akrida_actors::clock::PlanClock;
+use akrida_actors::user::context::UserSpec;
+use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::slots::SlotSet;
+use tokio::sync::oneshot;
+
+use super::{Awaited, Bridge};
+use crate::limits;
+use crate::python::process::Launch;
+use crate::session::Run;
+use crate::zmtp::router::Router;
+
+/// Opens the port for Locust processes; answered with where it is.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "io::Result<SocketAddr>")]
+pub struct Listen {
+    /// Address and port; port 0 takes a free one.
+    pub address: String,
+}
+
+/// Starts Locust processes for the runs to come. The port is open.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "()")]
+pub struct StartProcesses {
+    /// What they run.
+    pub launch: Launch,
+    /// How many.
+    pub count: usize,
+    /// Is kept at their resident memory, in bytes.
+    pub memory_bytes: Arc<AtomicU64>,
+}
+
+/// A run is to come; answered when so many processes are ready for it, or with the reason why they never will be.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "Result<(), Arc<str>>")]
+pub struct Begin {
+    /// What the processes are told of it.
+    pub run: Run,
+    /// When all users of the run exist.
+    pub spawned: Spawned,
+    /// How many there must be.
+    pub processes: usize,
+    /// Who is told when all of them have quit that were started for the run.
+    pub exhausted: ExhaustedNotice,
+}
+
+/// When the plan has started its first users, those of all workers.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Spawned {
+    /// In plan time.
+    pub at_us: u64,
+    /// How many there are then.
+    pub users: u64,
+}
+
+/// The run has this clock.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct SetClock(pub PlanClock);
+
+/// These users are to run, too.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "()")]
+pub struct StartUsers(pub Vec<UserSpec>);
+
+/// Some users are to stop.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "()")]
+pub struct StopUsers {
+    /// Which.
+    pub users: Leaving,
+    /// Time for the task that they are at.
+    pub stop_timeout: Duration,
+    /// Whether the answer comes only when they are gone.
+    pub is_awaited: bool,
+}
+
+/// Which users are to stop.
+#[derive(Clone, Debug)]
+pub enum Leaving {
+    /// These.
+    Users(Vec<UserIndex>),
+    /// Those of all slots but these.
+    OutsideOf(SlotSet),
+    /// All of them.
+    All,
+}
+
+/// The run is over; answered when all users have stopped, everything that was measured is here, and the processes that
+/// end with the run have done so.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct EndRun;
+
+/// Takes what was measured since the last time.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "Sealed")]
+pub struct Drain;
+
+/// Ends the bridge, and the processes that it has started.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct Dismiss;
+
+impl Handler<Listen> for Bridge {
+    type Result = ResponseActFuture<Self, io::Result<SocketAddr>>;
+
+    fn handle(&mut self, Listen { address }: Listen, context: &mut Context<Self>) -> Self::Result {
+        let events = context.address().recipient();
+        let opening = async move { Router::open(&address, events).await };
+        Box::pin(opening.into_actor(self).map(|opened, bridge, _| {
+            let router = opened?;
+            let address = router.address();
+            bridge.router = Some(router);
+            Ok(address)
+        }))
+    }
+}
+
+impl Handler<StartProcesses> for Bridge {
+    type Result = ();
+
+    fn handle(&mut self, order: StartProcesses, context: &mut Context<Self>) {
+        let StartProcesses { launch, count, memory_bytes } = order;
+        self.processes.memory_bytes = memory_bytes;
+        if let Some(router) = &self.router {
+            self.processes.start(launch, router.address(), count, &context.address());
+        }
+    }
+}
+
+impl Handler<Begin> for Bridge {
+    type Result = ResponseActFuture<Self, Result<(), Arc<str>>>;
+
+    fn handle(&mut self, begin: Begin, context: &mut Context<Self>) -> Self::Result {
+        let Begin { run, spawned, processes, exhausted } = begin;
+        self.exhausted = Some(exhausted);
+        self.classes = run.classes.len();
+        self.users.clear();
+        self.spawned = spawned;
+        self.session.begin(run);
+        let within = if self.session.is_deserted() { limits::FIRST_WAIT } else { limits::READY_WAIT };
+        let ready = self.wait_for(Awaited::Ready(processes), within);
+        self.go_on(context);
+        let gone = || Err("the bridge to Locust has ended".into());
+        let ready = async move { ready.await.unwrap_or_else(|_| gone()) };
+        Box::pin(ready.into_actor(self).map(|outcome, bridge, _| {
+            bridge.processes.are_kept = outcome.is_ok();
+            outcome
+        }))
+    }
+}
+
+impl Handler<SetClock> for Bridge {
+    type Result = ();
+
+    fn handle(&mut self, SetClock(clock): SetClock, context: &mut Context<Self>) {
+        self.clock = clock;
+        self.session.launched(Duration::from_micros(clock.now_us()) > self.now());
+        let Spawned { at_us, users } = self.spawned;
+        // The last of them are told to the processes a little later.
+        let at = clock.instant_of(at_us) + 2 * limits::SPAWN_EVERY;
+        self.session.all_exist_from(at.saturating_duration_since(self.began), users);
+        self.go_on(context);
+    }
+}
+
+impl Handler<StartUsers> for Bridge {
+    type Result = ();
+
+    fn handle(&mut self, StartUsers(specs): StartUsers, context: &mut Context<Self>) {
+        self.users.extend(specs.iter().map(|spec| (spec.index.0, spec.class)));
+        self.want(None);
+        self.go_on(context);
+    }
+}
+
+impl Handler<StopUsers> for Bridge {
+    type Result = ResponseFuture<()>;
+
+    fn handle(&mut self, order: StopUsers, context: &mut Context<Self>) -> Self::Result {
+        let StopUsers { users, stop_timeout, is_awaited } = order;
+        match users {
+            Leaving::Users(users) => users.iter().for_each(|user| _ = self.users.remove(&user.0)),
+            Leaving::OutsideOf(slots) => self.users.retain(|user, _| slots.owns_user(*user)),
+            Leaving::All => self.users.clear(),
+        }
+        self.want(Some(stop_timeout));
+        let stopped = is_awaited.then(|| self.wait_for(Awaited::Stopped, stop_timeout + limits::LAST_REPORT_WAIT));
+        self.go_on(context);
+        done(stopped)
+    }
+}
+
+impl Handler<EndRun> for Bridge {
+    type Result = ResponseFuture<()>;
+
+    fn handle(&mut self, _: EndRun, context: &mut Context<Self>) -> Self::Result {
+        self.processes.are_kept = false;
+        let sends = self.session.end(self.now());
+        self.deliver(sends);
+        let over = self.wait_for(Awaited::Over, self.session.stop_timeout() + limits::LAST_REPORT_WAIT);
+        self.go_on(context);
+        done(Some(over))
+    }
+}
+
+impl Handler<Drain> for Bridge {
+    type Result = actix::MessageResult<Drain>;
+
+    fn handle(&mut self, _: Drain, _: &mut Context<Self>) -> Self::Result {
+        actix::MessageResult(Sealed {
+            users: self.session.users(),
+            cpu_permille: self.session.cpu_permille(),
+            measurements: self.session.drain(),
+        })
+    }
+}
+
+impl Handler<Dismiss> for Bridge {
+    type Result = ();
+
+    fn handle(&mut self, _: Dismiss, context: &mut Context<Self>) {
+        self.processes.are_kept = false;
+        actix::ActorContext::stop(context);
+    }
+}
+
+fn done(waited: Option<oneshot::Receiver<Result<(), Arc<str>>>>) -> ResponseFuture<()> {
+    Box::pin(async move {
+        if let Some(waited) = waited {
+            // Whoever would tell it is gone, and the processes with it.
+            let _ = waited.await;
+        }
+    })
+}

@@ -1,0 +1,26 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! Akrida's bridge to Locust: unmodified Python locustfiles run as one worker of a cluster.
+//!
+//! To its masters the bridge is a worker like any other, with the same shares, leases and numbered deltas. To Locust's own
+//! worker processes it is a Locust master: it tells them how many users of which class to have, and takes their reports.
+//!
+//! - [`guests`]: the users of a run, as the worker sees them; [`chosen_classes`]: those of a load shape
+//! - [`bridge`]: the actor between the two
+//! - [`session`]: the master half of Locust's protocol, without clock and socket
+//! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
+//! - [`message`]: what both sides say; [`zmtp`] carries it
+//! - [`master_half`]: what a locustfile does on a master, after the run
+//! - [`python`]: finds Python, reads locustfiles, starts Locust's processes
+
+pub mod bridge;
+pub mod chosen_classes;
+pub mod guests;
+pub mod limits;
+pub mod log_line;
+pub mod master_half;
+pub mod message;
+pub mod python;
+pub mod report;
+pub mod session;
+pub mod zmtp;

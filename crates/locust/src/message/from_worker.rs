@@ -1,0 +1,361 @@
+//! Messages from workers to masters: those of Locust since 2.0, and of other programs that speak its protocol.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::Deserialize;
+use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::Value;
+
+/// What a worker says.
+#[derive(Clone, Debug, PartialEq)]
+pub enum FromWorker {
+    /// It can take users: said at its start until it is answered, and after each stop.
+    ClientReady(Program),
+    /// It lives.
+    Heartbeat(Vitals),
+    /// What was measured since the last report, and which users it has.
+    Stats(Box<Report>),
+    /// It has heard of a change of its users.
+    Spawning,
+    /// It has made that change.
+    SpawningComplete(UserCounts),
+    /// Code of a user has failed.
+    Exception(Exception),
+    /// It has stopped all users.
+    ClientStopped,
+    /// It ends.
+    Quit,
+    /// It wants the locustfile.
+    Locustfile,
+    /// The last lines of its log, those that it has told before included.
+    Logs(Vec<String>),
+    /// Something else, which the code of a locustfile says.
+    Other(String),
+}
+
+/// Which program a worker is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Program {
+    /// Locust, which tells its version.
+    #[default]
+    Locust,
+    /// Another one, such as boomer. It runs its own tasks whatever the user classes are, and reports nothing any more once
+    /// it was told to stop.
+    Other,
+}
+
+/// How a worker is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub struct Vitals {
+    /// Of one core, in per cent.
+    pub current_cpu_usage: f64,
+    /// In bytes.
+    pub current_memory_usage: u64,
+}
+
+/// Which users a worker has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct UserCounts {
+    /// By class.
+    pub user_classes_count: BTreeMap<String, u64>,
+}
+
+/// Code of a user has failed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct Exception {
+    /// What happened.
+    pub msg: String,
+    /// Where.
+    pub traceback: String,
+}
+
+/// What was measured since the last report.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// By name and method.
+    pub stats: Vec<Entry>,
+    /// By an id of no further meaning.
+    pub errors: BTreeMap<String, Failure>,
+    /// Those of `response_times` that belong to failed requests, by name and method: told by workers that we start.
+    pub failed_response_times: Option<Vec<FailedTimes>>,
+    /// The digits to which response times were rounded: told by workers that we start, if it is not as Locust does it.
+    pub response_time_digits: Option<u8>,
+    /// Time since the report before it: told by workers that we start.
+    pub seconds_since_report: Option<f64>,
+    /// The users that exist, by class; `None` if the worker does not say.
+    pub user_classes_count: Option<BTreeMap<String, u64>>,
+}
+
+/// Name, method, and how often each response time of a failed request occurred, in milliseconds.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct FailedTimes(pub String, pub String, #[serde(deserialize_with = "counts")] pub Vec<(f64, u64)>);
+
+/// What was measured under a name.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub struct Entry {
+    /// The name.
+    #[serde(deserialize_with = "name")]
+    pub name: String,
+    /// The method, or what the code of a locustfile put in its place.
+    #[serde(deserialize_with = "name")]
+    pub method: String,
+    /// Requests, failed ones included.
+    pub num_requests: u64,
+    /// Failed ones.
+    pub num_failures: u64,
+    /// Sum of the response times, in milliseconds.
+    pub total_response_time: f64,
+    /// The longest, in milliseconds.
+    pub max_response_time: f64,
+    /// The shortest, in milliseconds; `None` without any.
+    pub min_response_time: Option<f64>,
+    /// Bytes of all responses.
+    pub total_content_length: f64,
+    /// How often each response time occurred, in milliseconds that were rounded to about two digits.
+    #[serde(deserialize_with = "counts")]
+    pub response_times: Vec<(f64, u64)>,
+}
+
+/// A kind of failure.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct Failure {
+    /// The method of the requests.
+    #[serde(deserialize_with = "name")]
+    pub method: String,
+    /// Their name.
+    #[serde(deserialize_with = "name")]
+    pub name: String,
+    /// What went wrong.
+    pub error: String,
+    /// How often.
+    pub occurrences: u64,
+}
+
+/// Log lines.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Logs {
+    logs: Vec<String>,
+}
+
+/// What is said in place of a version: others than Locust say -1, so that Locust's masters look at none.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Version {
+    Number(i64),
+    Text(IgnoredAny),
+}
+
+/// What is said in place of a name: the code of a locustfile may give a value of any type for it.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Name {
+    Text(String),
+    Other(Value),
+}
+
+/// Reads a message.
+///
+/// # Errors
+/// If it is none.
+pub fn read(bytes: &[u8]) -> Result<FromWorker, rmp_serde::decode::Error> {
+    rmp_serde::from_slice(bytes)
+}
+
+impl<'de> Deserialize<'de> for FromWorker {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(Parts)
+    }
+}
+
+/// Type, data and node id, of which the first says what the second is.
+struct Parts;
+
+impl<'de> Visitor<'de> for Parts {
+    type Value = FromWorker;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("type, data and node id")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<FromWorker, A::Error> {
+        let kind: String = part(&mut parts)?;
+        let said = match kind.as_str() {
+            "heartbeat" => FromWorker::Heartbeat(part(&mut parts)?),
+            "stats" => FromWorker::Stats(part(&mut parts)?),
+            "spawning_complete" => FromWorker::SpawningComplete(part(&mut parts)?),
+            "exception" => FromWorker::Exception(part(&mut parts)?),
+            "client_ready" => FromWorker::ClientReady(match part(&mut parts)? {
+                Version::Number(-1) => Program::Other,
+                Version::Number(_) | Version::Text(IgnoredAny) => Program::Locust,
+            }),
+            "logs" => FromWorker::Logs(part::<Logs, _>(&mut parts)?.logs),
+            _ => {
+                let _: IgnoredAny = part(&mut parts)?;
+                match kind.as_str() {
+                    "spawning" => FromWorker::Spawning,
+                    "client_stopped" => FromWorker::ClientStopped,
+                    "quit" => FromWorker::Quit,
+                    "locustfile" => FromWorker::Locustfile,
+                    _ => FromWorker::Other(kind),
+                }
+            }
+        };
+        // Who says it is known from its connection.
+        while parts.next_element::<IgnoredAny>()?.is_some() {}
+        Ok(said)
+    }
+}
+
+fn part<'de, T: Deserialize<'de>, A: SeqAccess<'de>>(parts: &mut A) -> Result<T, A::Error> {
+    parts.next_element()?.ok_or_else(|| de::Error::invalid_length(1, &Parts))
+}
+
+/// The text of a name. Of values that have none, it is Python's word for them, as in reports of workers that we start.
+fn name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    Ok(match Name::deserialize(deserializer)? {
+        Name::Text(text) => text,
+        Name::Other(Value::Null) => "None".to_owned(),
+        Name::Other(Value::Bool(true)) => "True".to_owned(),
+        Name::Other(Value::Bool(false)) => "False".to_owned(),
+        Name::Other(other) => other.to_string(),
+    })
+}
+
+/// A map whose keys are numbers of any kind.
+fn counts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(f64, u64)>, D::Error> {
+    struct Counts;
+    impl<'de> Visitor<'de> for Counts {
+        type Value = Vec<(f64, u64)>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("counts by response time")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+            let mut counts = Vec::new();
+            while let Some(count) = map.next_entry()? {
+                counts.push(count);
+            }
+            Ok(counts)
+        }
+    }
+    deserializer.deserialize_map(Counts)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use serde::Serialize;
+    use serde_json::json;
+
+    use super::*;
+
+    fn sent(message: &impl Serialize) -> Result<FromWorker, rmp_serde::decode::Error> {
+        read(&rmp_serde::to_vec_named(message).expect("it can be written"))
+    }
+
+    /// `["stats", {...}, "host_1"]` as Locust 2.47 sends it, with integers for keys.
+    #[test]
+    fn a_report_has_times_by_number() {
+        #[derive(Serialize)]
+        struct Data {
+            stats: Vec<Row>,
+            stats_total: Option<u8>,
+            errors: BTreeMap<String, u8>,
+            user_classes_count: BTreeMap<String, u64>,
+            user_count: u64,
+        }
+        #[derive(Serialize)]
+        struct Row {
+            name: &'static str,
+            method: &'static str,
+            last_request_timestamp: f64,
+            num_requests: u64,
+            num_failures: u64,
+            total_response_time: f64,
+            min_response_time: Option<f64>,
+            response_times: BTreeMap<u32, u64>,
+        }
+        let row = Row {
+            name: "/",
+            method: "GET",
+            last_request_timestamp: 1.5,
+            num_requests: 3,
+            num_failures: 1,
+            total_response_time: 12.5,
+            min_response_time: Some(2.25),
+            response_times: [(2, 2), (8, 1)].into(),
+        };
+        let data = Data {
+            stats: vec![row],
+            stats_total: None,
+            errors: [].into(),
+            user_classes_count: [("Visitor".to_owned(), 2)].into(),
+            user_count: 2,
+        };
+        let FromWorker::Stats(report) = sent(&("stats", data, "host_1")).expect("a report") else {
+            panic!("no report")
+        };
+        let entry = &report.stats[0];
+        assert_eq!((entry.num_requests, entry.min_response_time), (3, Some(2.25)));
+        assert_eq!(entry.response_times, [(2.0, 2), (8.0, 1)]);
+        assert_eq!(report.user_classes_count, Some([("Visitor".to_owned(), 2)].into()));
+    }
+
+    #[test]
+    fn names_that_are_no_texts_count_by_their_text() {
+        let given = [json!("/"), json!(404), json!(1.5), json!(null), json!(true), json!(["a", 1])];
+        let row = |name: &Value| json!({ "name": name, "method": 7, "num_requests": 1 });
+        let failure = json!({ "name": 404, "method": null, "error": "no luck", "occurrences": 1 });
+        let data = json!({ "stats": given.iter().map(row).collect::<Vec<_>>(), "errors": { "1": failure } });
+        let FromWorker::Stats(report) = sent(&("stats", data, "host_1")).expect("a report") else {
+            panic!("no report")
+        };
+        let names: Vec<_> = report.stats.iter().map(|entry| entry.name.as_str()).collect();
+        assert_eq!(names, ["/", "404", "1.5", "None", "True", r#"["a",1]"#]);
+        assert!(report.stats.iter().all(|entry| entry.method == "7"));
+        let failure = &report.errors["1"];
+        assert_eq!([&failure.name, &failure.method], ["404", "None"]);
+    }
+
+    #[test]
+    fn messages_without_data_are_known_by_their_type() {
+        for (kind, known) in [
+            ("client_ready", FromWorker::ClientReady(Program::Locust)),
+            ("spawning", FromWorker::Spawning),
+            ("client_stopped", FromWorker::ClientStopped),
+            ("quit", FromWorker::Quit),
+            ("acme", FromWorker::Other("acme".to_owned())),
+        ] {
+            assert_eq!(sent(&(kind, None::<u8>, "host_1")).ok(), Some(known.clone()));
+            assert_eq!(sent(&(kind, "2.47.0", "host_1")).ok(), Some(known), "with any data");
+        }
+        assert!(sent(&("stats", 5, "host_1")).is_err());
+        assert!(sent(&"stats").is_err());
+    }
+
+    #[test]
+    fn whole_and_broken_numbers_are_taken() {
+        // boomer sends whole ones.
+        let whole = [("current_cpu_usage", 12), ("current_memory_usage", 5)];
+        let whole: BTreeMap<_, _> = whole.into();
+        let vitals = Vitals { current_cpu_usage: 12.0, current_memory_usage: 5 };
+        assert_eq!(sent(&("heartbeat", whole, "host_1")).ok(), Some(FromWorker::Heartbeat(vitals)));
+    }
+
+    proptest! {
+        #[test]
+        fn no_bytes_cause_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+            let _ = read(&bytes);
+            let _ = read(&[b"\x93\xa5stats", &bytes[..]].concat());
+        }
+    }
+}

@@ -1,0 +1,447 @@
+//! The master's side of Locust's protocol: gives orders to Locust processes, and handles what they report.
+//!
+//! Without clock and socket: whoever owns a [`Session`] tells it what happened and when, and sends what it gives back.
+//!
+//! - [`class_settings`]: what a process is told of user classes
+//! - [`dealing`]: which process runs how many users
+//! - `hearing`: what becomes of what a process says
+//! - `order_times`: when orders were given, as processes see it
+//! - `peer`: what is known of one process
+
+pub mod class_settings;
+pub mod dealing;
+mod hearing;
+mod order_times;
+mod peer;
+mod standstill;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_model::stats::measurements::Measurements;
+use serde_json::Value;
+
+use crate::limits;
+use crate::message::from_worker::Program;
+use crate::message::to_worker::{File, Locustfile, Spawn, ToWorker};
+use crate::zmtp::router::ConnectionId;
+use class_settings::ClassSettings;
+use dealing::Counts;
+use order_times::OrderTimes;
+use peer::{Ending, Peer};
+
+/// What the report of a run calls requests that were lost with a Locust process.
+const LOST: &str = "lost with a Locust process";
+
+/// How Locust processes are treated.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Manners {
+    /// Whether they end with the run. Others stop their users, and wait for the next run.
+    pub end_with_run: bool,
+    /// How long the users of a process whose connection has ended wait for it before others take them over.
+    pub absence_max: Duration,
+    /// Seconds since 1970 when the session began.
+    pub began_s: f64,
+    /// What those get that ask for a locustfile.
+    pub files: Vec<File>,
+}
+
+/// What Locust processes are told of a run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Run {
+    /// The names of its user classes, in the order in which users are counted.
+    pub classes: Vec<Arc<str>>,
+    /// The base URL of the target, if there is one for all classes.
+    pub host: Option<Arc<str>>,
+    /// Options that the code of the locustfile may look at, and `tags` and `exclude_tags`.
+    pub options: BTreeMap<String, Value>,
+    /// How the user classes are in it.
+    pub settings: Vec<ClassSettings>,
+    /// How long users that stop have for the task that they are at.
+    pub stop_timeout: Duration,
+}
+
+/// A message to a Locust process.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Send {
+    /// On which connection.
+    pub to: ConnectionId,
+    /// Its name.
+    pub node: Arc<str>,
+    /// What it is told.
+    pub message: ToWorker,
+}
+
+/// How far a run is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// There is none.
+    None,
+    /// Users may run.
+    Running,
+    /// They stop, and the last reports are awaited until then.
+    Ending { until: Duration },
+    /// Nothing more is to come.
+    Over,
+}
+
+/// The conversation with all Locust processes. All times are durations since it began.
+#[derive(Debug)]
+pub struct Session {
+    manners: Manners,
+    /// Who is at the other end of each connection.
+    connections: BTreeMap<ConnectionId, Arc<str>>,
+    peers: BTreeMap<Arc<str>, Peer>,
+    joined: u32,
+    run: Run,
+    phase: Phase,
+    /// Whether the run has its clock.
+    is_launched: bool,
+    /// From when on all users exist, and how many they are; `None` before the run has its clock.
+    all_exist: Option<(Duration, u64)>,
+    /// How many processes have ended in this run because their code wanted it.
+    quits: usize,
+    wanted: Counts,
+    stop_timeout: Duration,
+    measured: Measurements,
+    /// What was reported before the first run here.
+    measured_before: Measurements,
+    order_times: OrderTimes,
+}
+
+impl Session {
+    /// A session without processes and without a run.
+    #[must_use]
+    pub fn new(manners: Manners) -> Self {
+        Self {
+            order_times: OrderTimes::since(manners.began_s),
+            manners,
+            connections: BTreeMap::new(),
+            peers: BTreeMap::new(),
+            joined: 0,
+            run: Run::default(),
+            phase: Phase::None,
+            is_launched: false,
+            all_exist: None,
+            quits: 0,
+            wanted: Counts::new(),
+            stop_timeout: Duration::ZERO,
+            measured: Measurements::default(),
+            measured_before: Measurements::default(),
+        }
+    }
+
+    /// A run is to come. It has no users yet.
+    pub fn begin(&mut self, run: Run) {
+        self.wanted = vec![0; run.classes.len()];
+        self.stop_timeout = run.stop_timeout;
+        (self.run, self.phase, self.measured) = (run, Phase::Running, Measurements::default());
+        (self.is_launched, self.all_exist, self.quits) = (false, None, 0);
+        let nobody = &self.wanted;
+        self.peers.values_mut().for_each(|peer| peer.begin(nobody.clone()));
+    }
+
+    /// The run has its clock. If it is older than this session, whoever has measured something before has done so for it,
+    /// behind a bridge that was lost.
+    pub fn launched(&mut self, is_older: bool) {
+        self.is_launched = true;
+        let before = std::mem::take(&mut self.measured_before);
+        if is_older {
+            self.measured.merge(&before);
+        }
+    }
+
+    /// So many users of each class are wanted. Those that stop have this long for the task that they are at, or as long
+    /// as the run says.
+    pub fn want(&mut self, wanted: Counts, stop_timeout: Option<Duration>, now: Duration) {
+        if self.phase == Phase::Running {
+            (self.wanted, self.stop_timeout) = (wanted, stop_timeout.unwrap_or(self.run.stop_timeout));
+            self.deal(now);
+        }
+    }
+
+    /// So many users of the run exist from then on, those of other workers included: locustfiles may wait for that. A process
+    /// that comes later hears of it, too, once it has heard of the run.
+    pub fn all_exist_from(&mut self, at: Duration, user_count: u64) {
+        self.all_exist = Some((at, user_count));
+    }
+
+    /// How long users that stop have for the task that they are at.
+    #[must_use]
+    pub fn stop_timeout(&self) -> Duration {
+        self.stop_timeout
+    }
+
+    /// All users are to stop; then the last reports are awaited. How long users have for their tasks was said before: an
+    /// order to stop does not tell it.
+    pub fn end(&mut self, now: Duration) -> Vec<Send> {
+        if self.phase != Phase::Running {
+            return Vec::new();
+        }
+        // Stopping takes a process at most this long, unless its code never waits.
+        self.phase = Phase::Ending { until: now + self.stop_timeout + limits::LAST_REPORT_WAIT };
+        let message = if self.manners.end_with_run { ToWorker::Quit } else { ToWorker::Stop };
+        let (mut sends, mut emptied) = (Vec::new(), Vec::new());
+        for (node, peer) in &mut self.peers {
+            let has_users = peer.connection.is_some() && peer.ready_since.is_some();
+            peer.ending = if has_users { Ending::Told } else { Ending::Over };
+            if has_users && peer.program == Program::Other {
+                // It would not report what it did since its last report.
+                peer.ending = Ending::Emptied { by: now + self.stop_timeout };
+                peer.target.fill(0);
+                emptied.push(Arc::clone(node));
+                continue;
+            }
+            sends.extend(send(node, peer, message.clone()));
+        }
+        sends.extend(emptied.iter().flat_map(|node| self.spawn(node, now)));
+        self.conclude(now);
+        sends
+    }
+
+    /// A process has connected, or connected again.
+    pub fn join(&mut self, node: &str, connection: ConnectionId, now: Duration) {
+        let node: Arc<str> = node.into();
+        self.connections.insert(connection, Arc::clone(&node));
+        if let Some(known) = self.peers.get_mut(&node) {
+            (known.connection, known.heard_at) = (Some(connection), now);
+            // What it was told may not have come.
+            (known.order.told, known.order.unheard) = (Counts::new(), 0);
+            return;
+        }
+        let nobody = vec![0; self.wanted.len()];
+        self.peers.insert(node, Peer::new(self.joined, connection, nobody, now));
+        self.joined += 1;
+    }
+
+    /// A connection has ended.
+    pub fn leave(&mut self, connection: ConnectionId, now: Duration) {
+        self.connections.remove(&connection);
+        let gone = self.peers.values_mut().find(|peer| peer.connection == Some(connection));
+        if let Some(peer) = gone {
+            (peer.connection, peer.heard_at) = (None, now);
+            self.forget_lost(now);
+        }
+    }
+
+    /// What is due: new numbers of users, and the end of waiting.
+    pub fn tick(&mut self, now: Duration) -> Vec<Send> {
+        self.forget_lost(now);
+        if self.phase != Phase::Running {
+            return Vec::new();
+        }
+        let due: Vec<_> = self
+            .peers
+            .iter()
+            .filter(|(_, peer)| peer.connection.is_some() && peer.spawns_at().is_some_and(|at| at <= now))
+            .map(|(node, _)| Arc::clone(node))
+            .collect();
+        let mut sends: Vec<_> = due.iter().flat_map(|node| self.spawn(node, now)).collect();
+        sends.extend(self.tell_that_all_exist(now));
+        sends
+    }
+
+    /// When to tick next; `None` if nothing is due before something else happens.
+    #[must_use]
+    pub fn next_tick(&self) -> Option<Duration> {
+        let spawns = self.peers.values().filter(|peer| peer.connection.is_some()).filter_map(Peer::spawns_at);
+        let returns = self.peers.values().map(|peer| self.lost_at(peer));
+        let end = match self.phase {
+            Phase::Ending { until } => Some(until),
+            Phase::None | Phase::Running | Phase::Over => None,
+        };
+        let all_exist = self.all_exist.filter(|_| self.peers.values().any(Peer::awaits_all)).map(|(at, _)| at);
+        let spawns = spawns.chain(all_exist).filter(|_| self.phase == Phase::Running);
+        spawns.chain(returns).chain(end).min()
+    }
+
+    /// Whether nobody is here of those that come by themselves.
+    #[must_use]
+    pub fn is_deserted(&self) -> bool {
+        !self.manners.end_with_run && self.peers.is_empty()
+    }
+
+    /// How many processes have quit in this run without being told to. Others have their users.
+    #[must_use]
+    pub fn quits(&self) -> usize {
+        self.quits
+    }
+
+    /// Whether the run has begun, and each of so many processes has quit in it.
+    #[must_use]
+    pub fn has_been_left_by(&self, processes: usize) -> bool {
+        self.is_launched && processes > 0 && self.quits >= processes
+    }
+
+    /// Processes that can have users of the run.
+    #[must_use]
+    pub fn ready(&self, now: Duration) -> usize {
+        let is_stranger = !self.manners.end_with_run;
+        self.peers.values().filter(|peer| peer.fits(&self.run.classes, is_stranger, now)).count()
+    }
+
+    /// The user classes of the run that a process does not have.
+    #[must_use]
+    pub fn missing_classes(&self) -> BTreeSet<&str> {
+        self.peers.values().flat_map(|peer| peer.lacks(&self.run.classes)).collect()
+    }
+
+    /// The processes that are here and cannot serve the run before they are started again.
+    #[must_use]
+    pub fn worn_out(&self) -> Vec<&str> {
+        let is_worn_out = |peer: &Peer| peer.program == Program::Locust && peer.past.rules_out(&self.run);
+        let here = self.peers.iter().filter(|(_, peer)| peer.connection.is_some());
+        here.filter(|(_, peer)| is_worn_out(peer)).map(|(node, _)| &**node).collect()
+    }
+
+    /// Whether no more users are left than are wanted.
+    #[must_use]
+    pub fn has_stopped_enough(&self) -> bool {
+        self.peers.values().filter(|peer| peer.ending != Ending::Over).all(Peer::has_stopped_enough)
+    }
+
+    /// Whether nothing more of the run is to come.
+    #[must_use]
+    pub fn is_over(&self) -> bool {
+        self.phase == Phase::Over
+    }
+
+    /// The users that exist, per class, by what the processes said last.
+    #[must_use]
+    pub fn users(&self) -> Counts {
+        let mut users = vec![0; self.wanted.len()];
+        let live = self.peers.values().filter(|peer| !matches!(peer.ending, Ending::Stopped | Ending::Over));
+        live.for_each(|peer| peer.reported.iter().zip(&mut users).for_each(|(reported, sum)| *sum += reported));
+        users
+    }
+
+    /// CPU use of the busiest process, in thousandths of a core.
+    #[must_use]
+    pub fn cpu_permille(&self) -> u16 {
+        let busiest = self.peers.values().map(|peer| peer.vitals.current_cpu_usage).fold(0.0, f64::max);
+        (busiest * 10.0).min(1_000.0) as u16
+    }
+
+    /// Resident memory of all processes in bytes, by what they said last.
+    #[must_use]
+    pub fn memory_bytes(&self) -> u64 {
+        self.peers.values().fold(0, |sum, peer| sum.saturating_add(peer.vitals.current_memory_usage))
+    }
+
+    /// Takes out what was measured since the last time.
+    pub fn drain(&mut self) -> Measurements {
+        std::mem::take(&mut self.measured)
+    }
+
+    /// Tells a process which users it is to have, and before the first ones how their classes are in this run.
+    fn spawn(&mut self, node: &Arc<str>, now: Duration) -> Vec<Send> {
+        let Some(peer) = self.peers.get_mut(node) else { return Vec::new() };
+        let is_first = peer.order.told_at.is_none();
+        if is_first && peer.past.may_lack_tasks_in_sets(&self.run) {
+            let doubt = "if it had tags there, tasks in sets are missing until it is started again";
+            tracing::warn!(%node, "a Locust worker has served another bridge: {doubt}");
+        }
+        let changes = if is_first { peer.past.changes(&self.run) } else { Vec::new() };
+        let changes = changes.into_iter().map(ToWorker::UpdateUserClass);
+        let counts = self.run.classes.iter().cloned().zip(peer.target.iter().copied());
+        let spawn = Spawn {
+            timestamp: self.order_times.next(now),
+            user_classes_count: counts.collect(),
+            host: self.run.host.clone(),
+            stop_timeout: self.stop_timeout.as_secs_f64(),
+            parsed_options: self.run.options.clone(),
+        };
+        let sends = changes.chain([ToWorker::Spawn(spawn)]).filter_map(|message| send(node, peer, message)).collect();
+        peer.tell(self.stop_timeout, now);
+        sends
+    }
+
+    /// Tells each process once, after its first order: for its code the run begins with that.
+    fn tell_that_all_exist(&mut self, now: Duration) -> Vec<Send> {
+        let Some((_, user_count)) = self.all_exist.filter(|(at, _)| *at <= now) else { return Vec::new() };
+        let waiting = self.peers.iter_mut().filter(|(_, peer)| peer.awaits_all());
+        let told = waiting.filter_map(|(node, peer)| {
+            peer.order.knows_all = true;
+            send(node, peer, ToWorker::SpawningComplete { user_count })
+        });
+        told.collect()
+    }
+
+    /// Gives each process its part of the users that are wanted.
+    fn deal(&mut self, now: Duration) {
+        if self.phase != Phase::Running {
+            return;
+        }
+        let (classes, wanted, is_stranger) = (&self.run.classes, &self.wanted, !self.manners.end_with_run);
+        let fit = self.peers.values_mut().filter(|peer| peer.fits(classes, is_stranger, now));
+        let mut held: Vec<&mut Peer> = fit.collect();
+        if self.is_launched {
+            held.iter_mut().for_each(|peer| peer.takes_part(now));
+        }
+        let has_newcomer = held.iter().any(|peer| peer.order.told_at.is_none());
+        let mut counts: Vec<&mut Counts> = held.iter_mut().map(|peer| &mut peer.target).collect();
+        dealing::deal(wanted, &mut counts);
+        if has_newcomer {
+            dealing::even_out(&mut counts);
+        }
+    }
+
+    /// When a process is given up that is not heard of.
+    fn lost_at(&self, peer: &Peer) -> Duration {
+        peer.heard_at + if peer.connection.is_some() { limits::SILENCE_MAX } else { self.manners.absence_max }
+    }
+
+    /// Gives up who is gone, and lets the others have its users.
+    fn forget_lost(&mut self, now: Duration) {
+        let lost: Vec<_> =
+            self.peers.iter().filter(|(_, peer)| now >= self.lost_at(peer)).map(|(node, _)| Arc::clone(node)).collect();
+        for node in lost {
+            let Some(peer) = self.peers.remove(&node) else { continue };
+            if peer.owes_reports() {
+                tracing::warn!(%node, "a Locust process is gone; what it had not reported yet is lost");
+                self.count_lost(&peer);
+            }
+        }
+        self.deal(now);
+        self.conclude(now);
+    }
+
+    /// Ends the run once the last report is here, or will not come.
+    fn conclude(&mut self, now: Duration) {
+        let Phase::Ending { until } = self.phase else { return };
+        if self.peers.values().any(Peer::owes_reports) && now < until {
+            return;
+        }
+        self.phase = Phase::Over;
+        for (node, peer) in std::mem::take(&mut self.peers) {
+            if peer.owes_reports() {
+                tracing::error!(%node, "the last report of a Locust process did not come in time");
+                self.count_lost(&peer);
+            }
+            self.peers.insert(node, peer);
+        }
+    }
+
+    /// What a process had not reported may be missing, a request of each of its users at least: a run says so.
+    fn count_lost(&mut self, peer: &Peer) {
+        let lost = self.measured.generator_errors.entry(LOST.into()).or_default();
+        *lost += peer.reported.iter().sum::<u64>().max(1);
+    }
+}
+
+impl Manners {
+    fn locustfile(&self) -> Locustfile {
+        if self.files.is_empty() {
+            return Locustfile::Error("the bridge was started without -f and has no locustfile".to_owned());
+        }
+        Locustfile::Locustfiles(self.files.clone())
+    }
+}
+
+fn send(node: &Arc<str>, peer: &Peer, message: ToWorker) -> Option<Send> {
+    Some(Send { to: peer.connection?, node: Arc::clone(node), message })
+}
+
+#[cfg(test)]
+mod tests;

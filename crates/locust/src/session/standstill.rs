@@ -1,0 +1,33 @@
+//! Notices that a Locust process stood still: its users sent nothing meanwhile, and no other figure tells that.
+
+use akrida_model::stats::measurements::Measurements;
+
+use super::peer::Peer;
+use crate::limits;
+use crate::message::from_worker::Report;
+
+/// What the report of a run calls requests that were not sent for that reason.
+const STOOD_STILL: &str = "a Locust process stood still";
+
+impl Peer {
+    /// Adds to what a report of a run tells what the process would have sent while it stood still, at its last pace.
+    pub(super) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
+        let pause_s = report.seconds_since_report.unwrap_or(0.0).min(limits::SILENCE_MAX.as_secs_f64());
+        if pause_s < limits::STANDSTILL_MIN.as_secs_f64() {
+            self.pace_per_s = (measured.http_exchanges as f64 / pause_s.max(1.0)).round() as u64;
+            return;
+        }
+        // Without a pace, what it tells stands for one second: that is the longest that it runs without a report.
+        let pace_per_s = if self.pace_per_s == 0 { measured.http_exchanges } else { self.pace_per_s };
+        let unsent = ((pause_s * pace_per_s as f64) as u64).saturating_sub(measured.http_exchanges);
+        if unsent == 0 {
+            return;
+        }
+        tracing::warn!(
+            node,
+            "a Locust process reported nothing for {pause_s:.0} s, and its users stood still: code of the locustfile may wait \
+             without letting others run, or the machine was too busy"
+        );
+        measured.generator_errors.insert(STOOD_STILL.into(), unsent);
+    }
+}

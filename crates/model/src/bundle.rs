@@ -1,0 +1,107 @@
+//! Bundles: a scenario as it is sent to others, with its text, its data files and what of it is selected.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::chunks::{ChunkHash, ChunkedFile};
+use crate::class_change::ClassChange;
+use crate::document::Format;
+
+/// All that a worker needs to make the users of a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bundle {
+    /// The name of the scenario file, as it was named.
+    pub name: Arc<str>,
+    /// What its users are.
+    pub kind: BundleKind,
+    /// Its text; of users that are code, what the code says of itself.
+    pub text: Arc<str>,
+    /// Small data files that it names, by the name that it gives them.
+    pub files: BTreeMap<Arc<str>, FileContent>,
+    /// What of it runs.
+    pub selection: BundleSelection,
+    /// Data files that are too large for that, by the same names. Their bytes travel beside the log.
+    #[serde(default)]
+    pub large_files: BTreeMap<Arc<str>, ChunkedFile>,
+}
+
+/// What the users of a bundle are, which says how its text is read. Code is that of the file or program of the bundle's
+/// name, and only workers need it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum BundleKind {
+    /// Those of a scenario file, which is written so.
+    Scenario(Format),
+    /// Code of a program in Rust.
+    Program,
+    /// Code of a Python locustfile.
+    Locustfile,
+}
+
+impl Bundle {
+    /// The chunks of its large files.
+    pub fn chunks(&self) -> impl Iterator<Item = ChunkHash> {
+        self.large_files.values().flat_map(|file| file.chunks.iter().copied())
+    }
+
+    /// The size of its large files together.
+    #[must_use]
+    pub fn large_bytes(&self) -> u64 {
+        self.large_files.values().map(|file| file.bytes).fold(0, u64::saturating_add)
+    }
+}
+
+/// The bytes of a file.
+#[derive(Clone, PartialEq, Eq)]
+pub struct FileContent(pub Arc<[u8]>);
+
+impl fmt::Debug for FileContent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "FileContent({} bytes)", self.0.len())
+    }
+}
+
+impl Serialize for FileContent {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(&self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for FileContent {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        serde_bytes::ByteBuf::deserialize(deserializer).map(|bytes| Self(bytes.into_vec().into()))
+    }
+}
+
+/// What of a scenario runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BundleSelection {
+    /// The user classes; all if there are none.
+    pub classes: Vec<String>,
+    /// Only tasks with one of these tags; all if there are none.
+    pub tags: Vec<String>,
+    /// No tasks with one of these tags.
+    pub exclude_tags: Vec<String>,
+    /// Ignore weights.
+    pub equal_weights: bool,
+    /// The base URL of the target, if it is not the scenario's.
+    pub host: Option<String>,
+    /// What is otherwise than the scenario says.
+    #[serde(default)]
+    pub changes: Vec<ClassChange>,
+    /// Whether a page sent the host as it was shown: one of the scenario that differs only by its login stays then.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub host_was_shown: bool,
+}
+
+impl BundleSelection {
+    /// Changes a class, on top of earlier changes of it.
+    pub fn change(&mut self, change: ClassChange) {
+        match self.changes.iter_mut().find(|known| known.class == change.class) {
+            Some(known) => known.add(change),
+            None => self.changes.push(change),
+        }
+    }
+}

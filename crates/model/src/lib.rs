@@ -1,0 +1,32 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! The values that all parts of Akrida share.
+//!
+//! Everything here is a function of its arguments: no clock, no socket, no disk and no source of randomness but a
+//! seed that the caller passes in.
+//!
+//! - [`document`]: files of YAML, JSON or TOML as trees of located nodes; [`environment`]: variables in them
+//! - [`plan`]: how many users there are at an instant of plan time, and who owns them
+//! - [`stats`]: what was measured, from one sample to merged statistics
+//! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
+//! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
+//! - [`rows`]: leases of the rows of data files
+//! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`]: rules for texts
+
+pub mod bundle;
+pub mod chunks;
+pub mod class_change;
+pub mod document;
+pub mod environment;
+pub mod http_token;
+pub mod ids;
+pub mod limits;
+pub mod line_break;
+pub mod one_line;
+pub mod plan;
+pub mod rows;
+pub mod secret_names;
+pub mod stats;
+pub mod threshold;
+pub mod url_credentials;
+pub mod validity_limits;

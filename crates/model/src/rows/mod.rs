@@ -1,0 +1,4 @@
+//! Rows of data files that only one user may have: their [`ranges`], and the [`leases`] of these to workers.
+
+pub mod leases;
+pub mod ranges;

@@ -1,0 +1,53 @@
+//! The limits beyond which the figures of a run are doubted, and what a scenario accepts.
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::{LAG_DEGRADED, LAG_INVALID, LOST_ARRIVALS_INVALID_PPM};
+
+/// When the figures of a run are doubted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ValidityLimits {
+    /// Above this 99th percentile of the schedule lag, how late planned work started, a run is DEGRADED.
+    pub degraded_us: u64,
+    /// Above this one it is INVALID.
+    pub invalid_us: u64,
+    /// Above this share of the arrivals that were due, in millionths, dropped and missed ones make a run INVALID.
+    #[serde(default = "usual_lost_ppm")]
+    pub invalid_lost_ppm: u64,
+    /// What is no reason to doubt the figures.
+    #[serde(default)]
+    pub accepted: Accepted,
+}
+
+/// What happens to generators and clusters, and is expected in a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Accepted {
+    /// Workers that use all of their CPU.
+    pub cpu: bool,
+    /// Another master took the lead.
+    pub elections: bool,
+    /// Workers that left or were lost.
+    pub worker_losses: bool,
+}
+
+fn usual_lost_ppm() -> u64 {
+    LOST_ARRIVALS_INVALID_PPM
+}
+
+impl ValidityLimits {
+    /// Whether they are those of a scenario that says nothing about them.
+    pub fn are_default(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl Default for ValidityLimits {
+    fn default() -> Self {
+        Self {
+            degraded_us: LAG_DEGRADED.as_micros() as u64,
+            invalid_us: LAG_INVALID.as_micros() as u64,
+            invalid_lost_ppm: LOST_ARRIVALS_INVALID_PPM,
+            accepted: Accepted::default(),
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! Answers what the web port asks of a master.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError};
+use std::time::Instant;
+
+use akrida_actors::coordinator::messages::{Give, Propose, ProveLeadership};
+use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_api::{ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::access::{Access, AccessChange};
+use akrida_state::audit::{Audited, Author};
+use akrida_state::command::Command;
+use akrida_state::drill::DrillNote;
+use akrida_state::request::{Reply, RequestKey};
+use akrida_state::view::RunView;
+use akrida_state::view::line::RunLine;
+use akrida_storage::status::Phase;
+use akrida_storage::store::StoredSnapshot;
+use akrida_storage::store::backup::{self, Origin};
+use akrida_transport::cable::Cable;
+use akrida_web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role};
+use bytes::Bytes;
+use sha2::{Digest, Sha256};
+use tokio::task::spawn_blocking;
+
+use super::{Control, STUCK_AFTER, Since};
+use crate::master::asking::{answered, control_error};
+use crate::master::status;
+
+impl MasterControl for Control {
+    fn leadership(&self) -> Leadership {
+        let status = self.raft.status().borrow().clone();
+        let term = status.group.as_ref().map_or(0, |group| group.term);
+        let leader = status.leader().map(|leader| leader.id);
+        let role = if leader == Some(status.id) {
+            let is_complete = !self.awaits_own_worker.load(Ordering::Relaxed);
+            Role::Leading { is_ready: is_complete && status.leads() && self.published.leads.borrow().is_some() }
+        } else {
+            let named = status.leader().and_then(|leader| Some((leader.name.as_deref()?, leader.id)));
+            Role::Following { leader: named.and_then(|(name, id)| self.address_of(name, id)) }
+        };
+        let since = *self.without_leader_since.lock().unwrap_or_else(PoisonError::into_inner);
+        let without_leader_ms = match leader {
+            Some(_) => 0,
+            None => since.map_or(0, Since::elapsed_ms),
+        };
+        Leadership { term, role, without_leader_ms }
+    }
+
+    fn health(&self) -> Health {
+        let answered = *self.coordinator_answered.lock().unwrap_or_else(PoisonError::into_inner);
+        let has_ended = matches!(self.raft.status().borrow().phase, Phase::Removed | Phase::Stopped);
+        let silent_for = answered.elapsed().max(self.raft.busy_for());
+        Health {
+            is_alive: !has_ended && silent_for < STUCK_AFTER,
+            is_draining: self.is_draining.load(Ordering::Relaxed),
+        }
+    }
+
+    fn has_clock_jumped(&self) -> bool {
+        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        clock.has_jumped_lately(Instant::now(), now_unix_ms())
+    }
+
+    fn views(&self) -> ViewReceiver {
+        self.published.views.clone()
+    }
+
+    fn placed_views(&self) -> PlacedViewReceiver {
+        self.published.placed_views.clone()
+    }
+
+    fn status(&self) -> Answering<'_, ClusterStatus> {
+        Box::pin(async {
+            let seen = self.look(status::Seen::of).await?;
+            let raft = self.raft.status().borrow().clone();
+            let links = status::Links {
+                troubles: self.neighbours.peers.troubles(),
+                refused: self.neighbours.strangers.recent(),
+            };
+            let configured = status::Configured {
+                own: &self.node,
+                nodes: &self.nodes,
+                workers: self.expect_workers,
+                clock_unix_ms: now_unix_ms(),
+            };
+            let mut status = status::cluster_status(&raft, &configured, seen, &links);
+            status.warnings.extend(self.allowance.warnings());
+            status.warnings.extend(self.data_in_place.warning());
+            if self.is_draining.load(Ordering::Relaxed) {
+                status.warnings.push(format!("{} is about to end", self.node.name));
+            }
+            Ok(status)
+        })
+    }
+
+    fn order(&self, order: Order, key: Option<RequestKey>) -> Answering<'_, Reply> {
+        Box::pin(async {
+            if matches!(order, Order::Start(..)) && self.outcome_of(key.clone()).await?.is_none() {
+                self.may_start().await?;
+            }
+            if let Order::Start(_, spec) = &order
+                && let Some(bundle) = &spec.bundle
+            {
+                self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
+            }
+            let given = answered(self.coordinator.send(Give { order, request: key })).await?;
+            // Whoever is answered looks at the views next.
+            answered(self.published.catch_up()).await?;
+            given.map_err(control_error)
+        })
+    }
+
+    fn outcome_of(&self, key: Option<RequestKey>) -> Answering<'_, Option<Reply>> {
+        Box::pin(async {
+            let Some(key) = key else { return Ok(None) };
+            let outcome = self.look(move |sight| sight.state.outcome_of(&key)).await?;
+            outcome.transpose().map_err(ControlError::Refused)
+        })
+    }
+
+    fn read_barrier(&self) -> Answering<'_, ()> {
+        Box::pin(async {
+            answered(self.coordinator.send(ProveLeadership)).await?.map_err(control_error)?;
+            answered(self.published.catch_up()).await
+        })
+    }
+
+    fn runs(&self) -> Answering<'_, Vec<RunListed>> {
+        Box::pin(async {
+            let runs: Vec<_> = self.look(|sight| sight.state.runs().cloned().collect()).await?;
+            apart(move || runs.iter().map(|run| RunListed::of(&RunLine::of(run))).collect()).await
+        })
+    }
+
+    fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>> {
+        Box::pin(async move {
+            let found = self.look(move |sight| sight.state.find_run(run).cloned()).await?;
+            apart(move || found.map(|run| Arc::new(RunView::of(&run)))).await
+        })
+    }
+
+    fn scenario(&self) -> Answering<'_, Option<Arc<Bundle>>> {
+        Box::pin(async {
+            let applied = self.look(|sight| sight.state.scenario().cloned()).await?;
+            Ok(applied.or_else(|| self.brought.clone()))
+        })
+    }
+
+    fn scenario_of(&self, run: RunId) -> Answering<'_, Option<Arc<Bundle>>> {
+        Box::pin(async move {
+            let last = self.published.last_scenario.borrow().clone();
+            if let Some((_, bundle)) = last.filter(|(last, _)| *last == run) {
+                return Ok(Some(bundle));
+            }
+            self.look(move |sight| {
+                let spec = sight.state.find_run(run)?.spec();
+                // Of an older run, this is the best guess.
+                let of_masters = || sight.state.scenario().filter(|bundle| bundle.name == spec.scenario);
+                spec.bundle.as_ref().or_else(of_masters).cloned()
+            })
+            .await
+        })
+    }
+
+    fn lacking_chunks(&self, chunks: Vec<ChunkHash>) -> Answering<'_, Vec<ChunkHash>> {
+        Box::pin(async move { self.files.lacking(&chunks).await })
+    }
+
+    fn keep_chunk(&self, chunk: ChunkHash, content: Bytes) -> Answering<'_, ()> {
+        Box::pin(async move { self.files.keep(chunk, content).await })
+    }
+
+    fn gather_files(&self, bundle: Arc<Bundle>) -> Answering<'_, ()> {
+        Box::pin(async move { self.files.gather(&bundle.chunks().collect::<Vec<_>>()).await })
+    }
+
+    fn worker_logs(&self) -> Answering<'_, BTreeMap<String, Arc<[Arc<str>]>>> {
+        Box::pin(async {
+            self.look(|sight| {
+                let logs = sight.worker_logs.iter();
+                logs.map(|(worker, lines)| (worker.to_string(), Arc::clone(lines))).collect()
+            })
+            .await
+        })
+    }
+
+    fn access(&self) -> Arc<Access> {
+        self.access_now()
+    }
+
+    fn change_access(&self, change: AccessChange, author: Author, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async move {
+            let command = Command::Access { change, author };
+            let changed = self.coordinator.send(Propose { command, request: key });
+            answered(changed).await?.map(drop).map_err(control_error)
+        })
+    }
+
+    fn audit(&self) -> Answering<'_, Vec<Audited>> {
+        Box::pin(async { self.look(|sight| sight.state.audit().newest().into_iter().cloned().collect()).await })
+    }
+
+    fn change_members(&self, change: MemberChange, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(self.changes.make(change, key))
+    }
+
+    fn suffer(&self, fault: Fault) -> Answering<'_, FaultBegins> {
+        Box::pin(self.drills.suffer(fault))
+    }
+
+    fn note_drill(&self, run: RunId, drill: DrillNote, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async move {
+            let command = Command::NoteDrill { run, drill: Box::new(drill) };
+            let noted = self.coordinator.send(Propose { command, request: key });
+            answered(noted).await?.map(drop).map_err(control_error)
+        })
+    }
+
+    fn cable(&self) -> Cable {
+        self.drills.cable().clone()
+    }
+
+    fn snapshot(&self) -> Answering<'_, Bytes> {
+        Box::pin(async {
+            let raft = self.raft.status().borrow().clone();
+            // What a master without a cluster knows is nothing, and nobody must take it for a backup.
+            let (Some(cluster), Some(group)) = (raft.cluster, raft.group) else {
+                return Err(ControlError::Unavailable);
+            };
+            let (index, members, data) = self
+                .look(|sight| (sight.state.applied().0, sight.state.members().to_vec(), sight.state.to_bytes().into()))
+                .await?;
+            let made_unix_ms = now_unix_ms();
+            let origin = Origin { cluster, master: self.node.name.clone(), made_unix_ms, members };
+            // The term of that entry is not known here. It is not a later one, and nothing else matters to a new cluster.
+            let snapshot = StoredSnapshot { index, term: group.term, conf_state: Default::default(), data };
+            let backup = backup::to_bytes(&snapshot, &origin);
+            backup.map(Bytes::from).map_err(|error| ControlError::Impossible(error.to_string()))
+        })
+    }
+
+    fn digest(&self) -> Answering<'_, StateDigest> {
+        Box::pin(async {
+            let (applied, state) = self.look(|sight| (sight.state.applied().0, sight.state.to_bytes())).await?;
+            let hash = apart(move || Sha256::digest(state)).await?;
+            Ok(StateDigest { applied, digest: hash.iter().map(|byte| format!("{byte:02x}")).collect() })
+        })
+    }
+}
+
+/// Makes something of a large state, which keeps a thread busy for long: neither the coordinator's nor this one.
+async fn apart<T: Send + 'static>(make: impl FnOnce() -> T + Send + 'static) -> Result<T, ControlError> {
+    spawn_blocking(make).await.map_err(|_| ControlError::Unavailable)
+}

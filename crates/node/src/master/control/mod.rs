@@ -1,0 +1,326 @@
+//! The part of a master that its web port talks to.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use actix::Addr;
+use akrida_actors::coordinator::messages::{Dismiss, Look, Propose, Sight};
+use akrida_actors::coordinator::{CoordinatorActor, Published};
+use akrida_cluster::coordinator::Now;
+use akrida_cluster::wire::handshake::PeerHello;
+use akrida_config::{MasterConfig, NodeConfig};
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{Incarnation, RaftId};
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::access::Access;
+use akrida_state::cluster_version;
+use akrida_state::command::Command;
+use akrida_state::member::Member;
+use akrida_state::request::Reply;
+use akrida_state::view::Status;
+use akrida_storage::RaftHandle;
+use akrida_storage::status::{MemberStatus, RaftStatus};
+use akrida_telemetry::logging;
+use akrida_transport::cable::Cable;
+use akrida_transport::peers::{PeerAddress, Peers};
+use akrida_transport::places::Places;
+use akrida_transport::strangers::Strangers;
+use akrida_web::{ControlError, WebAddress};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use super::allowance::Allowance;
+use super::asking::{answered, control_error};
+use super::changes::Changes;
+use super::data_in_place::DataInPlace;
+use super::drills::Drills;
+use super::files::Files;
+use super::members;
+use super::steady_clock::SteadyClock;
+
+mod answers;
+
+/// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
+const STUCK_AFTER: Duration = Duration::from_secs(10);
+
+/// How long a master that is no member any more is still called: it has to hear that it was removed.
+const CALLED_LONGER: Duration = Duration::from_secs(10);
+
+/// How long a master that ends waits for another one to lead.
+const HAND_OVER_WAIT: Duration = Duration::from_secs(3);
+
+/// A running master, as its web port and its regular work use it.
+pub(super) struct Control {
+    node: NodeConfig,
+    nodes: Vec<NodeConfig>,
+    expect_workers: usize,
+    coordinator: Addr<CoordinatorActor>,
+    raft: RaftHandle,
+    published: Published,
+    neighbours: Neighbours,
+    allowance: Allowance,
+    data_in_place: DataInPlace,
+    changes: Changes,
+    drills: Drills,
+    files: Arc<Files>,
+    /// The scenario that this master offers the cluster.
+    brought: Option<Arc<Bundle>>,
+    /// Who is called, and when each was last named as a master.
+    called: Mutex<BTreeMap<Arc<str>, (PeerAddress, Instant)>>,
+    is_draining: AtomicBool,
+    /// Whether it has yet to take the only worker that there will be.
+    awaits_own_worker: AtomicBool,
+    /// `None` while there is a leader.
+    without_leader_since: Mutex<Option<Since>>,
+    coordinator_answered: Mutex<Instant>,
+    clock: Mutex<SteadyClock>,
+}
+
+/// What a master knows of the links with others.
+pub(super) struct Neighbours {
+    /// What it says of itself.
+    pub(super) own: watch::Receiver<PeerHello>,
+    pub(super) peers: Peers,
+    pub(super) strangers: Strangers,
+    /// What all links go through.
+    pub(super) cable: Cable,
+    /// Connections of workers.
+    pub(super) places: Places,
+}
+
+/// Since when a master has known of no leader.
+#[derive(Clone, Copy, Debug)]
+enum Since {
+    /// It has never known one.
+    Start,
+    /// It lost the one that it knew.
+    Loss(Instant),
+}
+
+impl Since {
+    fn elapsed_ms(self) -> u64 {
+        match self {
+            Self::Start => u64::MAX,
+            Self::Loss(since) => since.elapsed().as_millis() as u64,
+        }
+    }
+}
+
+impl Control {
+    pub(super) fn new(
+        config: &MasterConfig,
+        coordinator: Addr<CoordinatorActor>,
+        raft: RaftHandle,
+        published: Published,
+        neighbours: Neighbours,
+        files: Arc<Files>,
+        brought: Option<Arc<Bundle>>,
+    ) -> Self {
+        let peers = neighbours.peers.clone();
+        let changes = Changes::new(config.nodes.clone(), raft.clone(), coordinator.clone(), peers);
+        let drills = Drills::new(config, coordinator.clone(), neighbours.cable.clone());
+        Self {
+            node: config.node.clone(),
+            nodes: config.nodes.clone(),
+            expect_workers: config.workers.expect_workers,
+            coordinator,
+            raft,
+            published,
+            allowance: Allowance::new(config, neighbours.places.clone()),
+            data_in_place: DataInPlace::of(config),
+            neighbours,
+            changes,
+            drills,
+            files,
+            brought,
+            called: Mutex::default(),
+            is_draining: AtomicBool::new(false),
+            awaits_own_worker: AtomicBool::new(false),
+            without_leader_since: Mutex::new(Some(Since::Start)),
+            coordinator_answered: Mutex::new(Instant::now()),
+            clock: Mutex::new(SteadyClock::new(Instant::now(), now_unix_ms())),
+        }
+    }
+
+    /// The large files of scenarios.
+    pub(super) fn files(&self) -> &Arc<Files> {
+        &self.files
+    }
+
+    /// What this master uses and may use.
+    pub(super) fn allowance(&self) -> &Allowance {
+        &self.allowance
+    }
+
+    /// Whether its log is where it was opened.
+    pub(super) fn data_in_place(&self) -> &DataInPlace {
+        &self.data_in_place
+    }
+
+    /// The group, now and from now on.
+    pub(super) fn raft_status(&self) -> watch::Receiver<RaftStatus> {
+        self.raft.status()
+    }
+
+    /// How long ago another master was heard; `None` if it never was.
+    pub(super) fn heard_ago(&self, master: &str) -> Option<Duration> {
+        self.raft.heard_ago(master)
+    }
+
+    /// This master, and which life of it this is.
+    pub(super) fn life(&self) -> (Arc<str>, Incarnation) {
+        let own = self.neighbours.own.borrow();
+        (Arc::clone(&own.name), own.incarnation)
+    }
+
+    /// The masters that are there, this one among them, as they have said of themselves.
+    pub(super) fn there(&self) -> Vec<PeerHello> {
+        let own = self.neighbours.own.borrow().clone();
+        self.neighbours.peers.present().into_iter().chain([own]).collect()
+    }
+
+    /// Whether a drill has this master end only to be started again.
+    pub(super) fn is_to_start_again(&self) -> bool {
+        self.drills.is_to_start_again()
+    }
+
+    /// Whether requests wait for the worker in this process: without it no run can be started.
+    pub(super) fn await_own_worker(&self, is_awaited: bool) {
+        self.awaits_own_worker.store(is_awaited, Ordering::Relaxed);
+    }
+
+    /// From now on this master wants no more requests.
+    pub(super) fn drain(&self) {
+        self.is_draining.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the wall clock has gone steadily for some minutes until now. To be asked often.
+    pub(super) fn has_steady_clock(&self) -> bool {
+        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        clock.is_steady(Instant::now(), now_unix_ms())
+    }
+
+    /// Takes note of whether there is a leader.
+    pub(super) fn note_leader(&self) {
+        let has_leader = self.raft.status().borrow().leader().is_some();
+        let mut since = self.without_leader_since.lock().unwrap_or_else(PoisonError::into_inner);
+        *since = if has_leader { None } else { since.or_else(|| Some(Since::Loss(Instant::now()))) };
+    }
+
+    /// Has log lines say the term and the run that goes on.
+    pub(super) fn note_in_log(&self) {
+        let term = self.raft.status().borrow().group.as_ref().map(|group| group.term);
+        let view = self.published.views.borrow().clone();
+        let run = view.filter(|view| view.status != Status::Stopped).map(|view| view.run.id.to_string());
+        logging::change_context(|context| (context.term, context.run) = (term, run));
+    }
+
+    /// Gives the lead to the best other master, if this one has it, and waits until that one leads.
+    pub(super) async fn hand_over_lead(&self) {
+        if !self.has_heir() || self.raft.hand_over().is_err() {
+            return;
+        }
+        let mut status = self.raft.status();
+        let handed_over = status.wait_for(|status| !status.leads());
+        if timeout(HAND_OVER_WAIT, handed_over).await.is_err() {
+            tracing::warn!("no other master took the lead in time; one is elected when this one is gone");
+        }
+    }
+
+    /// Whether this master leads, and another one could.
+    fn has_heir(&self) -> bool {
+        let status = self.raft.status().borrow().clone();
+        let Some(group) = status.group.filter(|group| group.leads) else { return false };
+        group.members.iter().any(|member| member.id != group.id && member.is_voter && member.is_healthy)
+    }
+
+    /// Calls the masters that the state names, and as the leader names those of the group.
+    pub(super) async fn look_after_members(&self) {
+        let Ok(known) = self.changes.members().await else { return };
+        self.note_answer();
+        self.neighbours.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
+        let status = self.raft.status().borrow().clone();
+        let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
+        let wanted = members::wanted(&group.members, &self.nodes, &known);
+        if wanted != known {
+            // If it fails, the next look finds the difference again.
+            let _ = self.changes.propose_members(known, wanted).await;
+        }
+        self.raise_version(&group.members).await;
+    }
+
+    /// Lets new commands be used once every master of the group knows them.
+    async fn raise_version(&self, group: &[MemberStatus]) {
+        let (own, present) = (self.neighbours.own.borrow().clone(), self.neighbours.peers.present());
+        let newest_of = |member: &MemberStatus| {
+            let mut heard = present.iter().chain([&own]);
+            heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
+        };
+        let Some(common) = cluster_version::common(group.iter().map(newest_of)) else { return };
+        if self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
+            && self.propose(Command::RaiseVersion(common)).await.is_ok()
+        {
+            tracing::info!(
+                version = common,
+                "all masters know this version of the replicated state; it is used from now on"
+            );
+        }
+    }
+
+    fn to_be_called(&self, named: Vec<PeerAddress>, now: Instant) -> Vec<PeerAddress> {
+        let mut called = self.called.lock().unwrap_or_else(PoisonError::into_inner);
+        called.extend(named.into_iter().map(|peer| (Arc::clone(&peer.name), (peer, now))));
+        called.retain(|_, (_, since)| now - *since <= CALLED_LONGER);
+        called.values().map(|(peer, _)| peer.clone()).collect()
+    }
+
+    /// Whether a run may be started now. After a change of leader that is known once the workers were heard of, which
+    /// takes a moment.
+    async fn may_start(&self) -> Result<(), ControlError> {
+        if let Some(shortage) = self.allowance.shortage() {
+            return Err(ControlError::Impossible(shortage));
+        }
+        let awaits = |sight: Sight<'_>| {
+            let now = Now { mono_us: sight.now_us, unix_ms: 0 };
+            sight.core.is_some_and(|core| core.awaits_workers(now, sight.state))
+        };
+        if self.look(awaits).await? { Err(ControlError::Unavailable) } else { Ok(()) }
+    }
+
+    /// Proposes a command as the leader.
+    pub(super) async fn propose(&self, command: Command) -> Result<Reply, ControlError> {
+        answered(self.coordinator.send(Propose { command, request: None })).await?.map_err(control_error)
+    }
+
+    /// Who may do what, as this master has applied it.
+    pub(super) fn access_now(&self) -> Arc<Access> {
+        Arc::clone(&self.published.access.borrow())
+    }
+
+    /// Has the workers end that this master leads; how many are still attached.
+    pub(super) async fn dismiss(&self) -> Result<usize, ControlError> {
+        answered(self.coordinator.send(Dismiss)).await
+    }
+
+    /// Looks at the state.
+    pub(super) async fn look<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(Sight<'_>) -> T + Send + 'static,
+    ) -> Result<T, ControlError> {
+        let seen = answered(self.coordinator.send(Look(Box::new(look)))).await?;
+        self.note_answer();
+        Ok(seen)
+    }
+
+    fn note_answer(&self) {
+        *self.coordinator_answered.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+    }
+
+    fn address_of(&self, name: &str, id: RaftId) -> Option<WebAddress> {
+        let Member { name, host, web_port, .. } =
+            members::find(name, id, &self.nodes, &self.published.members.borrow())?;
+        Some(WebAddress { name, host, port: web_port })
+    }
+}

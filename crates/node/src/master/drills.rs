@@ -1,0 +1,155 @@
+//! Drills: the faults that this master does to itself, or has a worker do, when it is ordered to.
+
+use std::process::{Command as Process, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use actix::Addr;
+use akrida_actors::coordinator::CoordinatorActor;
+use akrida_actors::coordinator::messages::{KillWorker, Spared};
+use akrida_api::{Fault, FaultBegins, FaultKind};
+use akrida_config::MasterConfig;
+use akrida_model::ids::WorkerId;
+use akrida_model::limits;
+use akrida_os::supervisor;
+use akrida_transport::cable::Cable;
+use akrida_web::ControlError;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::asking::answered;
+
+/// Stops a process and lets it go on, from outside: nobody can wake himself. It is given the seconds to wait, the process
+/// and the seconds that it stands still.
+const FREEZE: &str = "sleep \"$0\"; kill -STOP \"$1\"; sleep \"$2\"; kill -CONT \"$1\"";
+
+/// What a master may be ordered to suffer.
+pub(super) struct Drills {
+    name: String,
+    is_enabled: bool,
+    is_supervised: bool,
+    is_to_start_again: Arc<AtomicBool>,
+    coordinator: Addr<CoordinatorActor>,
+    cable: Cable,
+}
+
+impl Drills {
+    pub(super) fn new(config: &MasterConfig, coordinator: Addr<CoordinatorActor>, cable: Cable) -> Self {
+        Self {
+            name: config.node.name.clone(),
+            is_enabled: config.drills.is_enabled,
+            is_supervised: supervisor::is_there(config.drills.is_supervised),
+            is_to_start_again: Arc::default(),
+            coordinator,
+            cable,
+        }
+    }
+
+    /// What everything goes through that reaches or leaves this master.
+    pub(super) fn cable(&self) -> &Cable {
+        &self.cable
+    }
+
+    /// Whether this master was told to end only to be started again.
+    pub(super) fn is_to_start_again(&self) -> bool {
+        self.is_to_start_again.load(Ordering::Relaxed)
+    }
+
+    /// Begins with a fault shortly after the answer.
+    pub(super) async fn suffer(&self, fault: Fault) -> Result<FaultBegins, ControlError> {
+        if !self.is_enabled {
+            let reason = format!("{} does no drills: its configuration lacks master.drills.enabled: true", self.name);
+            return Err(ControlError::Impossible(reason));
+        }
+        let ahead =
+            if fault.node == self.name { self.suffer_itself(&fault)? } else { self.kill_worker(&fault).await? };
+        let at = SystemTime::now() + ahead;
+        let at_unix_ms = at.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64);
+        Ok(FaultBegins { in_ms: ahead.as_millis() as u64, at_unix_ms })
+    }
+
+    async fn kill_worker(&self, fault: &Fault) -> Result<Duration, ControlError> {
+        let Fault { node, kind, is_question, .. } = fault;
+        if *kind != FaultKind::Die {
+            return Err(ControlError::Impossible(format!("{node} is no master, and a worker can only be killed")));
+        }
+        let order = KillWorker { worker: WorkerId(node.as_str().into()), is_question: *is_question };
+        match answered(self.coordinator.send(order)).await? {
+            Ok(()) => Ok(Duration::ZERO),
+            Err(Spared::Unknown) => Err(ControlError::Impossible(format!("no master and no worker is named {node}"))),
+            Err(Spared::Unsupervised) => Err(unsupervised(node, "worker")),
+        }
+    }
+
+    /// Gives when the fault begins, from now.
+    fn suffer_itself(&self, fault: &Fault) -> Result<Duration, ControlError> {
+        let ends_process = matches!(fault.kind, FaultKind::Die | FaultKind::Restart);
+        if ends_process && !self.is_supervised {
+            return Err(unsupervised(&self.name, "master"));
+        }
+        if fault.kind == FaultKind::Freeze && std::process::id() == 1 {
+            return Err(ControlError::Impossible(format!(
+                "{} is process 1, which nothing in its container can stop: start it below another one, as `docker run \
+                 --init` does",
+                self.name
+            )));
+        }
+        if fault.is_question { Ok(Duration::ZERO) } else { self.begin(fault) }
+    }
+
+    fn begin(&self, fault: &Fault) -> Result<Duration, ControlError> {
+        tracing::warn!(kind = ?fault.kind, "a drill was asked for, and begins");
+        let ahead = limits::FAULT_AHEAD;
+        let lasts = Duration::from_millis(fault.lasts_ms).min(limits::FAULT_MAX);
+        match fault.kind {
+            FaultKind::Die => later(ahead, || akrida_os::die("a drill")),
+            FaultKind::Restart => {
+                let is_to_start_again = Arc::clone(&self.is_to_start_again);
+                later(ahead, move || {
+                    is_to_start_again.store(true, Ordering::Relaxed);
+                    // A process that may not signal itself does not exist.
+                    let _ = kill(Pid::this(), Signal::SIGTERM);
+                });
+            }
+            FaultKind::CutOff => {
+                let cable = self.cable.clone();
+                later(ahead, move || {
+                    cable.pull();
+                    thread::sleep(lasts);
+                    cable.plug();
+                    tracing::warn!("the drill is over: this master is connected again");
+                });
+            }
+            FaultKind::Freeze => freeze(ahead, lasts)?,
+        }
+        Ok(ahead)
+    }
+}
+
+fn unsupervised(node: &str, role: &str) -> ControlError {
+    ControlError::Impossible(format!(
+        "nobody is known to start {node} again: under a supervisor that does, say {role}.drills.supervised: true"
+    ))
+}
+
+fn later(ahead: Duration, act: impl FnOnce() + Send + 'static) {
+    thread::spawn(move || {
+        thread::sleep(ahead);
+        act();
+    });
+}
+
+fn freeze(ahead: Duration, lasts: Duration) -> Result<(), ControlError> {
+    let own = std::process::id();
+    let seconds = |span: Duration| format!("{:.3}", span.as_secs_f64());
+    let mut helper = Process::new("sh");
+    helper.args(["-c", FREEZE, &seconds(ahead), &own.to_string(), &seconds(lasts)]);
+    let helper = helper.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+    let mut helper = helper.map_err(|error| {
+        ControlError::Impossible(format!("a process is stopped with the help of sh, which does not start: {error}"))
+    })?;
+    thread::spawn(move || helper.wait());
+    Ok(())
+}

@@ -1,0 +1,349 @@
+//! A master: the Raft group, the links, the coordinator and the web port, joined. For a run on one machine there is only
+//! one, and a worker in the same process.
+
+mod access;
+mod allowance;
+mod asking;
+mod browser_runs;
+mod changes;
+mod control;
+mod coordinator;
+mod data_in_place;
+mod diary;
+mod disk;
+mod drills;
+mod elections;
+mod farewell;
+mod files;
+mod files_upkeep;
+mod followed;
+mod home;
+mod huge_pages;
+mod intent;
+mod links;
+mod members;
+mod offer;
+mod own_run;
+mod own_start;
+mod own_worker;
+mod status;
+mod steady_clock;
+mod upkeep;
+mod warnings;
+mod watched;
+mod welcome;
+
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use actix::{Addr, Arbiter};
+use akrida_actors::coordinator::CoordinatorActor;
+use akrida_config::MasterConfig;
+use akrida_model::limits;
+use akrida_os::not_now::NotNow;
+use akrida_os::shutdown::Signals;
+use akrida_os::stdio::print_to_stderr;
+use akrida_report::live::LogLines;
+use akrida_run::exit::Exit;
+use akrida_run::runnable::{Origin, ReadLarge};
+use akrida_state::command::WorkerPolicy;
+use akrida_storage::status::Phase;
+use akrida_storage::store::{Identity, LogStore};
+use akrida_storage::{RaftHandle, RaftThread};
+use akrida_telemetry::monitoring::Watched;
+use akrida_transport::cable::Cable;
+use akrida_transport::peers::{PeerOptions, Peers};
+use akrida_transport::runtime::LinkRuntime;
+use akrida_transport::server::{LinkServer, ServerOptions};
+use akrida_transport::session::Attachments;
+use akrida_web::{ClusterHandle, Https, WebServer, WebSetup};
+use anyhow::{Context, bail};
+
+use self::control::{Control, Neighbours};
+use self::files::Files;
+use self::files_upkeep::FilesUpkeep;
+use self::home::Home;
+use self::links::{Door, Mouth};
+pub use self::members::member_of;
+use self::own_run::Part;
+use self::own_worker::OwnWorker;
+use self::upkeep::Upkeep;
+use self::watched::Watching;
+use crate::role::MasterRole;
+use crate::{hangup, link_security, monitoring, node_start, web_parts};
+
+/// Runs a master until it is told to end.
+pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
+    let mut part = Part::of(origin, role)?;
+    let home = Home::of(role)?;
+    node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
+    if !role.runs_users {
+        huge_pages::do_without();
+    }
+    actix_rt::System::new().block_on(async {
+        let mut signals = Signals::listen()?;
+        let https = link_security::https(&home.config)?;
+        hangup::listen(https.clone())?;
+        let master = Master::start(&home, https, &part).await?;
+        let exit = tokio::select! {
+            exit = work(origin, role, &mut part, &master, &mut signals) => exit,
+            () = master.removed() => {
+                tracing::warn!("{}", removed_text(&role.config));
+                Ok(Exit::Passed)
+            }
+        };
+        let is_to_start_again = master.control.is_to_start_again();
+        if let Some(signal) = signals.last() {
+            tracing::info!("{signal}: this master ends");
+        }
+        tokio::select! {
+            () = master.stop() => tracing::info!("this master has ended"),
+            () = signals.next() => tracing::warn!("told to end a second time; ending at once"),
+        }
+        match exit {
+            // Supervisors leave alone who ends with success, as a master that was removed does.
+            Ok(_) if is_to_start_again => Ok(Exit::Failed { code: 1 }),
+            exit => exit,
+        }
+    })
+}
+
+/// Does what the master is there for, until it is to end.
+async fn work(
+    origin: &Origin,
+    role: &MasterRole,
+    part: &mut Part,
+    master: &Master,
+    signals: &mut Signals,
+) -> anyhow::Result<Exit> {
+    part.bring(&master.control).await?;
+    if !role.runs_users {
+        return part.play(&master.control, signals, None).await;
+    }
+    let worker = tokio::select! {
+        worker = OwnWorker::start(origin, &role.options, part.judgement().cloned(), master) => worker?,
+        () = signals.next() => return Ok(part.left()),
+    };
+    print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));
+    let exit = part.play(&master.control, signals, worker.earlier_run()).await;
+    worker.retire(signals).await;
+    exit
+}
+
+/// A running master.
+struct Master {
+    raft: RaftHandle,
+    thread: RaftThread,
+    control: Arc<Control>,
+    /// Who is told of workers.
+    attachments: Attachments,
+    peers: Peers,
+    links: LinkServer,
+    web: WebServer,
+    _monitoring: monitoring::Monitoring,
+    _watching: Watching,
+    upkeep: Upkeep,
+    _files_upkeep: FilesUpkeep,
+    /// Dropped last: everything above speaks through it.
+    _runtime: LinkRuntime,
+}
+
+impl Master {
+    async fn start(home: &Home, https: Option<Https>, part: &Part) -> anyhow::Result<Self> {
+        let config = &home.config;
+        check_front_end(config)?;
+        let (store, chunks) = (home.log()?, home.files()?);
+        let ports = Ports::open(config)?;
+        let runtime = LinkRuntime::start().context(NotNow::new("no thread for links"))?;
+        let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
+        let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());
+        let door = Arc::new(Door::default());
+        let cable = Cable::default();
+        let peer_options = PeerOptions {
+            cable: cable.clone(),
+            secrets: secrets.clone(),
+            tls: tls.clone(),
+            ..PeerOptions::new(own.subscribe(), members::configured_peers(config))
+        };
+        let peers = Peers::start(peer_options, &runtime, Arc::clone(&door) as _);
+        let (coordinator, published, opened) = coordinator::start(config, store, Mouth(peers.clone()));
+        let opened = opened.await.context("the coordinator did not start")?;
+        let (raft, thread) = opened.context(NotNow::new("no thread for the Raft log"))?;
+        let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
+        door.open(raft.clone(), Arc::clone(&files));
+        let server_options = ServerOptions {
+            cable: cable.clone(),
+            secrets,
+            tls,
+            connections_max: config.resources.max_connections as usize,
+            chunks: Some(chunks),
+            ..ServerOptions::new(&config.bind.host, config.bind.port, own.subscribe())
+        };
+        let attachments = attachments(&coordinator);
+        let links = open_links(ports.links, server_options, &runtime, attachments.clone(), &peers)?;
+        let (others, strangers, places) = (peers.clone(), links.strangers(), links.places());
+        let neighbours = Neighbours { own: own.subscribe(), peers: others, strangers, places, cable };
+        let control = Control::new(
+            config,
+            coordinator,
+            raft.clone(),
+            published.clone(),
+            neighbours,
+            files,
+            part.brings().cloned(),
+        );
+        control.await_own_worker(part.runs_users());
+        let control = Arc::new(control);
+        let upkeep = Upkeep::start(Arc::clone(&control), own);
+        let files_upkeep = FilesUpkeep::start(Arc::clone(&control));
+        let watching = Watching::start(config, https.clone(), Arc::clone(&control), published);
+        let setup = WebSetup { https, ..web_setup(config, &control, watching.watched(), part) };
+        let web = akrida_web::start(ports.web, setup).context(NotNow::new("the web port cannot be used"))?;
+        let monitoring = monitoring::start(&config.node.name, &config.monitoring, watching.watched())?;
+        let address = config.web.display_name.clone().unwrap_or_else(|| web.address().to_string());
+        tracing::info!(name = %config.node.name, links = %links.address(), web = %address, "the master is up");
+        Ok(Self {
+            raft,
+            thread,
+            control,
+            attachments,
+            peers,
+            links,
+            web,
+            _monitoring: monitoring,
+            _watching: watching,
+            upkeep,
+            _files_upkeep: files_upkeep,
+            _runtime: runtime,
+        })
+    }
+
+    /// Waits until this master has learned that it was removed from the cluster.
+    fn removed(&self) -> impl Future<Output = ()> + use<> {
+        let mut status = self.control.raft_status();
+        async move {
+            if status.wait_for(|status| status.phase == Phase::Removed).await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
+    /// Ends in good order: another master leads before this one is gone, and requests under way are answered.
+    async fn stop(self) {
+        self.control.drain();
+        self.control.hand_over_lead().await;
+        self.web.stop().await;
+        self.links.stop();
+        // It would call the other masters again.
+        drop(self.upkeep);
+        self.raft.stop();
+        self.peers.stop();
+        if actix_rt::task::spawn_blocking(move || self.thread.join()).await.is_err() {
+            tracing::error!("the raft thread did not end well");
+        }
+    }
+}
+
+/// Pages that somebody brings have one to begin with.
+fn check_front_end(config: &MasterConfig) -> anyhow::Result<()> {
+    match config.web.build_path.as_deref() {
+        Some(folder) if !folder.join("index.html").is_file() => {
+            bail!("--build-path: {} has no index.html", folder.display())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn removed_text(config: &MasterConfig) -> String {
+    format!(
+        "{} was removed from the cluster and ends; delete its data folder {} before it is added again",
+        config.node.name,
+        config.data_dir.display()
+    )
+}
+
+/// The ports of a master.
+struct Ports {
+    links: TcpListener,
+    web: TcpListener,
+}
+
+impl Ports {
+    /// Opens them before anything else is started: a master that finds out later that one cannot be had would have spoken
+    /// with the others already.
+    fn open(config: &MasterConfig) -> anyhow::Result<Self> {
+        let open = |what: &str, host: &str, port: u16| {
+            let refused = || NotNow::new(format!("{what} cannot be opened: {host}:{port}"));
+            TcpListener::bind((host, port)).with_context(refused)
+        };
+        Ok(Self {
+            links: open("the port for masters and workers (--master-bind-port)", &config.bind.host, config.bind.port)?,
+            web: open("the web port (--web-port)", &config.web.host, config.web.port)?,
+        })
+    }
+}
+
+/// Who the data folder says that this master is; nothing if it is new. A folder that was copied from another master would
+/// make one voter of two.
+fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Option<Identity>> {
+    let identity = store.identity();
+    if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {
+        let (folder, own) = (config.data_dir.display(), &config.node.name);
+        bail!("data folder {folder} belongs to the master {}, and this is {own}: give it an empty folder", other.name);
+    }
+    Ok(identity)
+}
+
+/// Lets other masters and workers in by this port.
+fn open_links(
+    port: TcpListener,
+    options: ServerOptions,
+    runtime: &LinkRuntime,
+    to: Attachments,
+    peers: &Peers,
+) -> anyhow::Result<LinkServer> {
+    let sessions = Arbiter::new().handle();
+    Ok(LinkServer::serve(port, options, runtime, sessions, to, Some(peers.clone()))?)
+}
+
+fn attachments(coordinator: &Addr<CoordinatorActor>) -> Attachments {
+    Attachments {
+        attach: coordinator.clone().recipient(),
+        detach: coordinator.clone().recipient(),
+        uplink: coordinator.clone().recipient(),
+    }
+}
+
+fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Watched>, part: &Part) -> WebSetup {
+    WebSetup {
+        name: config.node.name.as_str().into(),
+        cluster: ClusterHandle::from(Arc::clone(control)),
+        build_spec: web_parts::build_spec_of(distribution(config), large_files(control), part.own_file()),
+        renderers: web_parts::renderers(),
+        make_document: web_parts::make_document_of(large_files(control)),
+        outline_scenario: web_parts::outline_of(large_files(control), part.judgement().is_some()),
+        load: part.load(),
+        has_class_picker: config.web.class_picker,
+        front_end: config.web.build_path.clone(),
+        recent_log: akrida_telemetry::logging::recent_lines,
+        metrics: web_parts::metrics_of(watched),
+        users: config.web.users.clone(),
+        trusted_proxies: config.web.trusted_proxies.clone(),
+        https: None,
+        base_path: config.web.base_path.as_str().into(),
+        hold: limits::WEB_HOLD,
+        end_wait: limits::WEB_END_WAIT,
+        ready_grace: WebSetup::ready_grace_for(config.election.timeout),
+    }
+}
+
+/// Reads large files of scenarios from this master's disk.
+fn large_files(control: &Arc<Control>) -> ReadLarge {
+    let files = Arc::clone(control.files());
+    Arc::new(move |file| files.read(file))
+}
+
+/// How runs use workers that do not say so themselves.
+fn distribution(config: &MasterConfig) -> WorkerPolicy {
+    WorkerPolicy { strategy: config.strategy, on_loss: config.on_loss, ..WorkerPolicy::default() }
+}

@@ -1,0 +1,51 @@
+//! Opens the ports for metrics and health checks as the configuration says.
+
+use std::sync::Arc;
+
+use akrida_config::credentials::TlsFiles;
+use akrida_config::monitoring::MonitoringConfig;
+use akrida_os::not_now::NotNow;
+use akrida_telemetry::logging;
+use akrida_telemetry::monitoring::figures::ProcessFigures;
+use akrida_telemetry::monitoring::{self, Endpoint, MonitoringServer, ServiceReports, Watched};
+use anyhow::Context;
+
+/// What a process is watched by. It ends when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Monitoring {
+    _ports: MonitoringServer,
+    _reports: ServiceReports,
+}
+
+/// Begins with the process of this name. There are no ports if none is configured.
+///
+/// # Errors
+/// When one cannot be listened on.
+pub(crate) fn start(name: &str, config: &MonitoringConfig, watched: &Arc<dyn Watched>) -> anyhow::Result<Monitoring> {
+    let metrics = config.metrics_enabled.then_some((Endpoint::Metrics, config.metrics_port));
+    let health = config.health_check_port.map(|port| (Endpoint::Health, port));
+    let ports = monitoring::start(name, metrics.into_iter().chain(health), watched);
+    let ports = ports.context(NotNow::new("monitoring does not start"))?;
+    Ok(Monitoring { _ports: ports, _reports: ServiceReports::start(Arc::clone(watched)) })
+}
+
+/// When the certificate expires that masters and workers show each other, in seconds since the Unix epoch. To be asked at the
+/// start: links go on with what was read then, whatever is in the file later.
+pub(crate) fn links_expire_unix_s(tls: Option<&TlsFiles>) -> Option<i64> {
+    akrida_tls::expiry::expiry_unix_s(&tls?.certificate).ok()
+}
+
+/// The figures of this process: how near it is to its limits, its log, and when the first certificate that it uses expires.
+pub(crate) fn process_figures(
+    memory_limit_bytes: Option<u64>,
+    limits_near: usize,
+    certificate_expires_unix_s: Option<i64>,
+) -> ProcessFigures {
+    ProcessFigures {
+        memory_limit_bytes,
+        limits_near: limits_near as u64,
+        log_lines: logging::lines_written(),
+        log_lines_lost: logging::lines_lost(),
+        certificate_expires_unix_s,
+    }
+}

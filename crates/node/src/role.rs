@@ -1,0 +1,35 @@
+//! What a master or a worker is started with.
+
+use std::path::PathBuf;
+
+use akrida_config::{MasterConfig, WorkerConfig};
+use akrida_run::options::RunOptions;
+
+/// The process is to be a master.
+#[derive(Clone, Debug, PartialEq)]
+pub struct MasterRole {
+    /// Its configuration.
+    pub config: MasterConfig,
+    /// The scenario that it brings, if the cluster has none: a file, or the name of the program that brings users.
+    pub scenario: Option<PathBuf>,
+    /// The run that it starts by itself, or what its web UI offers. The logging is that of the configuration.
+    pub options: RunOptions,
+    /// Whether it is there for a run on this machine: then the process runs the users, too, and nobody else takes part.
+    pub runs_users: bool,
+    /// Whether its data outlives it.
+    pub keeps_data: bool,
+}
+
+/// The process is to be a worker.
+#[derive(Clone, Debug, PartialEq)]
+pub struct WorkerRole {
+    /// Its configuration.
+    pub config: WorkerConfig,
+    /// The name of the program, if it brings users that are code, or the locustfile that it runs.
+    pub scenario: Option<PathBuf>,
+    /// The address to which Locust workers connect that run the users of locustfiles.
+    pub listen: Option<String>,
+    /// How it makes load: event loops and connections. What a run is comes from the masters. The logging is that of
+    /// the configuration.
+    pub options: RunOptions,
+}

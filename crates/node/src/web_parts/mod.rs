@@ -1,0 +1,95 @@
+//! The functions that the web port of a master needs from other parts: they make specifications of runs, and documents.
+
+mod documents;
+mod kept;
+mod locust_page;
+mod scenario_outline;
+
+use std::sync::Arc;
+
+use akrida_api::ClusterStatus;
+use akrida_report::compare::Comparison;
+use akrida_report::{latencies, live_run, stats_requests, summary};
+use akrida_run::locustfile::shapes::OwnFile;
+use akrida_run::run_spec;
+use akrida_run::runnable::{ReadLarge, no_large_files};
+use akrida_state::command::WorkerPolicy;
+use akrida_state::view::RunView;
+use akrida_telemetry::monitoring::{Watched, metrics_text};
+use akrida_web::{BuildSpec, MakeDocument, OutlineScenario, ReadMetrics, Renderers};
+use serde_json::{Value, json};
+
+pub(crate) use self::documents::make_document_of;
+pub(crate) use self::scenario_outline::outline_of;
+
+/// Makes specifications of runs from what clients ask for; `defaults` is how the masters are configured to use workers.
+#[must_use]
+pub fn build_spec(defaults: WorkerPolicy) -> BuildSpec {
+    build_spec_of(defaults, no_large_files(), OwnFile::default())
+}
+
+/// The same on a master that has large data files, or was given a locustfile.
+pub(crate) fn build_spec_of(defaults: WorkerPolicy, read_large: ReadLarge, own_file: OwnFile) -> BuildSpec {
+    Arc::new(move |start| {
+        let spec = run_spec::of_start(start, &defaults, &read_large, &own_file);
+        spec.map_err(|error| format!("{error:#}"))
+    })
+}
+
+/// Makes the documents that Locust serves of a run.
+#[must_use]
+pub fn make_document() -> MakeDocument {
+    make_document_of(no_large_files())
+}
+
+/// Tells the metrics of a process.
+pub(crate) fn metrics_of(watched: &Arc<dyn Watched>) -> ReadMetrics {
+    let watched = Arc::clone(watched);
+    Arc::new(move || {
+        let watched = Arc::clone(&watched);
+        Box::pin(async move { metrics_text(&*watched).await })
+    })
+}
+
+/// Makes outlines of scenarios.
+#[must_use]
+pub fn outline_scenario() -> OutlineScenario {
+    outline_of(no_large_files(), false)
+}
+
+/// Makes the documents of the web port.
+#[must_use]
+pub fn renderers() -> Renderers {
+    Renderers {
+        summary: summary::summary,
+        stats_requests: locust_stats,
+        live_run: live_run::live_run,
+        series: summary::series,
+        latencies: latencies::latencies,
+        comparison: |base, new, tolerance| Comparison::of(base, new, tolerance).to_json(),
+        locust_page: locust_page::template_args,
+    }
+}
+
+/// The answer of `/stats/requests`, with the workers.
+fn locust_stats(view: Option<&RunView>, status: &ClusterStatus) -> Value {
+    let mut stats = match view {
+        Some(view) => stats_requests::stats_requests(view),
+        None => stats_requests::stats_requests(&RunView::before_the_first()),
+    };
+    let workers = status.workers.iter().map(|worker| {
+        json!({
+            "id": worker.name,
+            "state": worker.locust_state(),
+            "user_count": worker.users,
+            "cpu_usage": worker.cpu_percent.unwrap_or(0.0),
+            "memory_usage": worker.memory_bytes.unwrap_or(0),
+        })
+    });
+    let present = status.workers.iter().filter(|worker| worker.is_present()).count();
+    if let Some(stats) = stats.as_object_mut() {
+        stats.insert("workers".to_owned(), workers.collect());
+        stats.insert("worker_count".to_owned(), present.into());
+    }
+    stats
+}

@@ -1,0 +1,172 @@
+//! Outlines of scenarios, for people who choose, edit or start one: what is in it, or what is wrong with it, and where.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::url_credentials::without_login;
+use akrida_run::locustfile::{advice, own_options, shapes};
+use akrida_run::run_spec;
+use akrida_run::runnable::{ReadLarge, bundled};
+use akrida_run::scenario_file::ScenarioFileError;
+use akrida_scenario::Format;
+use akrida_scenario::model::{LoadModel, Scenario, UserClass};
+use akrida_scenario::threshold_names::unknown_names;
+use akrida_web::OutlineScenario;
+use serde_json::{Value, json};
+
+use super::kept::Kept;
+
+/// Makes outlines on a master that has large data files. `has_one_process` tells whether all users of a locustfile are in one.
+pub(crate) fn outline_of(read_large: ReadLarge, has_one_process: bool) -> OutlineScenario {
+    let kept = Kept::default();
+    Arc::new(move |bundle: &Bundle| {
+        if let Some(known) = kept.of(bundle) {
+            return known;
+        }
+        let outline = outline(bundle, &read_large, has_one_process);
+        // What cannot be read now may be there the next time.
+        if outline["problem"].is_null() {
+            kept.keep(bundle, &outline);
+        }
+        outline
+    })
+}
+
+fn outline(bundle: &Bundle, read_large: &ReadLarge, has_one_process: bool) -> Value {
+    let read = bundled(bundle, read_large);
+    let scenario = read.as_deref().ok();
+    let default_host = scenario.and_then(|scenario| scenario.host.as_deref());
+    let classes = scenario.map(|scenario| &scenario.classes[..]).unwrap_or_default();
+    let thresholds = scenario.map(|scenario| &scenario.thresholds[..]).unwrap_or_default();
+    let shapes = shapes::of(bundle);
+    json!({
+        "name": &*bundle.name,
+        "format": match bundle.kind {
+            BundleKind::Scenario(Format::Yaml) => "yaml",
+            BundleKind::Scenario(Format::Json) => "json",
+            BundleKind::Scenario(Format::Toml) => "toml",
+            BundleKind::Program => "program",
+            BundleKind::Locustfile => "locustfile",
+        },
+        "text": matches!(bundle.kind, BundleKind::Scenario(_)).then_some(&*bundle.text),
+        "files": bundle.files.keys().chain(bundle.large_files.keys()).map(|name| &**name).collect::<Vec<_>>(),
+        "host": scenario.and_then(run_spec::one_host).as_deref(),
+        "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
+        "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
+        "options": own_options::of(bundle),
+        // A load shape may not be followed with the options that there are, and say more in a run with others.
+        "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| scenario.load.model != LoadModel::CommandLine),
+        "shapes": shapes,
+        "thresholds": thresholds.iter().map(|threshold| &*threshold.text).collect::<Vec<_>>(),
+        "warnings": scenario.map(|scenario| warnings(bundle, scenario, has_one_process)).unwrap_or_default(),
+        "problem": read.as_ref().err().map(|error| format!("{error:#}")),
+        "problems": read.as_ref().err().map(|error| problems(error, &bundle.name)).unwrap_or_default(),
+    })
+}
+
+fn user_class(class: &UserClass, default_host: Option<&str>) -> Value {
+    let tasks = class.tasks.tasks.iter();
+    json!({
+        "name": &*class.name,
+        "weight": f64::from(class.weight_milli) / 1e3,
+        "fixed_count": class.fixed_count,
+        "host": class.host.as_deref().or(default_host).map(without_login),
+        "tasks": tasks.map(|task| json!({"name": &*task.name, "weight": task.weight})).collect::<Vec<_>>(),
+    })
+}
+
+fn warnings(bundle: &Bundle, scenario: &Scenario, has_one_process: bool) -> Vec<String> {
+    // Users without a host may get one with the run.
+    let mut warnings = advice::of_bundle(bundle, scenario, has_one_process).unwrap_or_default();
+    warnings.extend(unknown_names(&scenario.thresholds, scenario).iter().map(ToString::to_string));
+    warnings
+}
+
+/// The places in the text of this name, or in a `file` that it includes; none when something else is wrong.
+fn problems(error: &anyhow::Error, name: &str) -> Vec<Value> {
+    let Some(ScenarioFileError::Problems(problems)) = error.downcast_ref() else { return Vec::new() };
+    let problems = problems.iter().map(|problem| {
+        json!({
+            "file": Some(&*problem.file).filter(|file| *file != name),
+            "line": problem.line,
+            "column": problem.column,
+            "path": problem.path,
+            "message": problem.message,
+        })
+    });
+    problems.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_api::StartRun;
+    use akrida_model::bundle::FileContent;
+    use akrida_run::runnable::no_large_files;
+
+    use super::*;
+
+    fn sent(text: &str) -> Arc<Bundle> {
+        let start = StartRun { text: Some(text.to_owned()), ..StartRun::default() };
+        start.wanted_bundle().expect("a scenario")
+    }
+
+    fn outlined(text: &str) -> Value {
+        outline(&sent(text), &no_large_files(), false)
+    }
+
+    #[test]
+    fn a_good_text_is_told_with_its_classes() {
+        let text = "host: http://ann:pw@a\nthresholds: [ 'p95 < 5ms', 'p95(/b) < 5ms' ]\nusers: { A: { weight: 2, tasks: { t: / } } }";
+        let outline = outlined(text);
+        assert_eq!(
+            (&outline["host"], &outline["classes"], &outline["problem"]),
+            (&json!("http://a"), &json!(["A"]), &Value::Null)
+        );
+        let class = json!({
+            "name": "A", "weight": 2.0, "fixed_count": 0, "host": "http://a", "tasks": [{"name": "t", "weight": 1}],
+        });
+        assert_eq!(outline["users"], json!([class]));
+        assert_eq!(outline["thresholds"], json!(["p95 < 5ms", "p95(/b) < 5ms"]));
+        assert_eq!(outline["warnings"].as_array().map(Vec::len), Some(1), "nothing is named /b");
+    }
+
+    #[test]
+    fn each_class_is_told_with_its_host_also_when_they_differ() {
+        let outline =
+            outlined("host: http://a\nusers: { A: { tasks: { t: / } }, B: { host: http://b, tasks: { t: / } } }");
+        let hosts = [&outline["host"], &outline["users"][0]["host"], &outline["users"][1]["host"]];
+        assert_eq!(hosts, [&Value::Null, &json!("http://a"), &json!("http://b")]);
+    }
+
+    #[test]
+    fn a_bad_text_is_told_with_the_places() {
+        let outline = outlined("users:\n  A:\n    wieght: 2\n    tasks: { t: / }\n");
+        let problem = &outline["problems"][0];
+        assert_eq!(
+            (&problem["line"], &problem["column"], &problem["path"]),
+            (&json!(3), &json!(5), &json!("users.A.wieght"))
+        );
+        assert!(problem["message"].as_str().is_some_and(|message| message.contains("`weight`")), "{problem}");
+        assert_eq!(problem["file"], Value::Null);
+    }
+
+    #[test]
+    fn a_problem_of_an_included_file_is_told_with_its_name() {
+        let mut bundle = Bundle::clone(&sent("include: more.yml\nusers: { A: { tasks: { t: / } } }"));
+        bundle.files.insert("more.yml".into(), FileContent(b"\nhosts: http://a".as_slice().into()));
+        let problem = &outline(&bundle, &no_large_files(), false)["problems"][0];
+        assert_eq!((&problem["file"], &problem["line"]), (&json!("more.yml"), &json!(2)), "{problem}");
+    }
+
+    #[test]
+    fn a_text_that_somebody_sends_reads_neither_files_nor_variables_of_the_master() {
+        let outline = outlined(
+            "include: Cargo.toml\nvariables: { path: '${PATH}' }\ndata: { words: ui/package.json }\n\
+             users: { A: { tasks: { t: [ { post: /, body: { file: Cargo.toml } } ] } } }",
+        );
+        let problems = outline["problems"].as_array().expect("a list");
+        let messages: Vec<_> = problems.iter().filter_map(|problem| problem["message"].as_str()).collect();
+        assert_eq!(messages.len(), 4, "{messages:?}");
+        assert!(messages.iter().all(|message| message.contains("it was not sent with the scenario")), "{messages:?}");
+    }
+}

@@ -1,0 +1,235 @@
+//! A worker: users, and links to all masters.
+
+mod files;
+mod patience;
+mod watched;
+pub(crate) mod within_master;
+
+use std::sync::Arc;
+
+use actix::{Actor, Addr, Arbiter};
+use akrida_actors::engine::fleet::Guests;
+use akrida_actors::engine::{Compile, EngineOptions, Prepared, RowOrigin};
+use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
+use akrida_config::WorkerConfig;
+use akrida_config::worker::Performance;
+use akrida_http::{HttpOptions, KeptMax};
+use akrida_locust::bridge::Bridge;
+use akrida_locust::python::judgement::Judgement;
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_model::limits;
+use akrida_os::shutdown::Signals;
+use akrida_os::supervisor;
+use akrida_run::exit::Exit;
+use akrida_run::options::RunOptions;
+use akrida_run::runnable::{Origin, ReadLarge};
+use akrida_run::{http_setup, locustfile};
+use akrida_state::worker::WorkerProfile;
+use akrida_telemetry::monitoring::container;
+use akrida_transport::addresses::MasterAddress;
+use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
+use anyhow::{Context, anyhow, bail};
+use tokio::runtime::Handle;
+use tokio::time::timeout;
+
+use self::files::WorkerFiles;
+use crate::role::WorkerRole;
+use crate::{hangup, link_security, node_start};
+
+/// Runs a worker until it is told to end, or no master wants it.
+pub fn run(origin: &Origin, role: &WorkerRole) -> anyhow::Result<Exit> {
+    node_start::begin(&role.config.node_id, &role.config.warnings, &role.options, std::io::stderr())?;
+    actix_rt::System::new().block_on(async {
+        let mut signals = Signals::listen()?;
+        hangup::listen(None)?;
+        let incarnation = Incarnation(fastrand::u64(1..));
+        let links_options = links(&role.config, incarnation)?;
+        let files = WorkerFiles::new(role.config.data_dir.clone(), links_options.chunks.clone());
+        let bridge = match &role.listen {
+            Some(address) => Some(locustfile::bridge(address, &role.options).await?),
+            None => None,
+        };
+        let profile = profile(origin, role);
+        let worker = start_worker(engine(origin, role, incarnation, files, bridge), role, profile, incarnation);
+        // Before the links: to look masters up may take long.
+        let _monitoring = watched::start(&role.config, worker.clone())?;
+        let links = MasterLinks::start(links_options, worker.clone().recipient()).await;
+        let worker_end = worker.send(AwaitEnd);
+        tokio::pin!(worker_end);
+        let end = tokio::select! {
+            end = &mut worker_end => end.context("the worker has stopped")?,
+            end = patience::give_up(&links, &worker, role.config.max_reconnect_attempts) => end,
+            () = signals.next() => {
+                tracing::info!("the worker ends once its last samples are safe; told once more, it ends at once");
+                worker.do_send(Retire);
+                tokio::select! {
+                    // The worker gives up by itself after `RETIRE_WAIT`; this is for one that no longer answers.
+                    end = timeout(limits::RETIRE_WAIT * 2, &mut worker_end) => match end {
+                        Ok(end) => end.context("the worker has stopped")?,
+                        Err(_) => WorkerEnd::Rejected { reason: "no master took the last samples in time".into() },
+                    },
+                    () = signals.next() => WorkerEnd::Rejected { reason: "told to end a second time".into() },
+                }
+            }
+        };
+        links.close().await;
+        let exit = exit_of(&end);
+        tracing::info!("this worker has ended");
+        Ok(exit)
+    })
+}
+
+fn exit_of(end: &WorkerEnd) -> Exit {
+    match end {
+        WorkerEnd::Retired { lost_deltas: 0 } => Exit::Passed,
+        WorkerEnd::Retired { lost_deltas } => {
+            tracing::error!(lost_deltas, "samples may be missing from the result");
+            Exit::Failed { code: 1 }
+        }
+        WorkerEnd::Rejected { reason } => {
+            tracing::error!("{reason}");
+            Exit::Failed { code: 1 }
+        }
+    }
+}
+
+fn start_worker(
+    options: EngineOptions,
+    role: &WorkerRole,
+    profile: WorkerProfile,
+    incarnation: Incarnation,
+) -> Addr<WorkerActor> {
+    let id = WorkerId(role.config.node_id.as_str().into());
+    let allowed = role.config.memory_bytes.into_iter().chain(container::usable_memory_bytes());
+    let (masters, memory_bytes) = (role.config.masters.len(), allowed.min());
+    WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
+        let worker = WorkerActor::new(id, incarnation, options).with_profile(profile);
+        worker.with_masters(masters).with_memory_limit(memory_bytes).with_log(akrida_telemetry::logging::recent_lines)
+    })
+}
+
+/// What masters share out the load by. Users of a locustfile have no more cores than there are Locust processes for them;
+/// behind a bridge they are elsewhere.
+#[must_use]
+pub fn profile(origin: &Origin, role: &WorkerRole) -> WorkerProfile {
+    let WorkerRole { config, options, listen, .. } = role;
+    let runs_locust = locustfile::is_one(&options.scenario) || locustfile::is_sent(&options.scenario);
+    let starts_locust = matches!(origin, Origin::File) && runs_locust && listen.is_none();
+    let processes = Some(options.locust_processes.get() as u32).filter(|_| starts_locust);
+    let usable_millis = processes.map_or(u32::MAX, |count| count.saturating_mul(1_000));
+    WorkerProfile {
+        tags: config.tags.iter().map(|tag| tag.as_str().into()).collect(),
+        users_max: config.max_users,
+        cpu_millis: config.cpu_millis.min(usable_millis),
+        version: env!("CARGO_PKG_VERSION").into(),
+        is_supervised: supervisor::is_there(config.is_supervised),
+    }
+}
+
+/// Every run brings its scenario; how users connect is this worker's matter.
+fn engine(
+    origin: &Origin,
+    role: &WorkerRole,
+    incarnation: Incarnation,
+    files: WorkerFiles,
+    bridge: Option<Addr<Bridge>>,
+) -> EngineOptions {
+    let (compile_options, kept) = (role.options.clone(), kept(role.config.performance));
+    // Users cannot take more processors than there are threads for them.
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let allowed = Some(role.config.cpu_millis.div_ceil(1_000).max(1) as usize).filter(|allowed| *allowed < cores);
+    let asked = role.options.processes.get();
+    let arbiters = allowed.map_or(asked, |allowed| asked.min(allowed));
+    let natives = origin.natives();
+    let (origin, files) = (origin.clone(), Arc::new(files));
+    EngineOptions {
+        scenario: None,
+        guests: None,
+        natives,
+        http: HttpOptions::default(),
+        arbiters,
+        seed: incarnation.0,
+        compile: Some(Compile(Arc::new(move |bundle| {
+            let guests = guests(&origin, bundle, bridge.as_ref(), &compile_options, None);
+            let read_large = files.reader();
+            let prepared =
+                guests.and_then(|guests| compiled(&origin, bundle, &read_large, &compile_options, kept, guests));
+            files.tidy(bundle);
+            prepared.map_err(|error| format!("{error:#}"))
+        }))),
+        row_origin: RowOrigin::Leader,
+    }
+}
+
+fn kept(performance: Performance) -> KeptMax {
+    let or = |asked: Option<u32>, otherwise: usize| asked.map_or(otherwise, |asked| asked as usize);
+    let KeptMax { idle_servers, names } = KeptMax::default();
+    KeptMax {
+        idle_servers: or(performance.connection_pool_size, idle_servers),
+        names: or(performance.dns_cache_size, names),
+    }
+}
+
+/// Who runs the users of a run, if we do not. A worker runs either locustfiles or what we can run ourselves, so that
+/// nobody mixes the two without knowing, unless it was told to run whatever is sent. `alone` is for the only process of a run.
+fn guests(
+    origin: &Origin,
+    bundle: &Bundle,
+    bridge: Option<&Addr<Bridge>>,
+    options: &RunOptions,
+    alone: Option<Judgement>,
+) -> anyhow::Result<Option<Arc<dyn Guests>>> {
+    let (name, file) = (&bundle.name, &options.scenario);
+    // The name of a program may be that of a folder.
+    let is_ours = matches!(origin, Origin::File) && locustfile::is_one(file);
+    if !locustfile::is_in(bundle) {
+        return match bridge {
+            Some(_) => bail!("this worker is a bridge to Locust, which cannot run {name}"),
+            None if is_ours => bail!("this worker runs {} and not {name}", file.display()),
+            None => Ok(None),
+        };
+    }
+    let (outline, selection) = (locustfile::outline_in(bundle)?, &bundle.selection);
+    match bridge {
+        Some(bridge) => Ok(Some(locustfile::guests_of(bridge, &outline, selection))),
+        None if is_ours => locustfile::guests(options, &outline, selection, None, alone).map(Some),
+        None if locustfile::is_sent(file) => locustfile::guests_of_sent(options, bundle, &outline).map(Some),
+        None => bail!("the users of {name} run in Locust, and this worker was not started with -f {name} or -f -"),
+    }
+}
+
+/// Called on a thread that may wait.
+fn compiled(
+    origin: &Origin,
+    bundle: &Bundle,
+    read_large: &ReadLarge,
+    options: &RunOptions,
+    kept: KeptMax,
+    guests: Option<Arc<dyn Guests>>,
+) -> anyhow::Result<Prepared> {
+    let scenario = origin.runnable(bundle, read_large)?;
+    if guests.is_some() {
+        return Ok(Prepared { scenario, http: HttpOptions::default(), guests });
+    }
+    let http = Handle::current().block_on(http_setup::http_options(&scenario, options))?;
+    Ok(Prepared { scenario, http: HttpOptions { kept, ..http }, guests: None })
+}
+
+fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<MasterLinksOptions> {
+    let masters: Vec<_> = config
+        .masters
+        .iter()
+        .map(|master| MasterAddress { host: master.host.as_str().into(), port: master.port })
+        .collect();
+    if masters.is_empty() {
+        return Err(anyhow!("no master is named"));
+    }
+    Ok(MasterLinksOptions {
+        secret: link_security::secret(config.secret.as_ref())?,
+        tls: link_security::tls(config.tls.as_ref())?,
+        reconnect_interval: config.reconnect_interval,
+        connect_timeout: config.connection_timeout,
+        ..MasterLinksOptions::new(masters, WorkerId(config.node_id.as_str().into()), incarnation)
+    })
+}

@@ -1,0 +1,178 @@
+//! Metrics and health of a worker.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::Addr;
+use akrida_actors::worker::{Look, WorkerActor, WorkerSight};
+use akrida_config::WorkerConfig;
+use akrida_http::KeptMax;
+use akrida_http::counts::HttpCounts;
+use akrida_http::open_connections::Connections;
+use akrida_model::ids::RunId;
+use akrida_telemetry::logging;
+use akrida_telemetry::monitoring::figures::WorkerFigures;
+use akrida_telemetry::monitoring::resources::{Limit, Use, Warned};
+use akrida_telemetry::monitoring::{Answering, Figures, Watched};
+use tokio::task::JoinHandle;
+
+use crate::monitoring::{self, Monitoring, links_expire_unix_s, process_figures};
+
+/// How often it is looked how near the worker is to its limits.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+/// Fewer names or connections than this may all be taken without a warning.
+const FEW: f64 = 10.0;
+
+/// Watches a worker until it is dropped.
+#[derive(Debug)]
+pub(super) struct Watching {
+    _monitoring: Monitoring,
+    looking: JoinHandle<()>,
+}
+
+impl Drop for Watching {
+    fn drop(&mut self) {
+        self.looking.abort();
+    }
+}
+
+/// Opens the ports that the configuration asks for, and logs when the worker gets near one of its limits.
+///
+/// # Errors
+/// When a port cannot be listened on.
+pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow::Result<Watching> {
+    let watched = WatchedWorker {
+        users_max: config.max_users,
+        kept_max: super::kept(config.performance),
+        certificate_expires_unix_s: links_expire_unix_s(config.tls.as_ref()),
+        worker,
+    };
+    let watched = Arc::new(watched);
+    let looking = actix_rt::spawn(look_at_limits(Arc::clone(&watched)));
+    let watched: Arc<dyn Watched> = watched;
+    Ok(Watching { _monitoring: monitoring::start(&config.node_id, &config.monitoring, &watched)?, looking })
+}
+
+async fn look_at_limits(watched: Arc<WatchedWorker>) {
+    let warned = Warned::default();
+    let mut last_run = None;
+    while let Some(sight) = watched.look().await {
+        warned.look("this worker", &watched.uses(&sight));
+        note_run(&mut last_run, sight.run);
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+/// Has the log say which run this worker takes part in, and from when to when.
+fn note_run(last: &mut Option<RunId>, now: Option<RunId>) {
+    logging::change_context(|context| context.run = now.map(|run| run.to_string()));
+    let before = std::mem::replace(last, now);
+    if before == now {
+        return;
+    }
+    if let Some(run) = before {
+        tracing::info!(%run, "this worker has done its part of the run");
+    }
+    if let Some(run) = now {
+        tracing::info!(%run, "this worker takes part in a run");
+    }
+}
+
+struct WatchedWorker {
+    users_max: Option<u64>,
+    kept_max: KeptMax,
+    certificate_expires_unix_s: Option<i64>,
+    worker: Addr<WorkerActor>,
+}
+
+impl WatchedWorker {
+    async fn look(&self) -> Option<WorkerSight> {
+        self.worker.send(Look).await.ok()
+    }
+
+    /// What it uses of what is bounded.
+    fn uses(&self, sight: &WorkerSight) -> Vec<Use> {
+        let memory = sight.vitals.memory_limit_bytes.map(|bytes| Use {
+            limit: Limit::memory(bytes, "what it may", "it starts no more users"),
+            used: sight.vitals.memory_bytes as f64 / 1e6,
+        });
+        let beyond = "others have to run them";
+        let users = self.users_max.map(|most| Use {
+            limit: Limit { says: "runs {} users", unit: "", name: "max_users", beyond, most: most as f64 },
+            used: sight.vitals.users as f64,
+        });
+        memory.into_iter().chain(users).chain(kept(self.kept_max, &HttpCounts::now())).collect()
+    }
+}
+
+/// What its users want to keep for later, held against what they may. A few that are all taken are no warning: where users go
+/// to two servers, two connections are enough.
+fn kept(kept_max: KeptMax, http: &HttpCounts) -> impl Iterator<Item = Use> {
+    let limit = |says, name, beyond, most: usize| Limit { says, unit: "", name, beyond, most: most as f64 };
+    let (says, beyond) = ("wants to remember {} names or more", "it looks them up again");
+    let names = limit(says, "dns_cache_size", beyond, kept_max.names);
+    let (says, beyond) =
+        ("has a user that wants to keep {} connections or more", "those unused for longest are closed");
+    let connections = limit(says, "connection_pool_size", beyond, kept_max.idle_servers);
+    let uses =
+        [Use { limit: names, used: http.names_most as f64 }, Use { limit: connections, used: http.kept_most as f64 }];
+    uses.into_iter().filter(|one| one.is_beyond() || one.limit.most >= FEW)
+}
+
+impl Watched for WatchedWorker {
+    fn figures(&self) -> Answering<'_, Option<Figures>> {
+        Box::pin(async {
+            let sight = self.look().await?;
+            let limits_near = self.uses(&sight).iter().filter_map(|one| one.warning("")).count();
+            let (http, connections) = (HttpCounts::now(), Connections::now());
+            Some(Figures::Worker(Box::new(WorkerFigures {
+                users: sight.vitals.users,
+                users_max: self.users_max,
+                is_connected: sight.is_welcomed,
+                masters_linked: sight.masters_linked as u64,
+                reconnects: sight.reconnects,
+                unsafe_deltas: sight.unsafe_deltas as u64,
+                cpu_ratio: f64::from(sight.vitals.cpu_permille) / 1_000.0,
+                requests: sight.measured.requests,
+                failures: sight.measured.failures,
+                latency: sight.measured.latency.clone(),
+                schedule_lag: sight.measured.schedule_lag.clone(),
+                names_known: http.names_known,
+                names_looked_up: http.names_looked_up,
+                connections_displaced: http.connections_displaced,
+                connections_busy: connections.busy,
+                connections_idle: connections.idle,
+                process: process_figures(sight.vitals.memory_limit_bytes, limits_near, self.certificate_expires_unix_s),
+            })))
+        })
+    }
+
+    fn is_alive(&self) -> Answering<'_, bool> {
+        Box::pin(async { self.look().await.is_some() })
+    }
+
+    fn is_ready(&self) -> Answering<'_, bool> {
+        Box::pin(async { self.look().await.is_some_and(|sight| sight.is_welcomed) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_users_want_to_keep_is_held_against_what_they_may() {
+        let warnings = |idle_servers, names, kept_most, names_most| {
+            let http = HttpCounts { kept_most, names_most, ..HttpCounts::default() };
+            let uses = kept(KeptMax { idle_servers, names }, &http);
+            uses.filter_map(|one| one.warning("w")).collect::<Vec<_>>()
+        };
+        assert_eq!(warnings(2, 100, 2, 89), Vec::<String>::new());
+        let near = warnings(100, 100, 90, 90);
+        assert!(near.len() == 2 && near.iter().all(|warning| warning.contains("near")), "{near:?}");
+        let beyond = warnings(2, 1, 3, 2);
+        let expected = "w wants to remember 2 names or more, more than dns_cache_size (1): it looks them up again";
+        assert_eq!((beyond.len(), &*beyond[0]), (2, expected));
+    }
+}

@@ -1,0 +1,57 @@
+//! A worker in the process of its only master: a run on one machine.
+
+use std::num::NonZero;
+use std::sync::Arc;
+
+use actix::{Actor, Addr, Arbiter};
+use akrida_actors::engine::{Compile, EngineOptions, RowOrigin};
+use akrida_actors::worker::WorkerActor;
+use akrida_http::{HttpOptions, KeptMax};
+use akrida_locust::python::judgement::Judgement;
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_run::options::RunOptions;
+use akrida_run::runnable::{Origin, ReadLarge};
+use akrida_state::worker::WorkerProfile;
+use akrida_telemetry::monitoring::container;
+
+use super::{compiled, guests};
+
+/// Starts it on an arbiter of its own. Every run brings its scenario, and data files are read where the master has them.
+/// `judgement` hears what the only process of a locustfile says of a run.
+pub(crate) fn start(
+    id: WorkerId,
+    incarnation: Incarnation,
+    origin: &Origin,
+    options: &RunOptions,
+    judgement: Option<Judgement>,
+    read_large: ReadLarge,
+) -> Addr<WorkerActor> {
+    let (natives, origin, compile_options) = (origin.natives(), origin.clone(), options.clone());
+    let compile = move |bundle: &Bundle| {
+        let guests = guests(&origin, bundle, None, &compile_options, judgement.clone());
+        let kept = KeptMax::default();
+        let prepared = guests.and_then(|guests| compiled(&origin, bundle, &read_large, &compile_options, kept, guests));
+        prepared.map_err(|error| format!("{error:#}"))
+    };
+    let engine = EngineOptions {
+        scenario: None,
+        guests: None,
+        natives,
+        http: HttpOptions::default(),
+        arbiters: options.processes.get(),
+        seed: incarnation.0,
+        compile: Some(Compile(Arc::new(compile))),
+        row_origin: RowOrigin::Leader,
+    };
+    let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+    let profile = WorkerProfile {
+        cpu_millis: cores as u32 * 1_000,
+        version: env!("CARGO_PKG_VERSION").into(),
+        ..WorkerProfile::default()
+    };
+    WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
+        let worker = WorkerActor::new(id, incarnation, engine).with_profile(profile);
+        worker.with_memory_limit(container::usable_memory_bytes())
+    })
+}

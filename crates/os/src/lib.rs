@@ -1,0 +1,22 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! What a process needs of the operating system: signals, standard streams, files, limits and clocks.
+
+pub mod durable_folder;
+pub mod file;
+pub mod memory;
+pub mod not_now;
+pub mod preflight;
+pub mod shutdown;
+pub mod stdio;
+pub mod supervisor;
+pub mod wall_clock;
+
+/// The exit code of a process that was killed, as shells tell it.
+const KILLED: i32 = 128 + 9;
+
+/// Ends the process at once, as if it had been killed: nobody is told, and nothing more is sent or written.
+pub fn die(why: &str) -> ! {
+    tracing::error!("this process dies at once: {why}");
+    std::process::exit(KILLED)
+}

@@ -1,0 +1,88 @@
+//! The signals that ask the program to end.
+
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::not_now::NotNow;
+
+/// SIGINT and SIGTERM.
+#[derive(Debug, Default)]
+pub struct Signals {
+    both: Option<Both>,
+    /// That the terminal is gone, if it counts as one of them.
+    hangup: Option<Signal>,
+    /// Whether the next one has come already.
+    has_come: bool,
+    /// The name of the one that came last.
+    last: Option<&'static str>,
+}
+
+#[derive(Debug)]
+struct Both {
+    interrupt: Signal,
+    terminate: Signal,
+}
+
+impl Signals {
+    /// Listens from now on; the default action of the signals is off.
+    pub fn listen() -> std::io::Result<Self> {
+        let (interrupt, terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+        Ok(Self { both: Some(Both { interrupt, terminate }), ..Self::default() })
+    }
+
+    /// Never reports a signal.
+    pub fn ignored() -> Self {
+        Self::default()
+    }
+
+    /// The same, when the operator has asked for the end by other means: reports that as the first one.
+    pub fn after_wish() -> std::io::Result<Self> {
+        Ok(Self { has_come: true, ..Self::listen()? })
+    }
+
+    /// From now on reports SIGHUP, too. Its default action is off.
+    pub fn heed_hangup(&mut self) -> std::io::Result<()> {
+        self.hangup = Some(signal(SignalKind::hangup())?);
+        Ok(())
+    }
+
+    /// The next one.
+    pub async fn next(&mut self) {
+        if std::mem::take(&mut self.has_come) {
+            return;
+        }
+        let Some(Both { interrupt, terminate }) = &mut self.both else { return std::future::pending().await };
+        let name = tokio::select! {
+            _ = interrupt.recv() => "SIGINT",
+            _ = terminate.recv() => "SIGTERM",
+            () = received(&mut self.hangup) => "SIGHUP",
+        };
+        self.last = Some(name);
+    }
+
+    /// The name of the signal that came last, if one has come.
+    pub fn last(&self) -> Option<&'static str> {
+        self.last
+    }
+}
+
+/// Does something unless a signal comes, which cuts it off. What it holds is dropped then: without that, processes that it
+/// has started would go on.
+///
+/// # Errors
+/// Those of the work, and that it was cut off.
+pub async fn unless_told_to_end<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    let mut signals = Signals::listen()?;
+    tokio::select! {
+        done = work => done,
+        () = signals.next() => {
+            Err(anyhow::Error::msg(NotNow::new(format!("cut off by {}", signals.last().unwrap_or("a signal")))))
+        }
+    }
+}
+
+async fn received(signal: &mut Option<Signal>) {
+    match signal {
+        Some(signal) => _ = signal.recv().await,
+        None => std::future::pending().await,
+    }
+}

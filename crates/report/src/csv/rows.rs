@@ -1,0 +1,197 @@
+//! The rows of the CSV files.
+//!
+//! Number formats are Locust's: averages, extremes and sizes as the shortest exact fraction, percentiles as whole
+//! milliseconds, rates of the history with six decimals. The median is the one percentile that Locust does not force to
+//! be whole, so it has two decimals below 10 ms.
+
+use akrida_model::stats::histogram::Histogram;
+use akrida_state::view::{EndpointView, RunView};
+
+use crate::numbers::{finite, shortest};
+use crate::percentiles::{REPORTED, or_zero_us};
+use crate::{milliseconds, utc};
+
+/// `PREFIX_stats.csv`: a row for each endpoint, and the aggregate.
+#[must_use]
+pub fn stats(view: &RunView) -> String {
+    let rows = view.endpoints.iter().chain([&view.total]).map(|line| {
+        let mut row = vec![cell(&line.method), cell(&line.name)];
+        row.extend(totals(line));
+        row.extend([shortest(line.total_rps), shortest(line.total_failures_per_s)]);
+        row.extend(percentiles(line.requests, &line.latency));
+        row
+    });
+    stats_header() + &text(rows)
+}
+
+/// The column titles of [`stats`].
+pub(super) fn stats_header() -> String {
+    let titles =
+        ["Type", "Name"].into_iter().chain(TOTALS).chain(["Requests/s", "Failures/s"]).chain(percentile_titles());
+    header(titles)
+}
+
+/// `PREFIX_failures.csv`: a row for each kind of failure of requests.
+#[must_use]
+pub fn failures(view: &RunView) -> String {
+    let rows = view.request_errors().map(|error| {
+        vec![
+            cell(&error.method),
+            cell(&error.name),
+            cell(&error.error),
+            error.occurrences.to_string(),
+            utc::to_seconds(error.first_seen_unix_ms),
+            utc::to_seconds(error.last_seen_unix_ms),
+        ]
+    });
+    failures_header() + &text(rows)
+}
+
+/// The column titles of [`failures`].
+pub(super) fn failures_header() -> String {
+    header(["Method", "Name", "Error", "Occurrences", "First Seen", "Last Seen"])
+}
+
+/// `PREFIX_exceptions.csv`: a row for each kind of exception.
+#[must_use]
+pub fn exceptions(view: &RunView) -> String {
+    let rows = view.exceptions.iter().map(|exception| {
+        let (count, nodes) = (exception.count.to_string(), exception.nodes.join(", "));
+        vec![count, cell(&exception.message), cell(&exception.traceback), cell(&nodes)]
+    });
+    exceptions_header() + &text(rows)
+}
+
+/// The column titles of [`exceptions`].
+pub(super) fn exceptions_header() -> String {
+    header(["Count", "Message", "Traceback", "Nodes"])
+}
+
+/// The column titles of `PREFIX_stats_history.csv`.
+#[must_use]
+pub fn history_header() -> String {
+    let titles = ["Timestamp", "User Count", "Type", "Name", "Requests/s", "Failures/s"].into_iter();
+    let totals = TOTALS.iter().map(|title| format!("Total {title}"));
+    header(titles.chain(percentile_titles()).map(str::to_owned).chain(totals))
+}
+
+/// The rows of one moment: the aggregate, preceded by one for each endpoint if the history is full. As in Locust,
+/// percentiles are then those of the current window, and otherwise of the whole run.
+#[must_use]
+pub fn history_rows(view: &RunView, full: bool) -> String {
+    let endpoints = if full { &view.endpoints[..] } else { &[] };
+    let rows = endpoints.iter().chain([&view.total]).map(|line| {
+        let mut row = vec![
+            (utc::moment_unix_ms(view) / 1_000).to_string(),
+            view.user_count.to_string(),
+            cell(&line.method),
+            cell(&line.name),
+            format!("{:.6}", finite(line.current_rps)),
+            format!("{:.6}", finite(line.current_failures_per_s)),
+        ];
+        row.extend(percentiles(line.requests, if full { &line.current_latency } else { &line.latency }));
+        row.extend(totals(line));
+        row
+    });
+    text(rows)
+}
+
+/// The whole history of a run from its time series, in the columns of `PREFIX_stats_history.csv`: a row for each second of
+/// the aggregate, more apart in the older half of a long run. A row has the time at its end, as those that are written
+/// while the run lasts, and totals begin anew after a warm-up. Percentiles are those of its second, and only three are
+/// kept; what nobody knows any more is `N/A`.
+#[must_use]
+pub fn history(view: &RunView) -> String {
+    let (mut requests, mut failures, mut sum_us) = (0_u64, 0_u64, 0.0);
+    let mut is_warm_up = true;
+    let rows = view.history.iter().map(|point| {
+        if is_warm_up && point.unix_ms >= view.run.statistics_since_unix_ms {
+            (is_warm_up, requests, failures, sum_us) = (false, 0, 0, 0.0);
+        }
+        requests += point.requests;
+        failures += point.failures;
+        sum_us += point.mean_us.map_or(0.0, |mean| finite(mean) * point.requests as f64);
+        let mean_ms = if requests == 0 { 0.0 } else { sum_us / requests as f64 / 1e3 };
+        let end_ms = point.unix_ms.saturating_add((finite(point.width_s) * 1e3) as u64);
+        let mut row = vec![
+            (end_ms / 1_000).to_string(),
+            point.users.to_string(),
+            String::new(),
+            "Aggregated".to_owned(),
+            format!("{:.6}", finite(point.rps)),
+            format!("{:.6}", finite(point.failures_per_s)),
+        ];
+        row.extend(REPORTED.iter().map(|(_, title)| {
+            let known = match *title {
+                "50%" => point.p50_us,
+                "95%" => point.p95_us,
+                "99%" => point.p99_us,
+                _ => None,
+            };
+            known.map_or_else(unknown, |us| milliseconds::whole(us).to_string())
+        }));
+        row.extend([requests.to_string(), failures.to_string(), unknown(), shortest(mean_ms)]);
+        row.extend([unknown(), unknown(), unknown()]);
+        row
+    });
+    history_header() + &text(rows)
+}
+
+/// A text as a cell. A target has a say in some, and spreadsheets would run what begins like a formula.
+fn cell(text: &str) -> String {
+    let apostrophe = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
+    format!("{apostrophe}{text}")
+}
+
+fn unknown() -> String {
+    "N/A".to_owned()
+}
+
+const TOTALS: [&str; 7] = [
+    "Request Count",
+    "Failure Count",
+    "Median Response Time",
+    "Average Response Time",
+    "Min Response Time",
+    "Max Response Time",
+    "Average Content Size",
+];
+
+fn percentile_titles() -> impl Iterator<Item = &'static str> {
+    REPORTED.iter().map(|(_, title)| *title)
+}
+
+fn totals(line: &EndpointView) -> [String; 7] {
+    let exact = |us: Option<u64>| us.map_or_else(|| "0".to_owned(), |us| shortest(milliseconds::exact(us)));
+    let content = if line.requests == 0 { "0".to_owned() } else { shortest(line.mean_content_bytes()) };
+    [
+        line.requests.to_string(),
+        line.failures.to_string(),
+        line.latency.quantile_us(0.5).map_or_else(|| "0".to_owned(), |us| milliseconds::as_json(us).to_string()),
+        shortest(line.latency.mean_us().unwrap_or(0.0) / 1e3),
+        exact(line.latency.min_us()),
+        exact(line.latency.max_us()),
+        content,
+    ]
+}
+
+fn percentiles(requests: u64, latency: &Histogram) -> [String; REPORTED.len()] {
+    REPORTED.map(|(quantile, _)| match requests {
+        0 => "N/A".to_owned(),
+        _ => milliseconds::whole(or_zero_us(latency, quantile)).to_string(),
+    })
+}
+
+fn header<T: Into<String>>(titles: impl IntoIterator<Item = T>) -> String {
+    text(std::iter::once(titles.into_iter().map(T::into).collect()))
+}
+
+/// Rows as text with CRLF, quoted where a field needs it.
+fn text(rows: impl Iterator<Item = Vec<String>>) -> String {
+    let mut writer = ::csv::WriterBuilder::new().terminator(::csv::Terminator::CRLF).from_writer(Vec::new());
+    for row in rows {
+        writer.write_record(&row).expect("rows are of equal length and memory takes all of them");
+    }
+    let bytes = writer.into_inner().expect("memory takes all rows");
+    String::from_utf8(bytes).expect("fields are UTF-8, and so are quotes and commas")
+}

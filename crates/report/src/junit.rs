@@ -1,0 +1,108 @@
+//! `--junit FILE`: what a run was held to, as the test cases that Jenkins, GitLab and others show.
+
+use akrida_state::view::RunView;
+
+use crate::numbers::finite;
+use crate::utc;
+
+/// The test case that passes if the run does.
+const WHOLE_RUN: &str = "the run passes";
+
+/// A test case for each threshold, and one for the run as a whole, which fails for `reason`.
+#[must_use]
+pub fn to_text(view: &RunView, reason: Option<&str>) -> String {
+    let suite = escaped(&view.run.scenario);
+    // Jenkins takes what stands before the last dot for the package of a class.
+    let class = suite.replace('.', "_");
+    let missed = view.thresholds.iter().map(|result| (!result.verdict.is_kept()).then(|| result.to_string()));
+    let missed: Vec<_> = missed.collect();
+    let names = view.thresholds.iter().map(|result| &*result.text);
+    let seconds = finite(view.elapsed_s);
+    let mut cases: String =
+        names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())).collect();
+    cases += &case(&class, WHOLE_RUN, seconds, reason);
+    let tests = missed.len() + 1;
+    let failures = missed.iter().flatten().count() + usize::from(reason.is_some());
+    let began = utc::to_seconds(view.run.started_unix_ms);
+    let counts = format!(r#"tests="{tests}" failures="{failures}" errors="0" skipped="0""#);
+    format!(
+        r#"<?xml version="1.0" encoding="UTF-8"?>
+<testsuites>
+  <testsuite name="{suite}" {counts} time="{seconds:.3}" timestamp="{began}">
+{cases}  </testsuite>
+</testsuites>
+"#
+    )
+}
+
+/// A test case, and why it failed if it did.
+fn case(class: &str, name: &str, seconds: f64, failure: Option<&str>) -> String {
+    let head = format!(r#"    <testcase classname="{class}" name="{}" time="{seconds:.3}""#, escaped(name));
+    match failure.map(escaped) {
+        // Some show the message, and some the text.
+        Some(why) => format!("{head}>\n      <failure message=\"{why}\">{why}</failure>\n    </testcase>\n"),
+        None => format!("{head}/>\n"),
+    }
+}
+
+/// A text for XML, which cannot say control characters.
+fn escaped(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '&' => escaped.push_str("&amp;"),
+            '<' => escaped.push_str("&lt;"),
+            '>' => escaped.push_str("&gt;"),
+            '"' => escaped.push_str("&quot;"),
+            '\n' | '\r' | '\t' => escaped.push(' '),
+            '\u{fffe}' | '\u{ffff}' => escaped.push('\u{fffd}'),
+            _ if character.is_control() => escaped.push('\u{fffd}'),
+            _ => escaped.push(character),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::threshold::result::{ThresholdResult, Verdict};
+
+    use super::*;
+    use crate::sample_view;
+
+    #[test]
+    fn each_threshold_is_a_test_case_and_so_is_the_run() {
+        let mut view = sample_view::small();
+        let result = |text: &str, verdict| ThresholdResult {
+            text: text.into(),
+            verdict,
+            observed: None,
+            violation: None,
+            reason: None,
+        };
+        view.thresholds = vec![result("p95 < 300ms", Verdict::Failed), result("failures < 9", Verdict::Passed)];
+        let expected = r#"<?xml version="1.0" encoding="UTF-8"?>
+<testsuites>
+  <testsuite name="shop.yml" tests="3" failures="2" errors="0" skipped="0" time="4.000" timestamp="2026-11-24T21:57:56Z">
+    <testcase classname="shop_yml" name="p95 &lt; 300ms" time="0.000">
+      <failure message="p95 &lt; 300ms: failed">p95 &lt; 300ms: failed</failure>
+    </testcase>
+    <testcase classname="shop_yml" name="failures &lt; 9" time="0.000"/>
+    <testcase classname="shop_yml" name="the run passes" time="4.000">
+      <failure message="thresholds missed: 1 of 2">thresholds missed: 1 of 2</failure>
+    </testcase>
+  </testsuite>
+</testsuites>
+"#;
+        assert_eq!(to_text(&view, Some("thresholds missed: 1 of 2")), expected);
+        view.thresholds.clear();
+        assert!(to_text(&view, None).contains(r#"tests="1" failures="0""#));
+    }
+
+    #[test]
+    fn no_text_breaks_the_file() {
+        let text = to_text(&sample_view::hostile(), Some("a\nb"));
+        assert!(text.contains("&lt;script&gt;") && !text.contains("<script"), "{text}");
+        assert!(text.chars().all(|character| character == '\n' || !character.is_control()), "{text}");
+    }
+}

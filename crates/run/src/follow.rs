@@ -1,0 +1,142 @@
+//! Follows a run from its start to its end: prints, writes, and passes on what the operator wants.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_actors::coordinator::ViewReceiver;
+use akrida_cluster::coordinator::Order;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_os::shutdown::Signals;
+use akrida_report::live::{KeyAction, LiveView, edit_of};
+use akrida_state::view::{RunView, Status};
+use anyhow::Context;
+use tokio::sync::mpsc;
+use tokio::time::{MissedTickBehavior, interval};
+
+use crate::outputs::Outputs;
+use crate::progress::Progress;
+use crate::run_group::RunGroup;
+
+/// How often the table is printed, as in Locust.
+const TABLE_EVERY: Duration = Duration::from_secs(2);
+
+/// How often the growing files are brought up to date.
+const FILES_EVERY: Duration = Duration::from_secs(1);
+
+/// How a run is shown while it lasts.
+#[derive(Debug)]
+pub enum Display {
+    /// A live view on the terminal.
+    Live {
+        /// The view.
+        view: LiveView,
+        /// What somebody asks for in it.
+        keys: mpsc::Receiver<KeyAction>,
+        /// The load shape that the run follows.
+        shape: Option<String>,
+    },
+    /// A table every two seconds.
+    Tables,
+    /// Nothing.
+    Nothing,
+}
+
+/// What an operator wants.
+enum Wish {
+    Stop,
+    LeaveAtOnce,
+    AddUsers(i64),
+}
+
+/// Follows the active run until it has ended, or until the operator leaves at once (`None`). Signals are wishes of the
+/// operator.
+pub async fn follow(
+    group: &impl RunGroup,
+    mut signals: Signals,
+    outputs: &mut Outputs,
+    mut display: Display,
+) -> anyhow::Result<Option<Arc<RunView>>> {
+    let mut views = group.views();
+    let (mut table, mut files) = (interval(TABLE_EVERY), interval(FILES_EVERY));
+    table.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    files.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let (mut progress, mut stopping) = (Progress::default(), false);
+    let ended = loop {
+        tokio::select! {
+            view = ended(&mut views) => break Some(view?),
+            _ = files.tick() => latest(&views).iter().for_each(|view| outputs.update(view)),
+            _ = table.tick(), if matches!(display, Display::Tables) => {
+                latest(&views).into_iter().for_each(|view| progress.print(view));
+            }
+            wish = next_wish(&mut signals, &mut display) => match wish {
+                Wish::LeaveAtOnce => break None,
+                Wish::Stop if stopping => break None,
+                Wish::Stop => {
+                    stopping = true;
+                    tracing::info!("stopping the run; once more leaves at once");
+                    give(group, Order::Stop).await?;
+                }
+                Wish::AddUsers(delta) => add_users(group, &views, &display, delta).await?,
+            },
+        }
+    };
+    if let Display::Live { view, .. } = display {
+        view.finish();
+    }
+    if ended.is_some() {
+        progress.finish();
+    }
+    Ok(ended)
+}
+
+async fn ended(views: &mut ViewReceiver) -> anyhow::Result<Arc<RunView>> {
+    let is_over = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| view.status == Status::Stopped);
+    let view = views.wait_for(is_over).await.context("the run is no longer heard of")?;
+    view.clone().context("a run that has ended has a view")
+}
+
+fn latest(views: &ViewReceiver) -> Option<Arc<RunView>> {
+    views.borrow().clone()
+}
+
+/// The next wish. A live view listens to signals itself and passes them on as keys; without one they come from here.
+async fn next_wish(signals: &mut Signals, display: &mut Display) -> Wish {
+    if let Display::Live { keys, .. } = display {
+        match keys.recv().await {
+            Some(KeyAction::AddUsers(delta)) => return Wish::AddUsers(delta),
+            Some(KeyAction::Stop) => return Wish::Stop,
+            Some(KeyAction::Quit) => return Wish::LeaveAtOnce,
+            None => tracing::warn!("the live view has ended; the run goes on without it"),
+        }
+        *display = Display::Nothing;
+    }
+    signals.next().await;
+    Wish::Stop
+}
+
+/// Gives an order. One that is refused changes nothing, and the operator is told.
+async fn give(group: &impl RunGroup, order: Order) -> anyhow::Result<()> {
+    if let Err(refusal) = group.order(order).await? {
+        tracing::warn!("{refusal}");
+    }
+    Ok(())
+}
+
+/// Changes the users of a run, unless it follows a load shape: that would cut off the rest of it.
+async fn add_users(group: &impl RunGroup, views: &ViewReceiver, display: &Display, delta: i64) -> anyhow::Result<()> {
+    if let Display::Live { shape: Some(shape), .. } = display {
+        tracing::warn!("the run follows the load shape {shape}, and its load is not edited");
+        return Ok(());
+    }
+    let Some(view) = latest(views) else { return Ok(()) };
+    match edit_of(&view, delta) {
+        Ok(edit) => {
+            let rate = SpawnRate::per_second(edit.spawn_rate_per_s).context("the rate of an edit is valid")?;
+            give(group, Order::Edit { users: edit.users, rate }).await
+        }
+        Err(refused) => {
+            tracing::warn!("{refused}");
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Handles SIGHUP in a run without a web UI.
+
+use std::io;
+
+use akrida_os::stdio::has_terminal;
+use akrida_telemetry::logging;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::follow::Display;
+
+/// Opens the log file again on each SIGHUP in a run without a web UI, too. If its terminal is gone, it is told to end instead:
+/// nobody sees its load any more. A live view finds that out itself, and takes each SIGHUP for it.
+///
+/// # Errors
+/// When the signal cannot be listened for.
+pub fn listen_in_run(display: &Display) -> io::Result<()> {
+    if !logging::has_file() || matches!(display, Display::Live { .. }) {
+        return Ok(());
+    }
+    // Whoever has it ignored (`trap '' HUP`) wants the run to outlive its terminal.
+    let had_terminal = !is_ignored() && has_terminal();
+    let mut hangups = signal(SignalKind::hangup())?;
+    actix_rt::spawn(async move {
+        while hangups.recv().await.is_some() {
+            if had_terminal && !has_terminal() {
+                // A process that may not signal itself does not exist.
+                let _ = kill(Pid::this(), Signal::SIGTERM);
+            } else {
+                logging::reopen_file();
+            }
+        }
+    });
+    Ok(())
+}
+
+/// Whether this process was started with SIGHUP ignored.
+fn is_ignored() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+}

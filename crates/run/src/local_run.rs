@@ -1,0 +1,159 @@
+//! A run on this machine without the web UI, from the options to the exit code.
+
+use std::sync::Arc;
+
+use akrida_actors::coordinator::ViewReceiver;
+use akrida_actors::engine::{EngineOptions, RowOrigin};
+use akrida_cluster::coordinator::Order;
+use akrida_http::HttpOptions;
+use akrida_locust::python::outline::Outline;
+use akrida_model::ids::{RunId, WorkerId};
+use akrida_os::preflight;
+use akrida_os::shutdown::Signals;
+use akrida_os::stdio::print_to_stderr;
+use akrida_report::live::{LiveView, LogLines};
+use akrida_scenario::model::Scenario;
+use akrida_state::command::StopReason;
+use akrida_state::view::{RunView, Status};
+use tokio::sync::mpsc;
+
+use crate::exit::Exit;
+use crate::follow::{Display, follow};
+use crate::options::RunOptions;
+use crate::outputs::{self, Outputs};
+use crate::runnable::{Origin, Runnable};
+use crate::standalone::Standalone;
+use crate::{hangup, http_setup, locustfile, logging, outcome, run_spec};
+
+/// Keys that wait to be acted on.
+const KEYS_WAITING_MAX: usize = 64;
+
+/// Runs what the options ask for.
+pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
+    let (runnable, without_tasks) = origin.selected(options)?;
+    let is_alone = runnable.judgement.is_some();
+    let advice = locustfile::advice::of(runnable.outline.as_ref(), &runnable.scenario, is_alone)?;
+    logging::start(&options.log, LogLines)?;
+    options.notices.iter().for_each(|notice| tracing::info!("{notice}"));
+    advice.iter().for_each(|warning| tracing::warn!("{warning}"));
+    without_tasks.iter().for_each(|class| tracing::warn!("{}", run_spec::of_idle_class(class)));
+    actix_rt::System::new().block_on(async {
+        let exit = run_scenario(&runnable, options).await?;
+        Ok(exit.unwrap_or_else(|| {
+            print_to_stderr("akrida: left before the run had ended: there is no result\n");
+            Exit::Failed { code: 1 }
+        }))
+    })
+}
+
+/// Runs a scenario to its end, prints, writes and judges the result; `None` if the operator left at once. Needs a running
+/// actix system.
+async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Result<Option<Exit>> {
+    let Runnable { scenario, natives, guests, outline, judgement } = runnable;
+    let mut outputs = Outputs::open(options)?;
+    let spec = run_spec::of(scenario, &run_spec::asked_for(options)?)?;
+    let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
+    run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));
+    warn_of_limits(spec.plan.users_max());
+    let engine = EngineOptions {
+        http: match guests {
+            Some(_) => HttpOptions::default(),
+            None => http_setup::http_options(scenario, options).await?,
+        },
+        guests: guests.clone(),
+        scenario: Some(Arc::clone(scenario)),
+        natives: Arc::clone(natives),
+        arbiters: options.processes.get(),
+        seed: fastrand::u64(..),
+        compile: None,
+        row_origin: RowOrigin::Own,
+    };
+    let group = Standalone::start(engine).await?;
+    let shape = outline.as_ref().and_then(Outline::shape);
+    let display = display(options, group.views(), shape)?;
+    hangup::listen_in_run(&display)?;
+    group.order(Order::Start(RunId(fastrand::u64(..)), Box::new(spec))).await??;
+    let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
+    let said = locustfile::verdict::of(judgement.as_ref(), outline.as_ref(), options, &view).await;
+    // Nobody else knows of the run.
+    conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
+}
+
+/// Prints and writes the result, and judges it. `said` is the exit code that the code of a locustfile gives the run, and
+/// `is_stopped_from_here` whether it was this program that ended it, if anybody did.
+pub fn conclude(
+    view: &RunView,
+    scenario: &Scenario,
+    said: Option<u8>,
+    is_stopped_from_here: bool,
+    outputs: &mut Outputs,
+    options: &RunOptions,
+) -> anyhow::Result<Exit> {
+    outputs::print_summary(view);
+    let (exit, reason) = match without_workers(view) {
+        Some(reason) => (Exit::Failed { code: 1 }, Some(reason)),
+        None => outcome::of(view, said, is_stopped_from_here, options),
+    };
+    outputs.finish(view, reason.as_deref(), scenario, options)?;
+    reason.iter().for_each(|reason| print_to_stderr(&format!("akrida: {reason}\n")));
+    Ok(exit)
+}
+
+/// Why a run that others have started did not pass, as far as its figures tell.
+pub fn reason_of_others(view: &RunView) -> Option<String> {
+    if view.status != Status::Stopped {
+        return Some("the run has not ended yet".to_owned());
+    }
+    without_workers(view).or_else(|| outcome::of_others(view))
+}
+
+/// Why a run ended that no worker was left for.
+fn without_workers(view: &RunView) -> Option<String> {
+    match view.run.stop_reason? {
+        StopReason::NoWorkerReady => Some(not_prepared(&view.incidents.excluded_workers)),
+        StopReason::WorkerLost => Some("the run has failed, since it lost a worker".to_owned()),
+        _ => None,
+    }
+}
+
+/// Why a run was not started from which these workers were left out. One that is lost meanwhile says no reason.
+fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
+    if left_out.is_empty() {
+        return "the run was not started, since its workers were lost while they prepared it".to_owned();
+    }
+    let reasons: Vec<_> = left_out.iter().map(|(worker, reason)| format!("{worker}: {reason}")).collect();
+    format!("the run was not started, since no worker could prepare it: {}", reasons.join("; "))
+}
+
+/// How a run is shown while it lasts, and which follows this load shape.
+pub fn display(options: &RunOptions, views: ViewReceiver, shape: Option<String>) -> anyhow::Result<Display> {
+    if options.console.only_summary {
+        return Ok(Display::Nothing);
+    }
+    if LiveView::is_possible() && !options.outputs.json_stdout {
+        let (pressed, keys) = mpsc::channel(KEYS_WAITING_MAX);
+        return Ok(Display::Live { view: LiveView::start(views, pressed, shape.is_some())?, keys, shape });
+    }
+    Ok(Display::Tables)
+}
+
+fn warn_of_limits(users: u64) {
+    match preflight::raise_descriptor_limit() {
+        Ok(descriptors) => preflight::warnings(users, descriptors, preflight::local_ports())
+            .iter()
+            .for_each(|warning| tracing::warn!("{warning}")),
+        Err(error) => tracing::warn!(%error, "the limit of open files is not known"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_that_nobody_prepared_has_a_reason() {
+        let left_out = [(WorkerId("w1".into()), "no memory".into()), (WorkerId("w2".into()), "no file".into())];
+        assert!(not_prepared(&left_out).ends_with("no worker could prepare it: w1: no memory; w2: no file"));
+        assert!(not_prepared(&[]).ends_with("its workers were lost while they prepared it"));
+    }
+}

@@ -1,0 +1,272 @@
+//! Scenarios that are Python locustfiles: Locust says what is in them, and runs their users.
+
+pub mod advice;
+mod classes;
+mod files;
+pub mod own_options;
+mod questions;
+pub mod shapes;
+mod task_sets;
+pub mod verdict;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::Addr;
+use akrida_actors::engine::fleet::Guests;
+use akrida_actors::user::functions;
+use akrida_locust::bridge::Bridge;
+use akrida_locust::guests::{self, LocustGuests, Processes};
+use akrida_locust::python::interpreter::Places;
+use akrida_locust::python::judgement::Judgement;
+use akrida_locust::python::outline::{self, Asked, Class, Outline};
+use akrida_locust::python::process::Launch;
+use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
+use akrida_model::limits;
+use akrida_os::not_now::NotNow;
+use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
+use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
+use akrida_scenario::select::{Selected, select};
+use anyhow::{Context, anyhow, bail, ensure};
+use tempfile::TempDir;
+
+use self::questions::AskedLoad;
+use crate::option_problem::Problem;
+use crate::options::RunOptions;
+use crate::runnable::selection;
+
+/// What `-f` says on a worker that runs the locustfiles which its masters send.
+pub const SENT_LOCUSTFILE: &str = "-";
+
+/// Whether a scenario is one for Locust: a Python file, a folder of them, or several of both with commas between them.
+pub fn is_locustfile(scenario: &Path, current_dir: &Path) -> bool {
+    let is_python = |name: &str| name.ends_with(".py") || (!name.is_empty() && current_dir.join(name).is_dir());
+    let names = scenario.to_string_lossy();
+    names.ends_with(".py") || names.split(',').all(|name| is_python(name.trim()))
+}
+
+/// Whether a file is for Locust.
+pub fn is_one(file: &Path) -> bool {
+    is_locustfile(file, Path::new(""))
+}
+
+/// Has Locust read the file that the options name.
+pub fn read(options: &RunOptions) -> anyhow::Result<Outline> {
+    let load = questions::load_of(options);
+    let asked = Asked {
+        arguments: Some(options.of_locustfile.clone()),
+        ..questions::of(&load, &selection(options), options.profile.as_deref())
+    };
+    let read = outline_of(&options.scenario, options.python.clone(), &asked);
+    read.map_err(|error| with_places(&error, &options.unknown_keys))
+}
+
+/// Locust names an option that nobody knows, but not the line of the file that sets it.
+fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
+    let text = format!("{error:#}");
+    let (_, refused) = text.split_once("unrecognized arguments: ").unwrap_or_default();
+    let is_refused = |key: &str| {
+        let mut names = refused.split_whitespace().filter_map(|word| word.strip_prefix("--")?.split('=').next());
+        names.any(|name| name == key)
+    };
+    let places = of_files.iter().filter(|problem| is_refused(&problem.key));
+    let lines: String = places.map(|problem| format!("\n{problem}")).collect();
+    anyhow!("{text}{lines}")
+}
+
+fn outline_of(file: &Path, python: Option<PathBuf>, asked: &Asked) -> anyhow::Result<Outline> {
+    let outline = outline::read(Places::of_process(python).python(), file, asked)?;
+    ensure!(!outline.classes.is_empty(), "{} has no user class", file.display());
+    Ok(outline)
+}
+
+/// What `akrida check` says of a good locustfile, after Locust has loaded it.
+pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
+    let asked = questions::of(&AskedLoad::default(), &BundleSelection::default(), None);
+    let outline = outline_of(file, python.map(Path::to_path_buf), &asked)?;
+    shapes::load(&outline).with_context(|| file.display().to_string())?;
+    let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;
+    let names: Vec<_> = selected.scenario.classes.iter().map(|class| &*class.name).collect();
+    Ok(format!("good, user classes {}, by Locust {}", names.join(", "), outline.version))
+}
+
+/// All that is in the locustfile which the options name.
+pub fn all(options: &RunOptions) -> anyhow::Result<Scenario> {
+    let name = options.scenario.display().to_string();
+    Ok(selected_by(&read(options)?, &name, &BundleSelection::default())?.scenario)
+}
+
+/// What the options ask for of a locustfile, and the classes that their tags left without tasks.
+pub fn selected(outline: &Outline, options: &RunOptions) -> anyhow::Result<Selected> {
+    selected_by(outline, &options.scenario.display().to_string(), &selection_of(outline, options))
+}
+
+/// What the options ask for, and the user classes that only Locust can tell from values of the file's options.
+fn selection_of(outline: &Outline, options: &RunOptions) -> BundleSelection {
+    let mut selection = selection(options);
+    selection.classes.extend(outline.user_classes.iter().cloned());
+    selection
+}
+
+/// The scenario that a bundle holds, as it was selected.
+pub fn bundled(bundle: &Bundle) -> anyhow::Result<Arc<Scenario>> {
+    selected_by(&outline_in(bundle)?, &bundle.name, &bundle.selection).map(|selected| Arc::new(selected.scenario))
+}
+
+/// What a bundle says of its locustfile.
+pub fn outline_in(bundle: &Bundle) -> anyhow::Result<Outline> {
+    serde_json::from_str(&bundle.text).with_context(|| format!("{}: not understood", bundle.name))
+}
+
+/// The same; `None` if it has none, or one that is not understood.
+pub(crate) fn known_outline(bundle: &Bundle) -> Option<Outline> {
+    is_in(bundle).then(|| outline_in(bundle).ok()).flatten()
+}
+
+/// What travels of a locustfile: who gets it knows the classes. The file itself is for workers that were started with `-f -`.
+pub fn bundle(outline: &Outline, options: &RunOptions) -> anyhow::Result<Bundle> {
+    let files = files::read(&options.scenario)?;
+    let fits = files.iter().map(|file| file.contents.len()).sum::<usize>() <= limits::INLINE_FILES_BYTES_MAX;
+    let can_be_sent = fits && files::are_distinct(&files);
+    let files = files.into_iter().filter(|_| can_be_sent);
+    Ok(Bundle {
+        name: options.scenario.display().to_string().into(),
+        kind: BundleKind::Locustfile,
+        text: serde_json::to_string(outline)?.into(),
+        files: files.map(|file| (file.filename.into(), FileContent(file.contents.into_bytes().into()))).collect(),
+        selection: selection_of(outline, options),
+        large_files: BTreeMap::new(),
+    })
+}
+
+/// Whether a bundle is one of a locustfile.
+pub fn is_in(bundle: &Bundle) -> bool {
+    bundle.kind == BundleKind::Locustfile
+}
+
+/// Runs what is selected of a locustfile by the Locust workers that connect to a bridge.
+pub fn guests_of(bridge: &Addr<Bridge>, outline: &Outline, selection: &BundleSelection) -> Arc<dyn Guests> {
+    let tags = [("tags", &selection.tags), ("exclude_tags", &selection.exclude_tags)];
+    let tags = tags.into_iter().filter(|(_, tags)| !tags.is_empty());
+    let mut options = outline.options.clone();
+    options.extend(tags.map(|(name, tags)| (name.to_owned(), tags.clone().into())));
+    Arc::new(LocustGuests {
+        processes: Processes::Connected(bridge.clone()),
+        options,
+        settings: classes::settings(outline, selection),
+        shape: outline.shapes.first().cloned(),
+    })
+}
+
+/// Opens a port for Locust workers. Those that were started with `-f -` get the locustfile of the options.
+pub async fn bridge(address: &str, options: &RunOptions) -> anyhow::Result<Addr<Bridge>> {
+    let named = &options.scenario;
+    let files = if is_one(named) { files::read(named)? } else { Vec::new() };
+    let name = named.display();
+    ensure!(files::are_distinct(&files), "{name}: two files have the same name, and Locust workers get no folders");
+    guests::listen(address, files).await.with_context(|| NotNow::new(format!("{address} cannot be listened on")))
+}
+
+/// Whether a worker runs the locustfiles that its masters send.
+pub fn is_sent(named: &Path) -> bool {
+    named.as_os_str() == SENT_LOCUSTFILE
+}
+
+/// Runs the users of a locustfile that came with the run.
+pub fn guests_of_sent(options: &RunOptions, bundle: &Bundle, outline: &Outline) -> anyhow::Result<Arc<dyn Guests>> {
+    let name = &bundle.name;
+    let why = "was not sent, because it is too large, or two of its files have the same name";
+    ensure!(!bundle.files.is_empty(), "{name} {why}: start this worker with -f {name}");
+    let folder = tempfile::Builder::new().prefix("akrida-locustfile-").tempdir()?;
+    let mut paths = Vec::new();
+    for (name, content) in &bundle.files {
+        let name = Path::new(&**name).file_name().context("a file without a name")?;
+        let path = folder.path().join(name);
+        std::fs::write(&path, &content.0).with_context(|| path.display().to_string())?;
+        paths.push(path.display().to_string());
+    }
+    let options = RunOptions { scenario: paths.join(",").into(), ..options.clone() };
+    guests(&options, outline, &bundle.selection, Some(Arc::new(folder)), None)
+}
+
+/// Runs the users of the locustfile that the options name, as far as they are selected. `alone` hears what it says of the run,
+/// if there is one process for all of them.
+pub fn guests(
+    options: &RunOptions,
+    outline: &Outline,
+    selection: &BundleSelection,
+    folder: Option<Arc<TempDir>>,
+    alone: Option<Judgement>,
+) -> anyhow::Result<Arc<dyn Guests>> {
+    let python = Places::of_process(options.python.clone()).python().context("there is no Python here")?;
+    let mut arguments = Vec::new();
+    for (option, tags) in [("--tags", &selection.tags), ("--exclude-tags", &selection.exclude_tags)] {
+        if let Some(tag) = tags.iter().find(|tag| tag.starts_with('-')) {
+            bail!("the tag {tag} would be an option of Locust");
+        }
+        if !tags.is_empty() {
+            arguments.push(option.into());
+            arguments.extend(tags.iter().map(Into::into));
+        }
+    }
+    arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
+    arguments.extend(options.otel.then(|| "--otel".into()));
+    let sent = outline.arguments.clone();
+    let launch = Launch { python, file: options.scenario.clone(), arguments, sent, first: 0, alone, folder };
+    let processes = Processes::Own { launch, count: options.locust_processes.get() };
+    Ok(Arc::new(LocustGuests {
+        processes,
+        options: outline.options.clone(),
+        settings: classes::settings(outline, selection),
+        shape: outline.shapes.first().cloned(),
+    }))
+}
+
+fn selected_by(outline: &Outline, name: &str, selection: &BundleSelection) -> anyhow::Result<Selected> {
+    let (with_tasks, without): (Vec<_>, Vec<_>) = outline.classes.iter().partition(|class| !class.tasks.is_empty());
+    let classes: Vec<_> = with_tasks.iter().copied().map(native_class).collect();
+    ensure!(!classes.is_empty(), "{name}: no task is left to run");
+    // A shape that cannot be followed refuses a start, and nothing else.
+    let load = shapes::load(outline).unwrap_or_default();
+    let all = native::scenario(name, Settings { load, ..Settings::default() }, &classes, functions::register);
+    let mut all = all.map_err(|problems| anyhow!("{name}: {}", problems.join("\n")))?;
+    all.classes.iter_mut().zip(with_tasks).for_each(|(class, known)| task_sets::fill(class, known));
+    if let Some(host) = &selection.host {
+        // What a host is depends on the users: Locust gives it to them as it is.
+        all.host = Some(host.trim_end_matches('/').into());
+        all.classes.iter_mut().for_each(|class| class.host = None);
+    }
+    // Locust has looked at the tags, and its classes have the attributes.
+    let mut rest = BundleSelection { tags: Vec::new(), exclude_tags: Vec::new(), host: None, ..selection.clone() };
+    for change in &mut rest.changes {
+        let (class, most) = (&change.class, limits::CLASS_ATTRIBUTES_MAX);
+        ensure!(change.attributes.len() <= most, "{name}: at most {most} attributes of {class} can be changed");
+        change.attributes.clear();
+    }
+    let mut selected = select(&all, &rest).with_context(|| name.to_owned())?;
+    selected.without_tasks = without.iter().map(|class| class.name.as_str().into()).collect();
+    Ok(selected)
+}
+
+/// A class as the tables show it, but for what is in its task sets. What its users do, and when, is up to Locust.
+fn native_class(class: &Class) -> NativeClass {
+    let mut tasks: Vec<NativeTask> = Vec::new();
+    for task in &class.tasks {
+        match tasks.iter_mut().find(|known| known.name == task.name) {
+            Some(known) => known.weight += task.weight,
+            None => tasks.push(NativeTask { name: task.name.clone(), weight: task.weight, tags: Vec::new() }),
+        }
+    }
+    NativeClass {
+        name: class.name.clone(),
+        weight: class.weight,
+        fixed_count: class.fixed_count,
+        host: class.host.clone().filter(|host| host.contains("://")),
+        wait_time: WaitTime::Constant(Duration::ZERO),
+        order: TaskOrder::Random,
+        tags: Vec::new(),
+        tasks,
+    }
+}

@@ -1,0 +1,169 @@
+//! What a run is to be like: the checked options, with all defaults filled in.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use akrida_config::logging::LoggingConfig;
+use akrida_http::allowed_hosts::AllowedHost;
+use akrida_model::class_change::ClassChange;
+use akrida_model::threshold::Threshold;
+use akrida_scenario::dns::DnsPolicy;
+
+use crate::option_problem::Problem;
+
+/// The longest span that is accepted, ten years, so that no sum of instants and spans can overflow.
+pub const SPAN_MAX: Duration = Duration::from_secs(87_600 * 3_600);
+
+/// All that a run needs to know.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RunOptions {
+    /// The scenario file, as it was named, or the name of the program that brings its own users. Empty for masters and
+    /// workers that name none.
+    pub scenario: PathBuf,
+    /// The Python that runs a locustfile, or its virtual environment, if one is named.
+    pub python: Option<PathBuf>,
+    /// Options that only the locustfile knows, with their values.
+    pub of_locustfile: Vec<String>,
+    /// What is wrong with the keys of files among them if the locustfile does not know them either.
+    pub unknown_keys: Vec<Problem>,
+    /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own
+    /// users.
+    pub host: Option<String>,
+    /// The peak number of users; at least 1.
+    pub users: u64,
+    /// Users started per second; finite and more than 0.
+    pub spawn_rate_per_s: f64,
+    /// Which of the options for users and their rate were given.
+    pub load_flags: Vec<&'static str>,
+    /// How long the run lasts, counted from its start; more than zero. `None` until it is stopped.
+    pub run_time: Option<Duration>,
+    /// How long running tasks may take to end when the run stops.
+    pub stop_timeout: Duration,
+    /// What happens around the run.
+    pub mode: StartMode,
+    /// What to tell the user before the run.
+    pub notices: Vec<String>,
+    /// What is written.
+    pub outputs: Outputs,
+    /// What is printed while the run lasts.
+    pub console: Console,
+    /// Whether the Locust processes of a locustfile use OpenTelemetry.
+    pub otel: bool,
+    /// Run only tasks with one of these tags; all if there are none.
+    pub tags: Vec<String>,
+    /// Leave out tasks with one of these tags.
+    pub exclude_tags: Vec<String>,
+    /// The user classes to run; all if there are none.
+    pub user_classes: Vec<String>,
+    /// User classes otherwise than the scenario says.
+    pub class_changes: Vec<ClassChange>,
+    /// Ignore the weights of user classes and tasks.
+    pub equal_weights: bool,
+    /// Reset the statistics when all users have started.
+    pub reset_stats: bool,
+    /// The number of arbiters that run users.
+    pub processes: NonZeroUsize,
+    /// The number of Locust processes that run the users of a locustfile.
+    pub locust_processes: NonZeroUsize,
+    /// The workers that a run waits for. A master has that in its configuration too.
+    pub workers: ExpectedWorkers,
+    /// The label of the run.
+    pub profile: Option<String>,
+    /// What the run is held to, beside the thresholds of its scenario.
+    pub thresholds: Vec<Threshold>,
+    /// The exit code of a run with failures, from 0 to 255.
+    pub exit_code_on_error: i32,
+    /// Whether an INVALID measurement has an exit code of its own.
+    pub fail_on_invalid: bool,
+    /// How certificates are judged and shown.
+    pub tls: Tls,
+    /// When names are resolved, if not as the scenario says.
+    pub dns: Option<DnsPolicy>,
+    /// The hosts that requests may go to; any if there are none.
+    pub allowed_hosts: Vec<AllowedHost>,
+    /// What is logged.
+    pub log: Log,
+}
+
+/// How the program behaves around the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartMode {
+    /// Waits in the web UI until somebody starts a run, and stays after it.
+    WebUi,
+    /// Starts at once, ends with the run. On one machine there is no web UI then.
+    Headless,
+    /// Starts at once with the web UI, stays after the run.
+    Autostart {
+        /// How long to stay; `None` until it is told to quit.
+        autoquit: Option<Duration>,
+    },
+}
+
+/// The workers that a run waits for, as far as the options say so.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ExpectedWorkers {
+    /// How many.
+    pub count: Option<u64>,
+    /// How long it waits for them; zero without end.
+    pub max_wait: Option<Duration>,
+}
+
+/// What is written when.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Outputs {
+    /// The start of the names of the CSV files.
+    pub csv_prefix: Option<PathBuf>,
+    /// Whether the history holds each entry; only with a prefix.
+    pub csv_full_history: bool,
+    /// The HTML report. `{u}`, `{r}` and `{t}` stand for users, spawn rate and run time of the run.
+    pub html: Option<PathBuf>,
+    /// Whether the final statistics go to standard output as JSON.
+    pub json_stdout: bool,
+    /// The file for the final statistics as JSON.
+    pub json_file: Option<PathBuf>,
+    /// The file for the summary as JSON.
+    pub summary_json: Option<PathBuf>,
+    /// The file for thresholds and verdict as JUnit test cases.
+    pub junit: Option<PathBuf>,
+}
+
+/// What is printed while the run lasts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Console {
+    /// Nothing until the end.
+    pub only_summary: bool,
+    /// The table from time to time also beside the web UI.
+    pub print_stats: bool,
+}
+
+/// How certificates are judged and shown.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tls {
+    /// Accept any certificate.
+    pub insecure: bool,
+    /// A PEM file with a further certificate authority.
+    pub ca: Option<PathBuf>,
+    /// Our own certificate.
+    pub client: Option<ClientCertificate>,
+}
+
+/// The certificate that the target may ask for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClientCertificate {
+    /// The PEM file with the certificate chain.
+    pub certificate: PathBuf,
+    /// The PEM file with its key.
+    pub key: PathBuf,
+}
+
+/// What is logged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Log {
+    /// How and where to.
+    pub config: LoggingConfig,
+    /// Leave logging alone.
+    pub skip: bool,
+    /// Say nothing of the master that a run on one machine has, as long as nothing is wrong with it.
+    pub is_for_one_machine: bool,
+}

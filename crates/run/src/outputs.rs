@@ -1,0 +1,146 @@
+//! The files of a run, and what is printed at its end.
+
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
+
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_report::console::{self, Layout};
+use akrida_report::csv::CsvWriter;
+use akrida_report::file::{WriteError, check_writable, replace};
+use akrida_report::html::{self, Theme};
+use akrida_report::{json, junit, summary};
+use akrida_scenario::model::Scenario;
+use akrida_scenario::ratio::Ratios;
+use akrida_state::view::{RunInfo, RunView};
+
+use crate::options::RunOptions;
+
+/// Writes what the options ask for.
+#[derive(Debug)]
+pub struct Outputs {
+    csv: Option<CsvWriter>,
+}
+
+impl Outputs {
+    /// Creates the files that grow with the run, and makes sure that the others can be written at its end.
+    pub fn open(options: &RunOptions) -> Result<Self, WriteError> {
+        let wanted = &options.outputs;
+        // A folder that bears figures of the run has no name yet.
+        let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|folder| !has_gaps(folder)));
+        let at_the_end = [html, wanted.json_file.as_ref(), wanted.summary_json.as_ref(), wanted.junit.as_ref()];
+        at_the_end.into_iter().flatten().try_for_each(|file| check_writable(file))?;
+        let csv = wanted.csv_prefix.as_deref();
+        let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history)).transpose()?;
+        Ok(Self { csv })
+    }
+
+    /// Brings the growing files up to date. A disk that fails in mid-run is reported, and the run goes on.
+    pub fn update(&mut self, view: &RunView) {
+        if let Some(Err(error)) = self.csv.as_mut().map(|csv| csv.write(view)) {
+            tracing::error!(%error, "statistics were not written");
+        }
+    }
+
+    /// Writes everything of a finished run, which has not passed if there is a reason. What fails does not keep the rest from
+    /// being written; the error names all of it.
+    pub fn finish(
+        &mut self,
+        view: &RunView,
+        reason: Option<&str>,
+        scenario: &Scenario,
+        options: &RunOptions,
+    ) -> anyhow::Result<()> {
+        let wanted = &options.outputs;
+        let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
+        let html = wanted.html.as_deref().map(|name| report_name(name, &view.run));
+        let written = [
+            if wanted.json_stdout { print_all(json::to_text(view)) } else { Ok(()) },
+            self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(view)?)),
+            write(wanted.summary_json.as_deref(), || Ok(summary::to_text(view))),
+            write(wanted.junit.as_deref(), || Ok(junit::to_text(view, reason))),
+            write(wanted.json_file.as_deref(), || Ok(json::to_text(view))),
+            write(html.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?)),
+        ];
+        let failed = written.into_iter().filter_map(|written| Some(format!("{:#}", written.err()?)));
+        let failed = failed.collect::<Vec<_>>().join("\n");
+        anyhow::ensure!(failed.is_empty(), failed);
+        Ok(())
+    }
+}
+
+fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
+    let Some(file) = file else { return Ok(()) };
+    Ok(replace(file, content()?.as_bytes())?)
+}
+
+/// What stands for figures of the run in the name of its report.
+const GAPS: [&str; 3] = ["{u}", "{r}", "{t}"];
+
+fn has_gaps(name: &Path) -> bool {
+    GAPS.iter().any(|gap| name.to_string_lossy().contains(gap))
+}
+
+/// The name of a report: with users, spawn rate and run time in seconds, if there is one, where gaps are.
+fn report_name(name: &Path, run: &RunInfo) -> PathBuf {
+    if !has_gaps(name) {
+        return name.to_owned();
+    }
+    let figures = [Some(run.users_max as f64), Some(run.spawn_rate_per_s), run.run_time_s];
+    let known = GAPS.into_iter().zip(figures).filter_map(|(gap, figure)| Some((gap, figure?.to_string())));
+    known.fold(name.to_string_lossy().into_owned(), |name, (gap, figure)| name.replace(gap, &figure)).into()
+}
+
+/// The ratios of the users that existed, or of the weights when none did; `None` if the run had other classes.
+pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
+    if !scenario.classes.iter().map(|class| &class.name).eq(&view.run.classes) {
+        return None;
+    }
+    let users = scenario.classes.iter().map(|class| {
+        let of_class = view.users_per_class.iter().find(|(name, _)| *name == class.name);
+        of_class.map_or(0.0, |(_, users)| *users as f64)
+    });
+    let users: Vec<f64> = users.collect();
+    Some(if users.iter().any(|users| *users > 0.0) {
+        Ratios::of(scenario, &users)
+    } else {
+        Ratios::of(scenario, &akrida_scenario::ratio::shares_by_weight(scenario))
+    })
+}
+
+/// The table that is printed while a run lasts.
+pub(crate) fn print_progress(view: &RunView) {
+    print_to_stderr(&console::periodic(view, layout()));
+}
+
+/// The tables that are printed at the end.
+pub(crate) fn print_summary(view: &RunView) {
+    print_to_stderr(&summary_text(view));
+}
+
+/// The tables of a run that has ended.
+pub fn summary_text(view: &RunView) -> String {
+    console::summary(view, layout())
+}
+
+fn layout() -> Layout {
+    match crossterm::terminal::size() {
+        Ok((columns, _)) if std::io::stderr().is_terminal() => Layout::Terminal { columns: usize::from(columns) },
+        Ok(_) | Err(_) => Layout::Pipe,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_report_has_the_figures_of_its_run() {
+        let mut run = RunView::before_the_first().run;
+        (run.users_max, run.spawn_rate_per_s, run.run_time_s) = (5, 0.5, Some(60.0));
+        let name = |name: &str, run: &RunInfo| report_name(Path::new(name), run).display().to_string();
+        assert_eq!(name("{u}_{r}_{t}.html", &run), "5_0.5_60.html");
+        run.run_time_s = None;
+        assert_eq!(name("{t}/{u}.html", &run), "{t}/5.html", "what is unknown stays");
+        assert_eq!(name("report.html", &run), "report.html");
+    }
+}

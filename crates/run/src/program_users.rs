@@ -1,0 +1,197 @@
+//! The users that a program brings: what it says of them travels with a run, and their code does not.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use akrida_actors::user::functions;
+use akrida_actors::user::native::registry::NativeUsers;
+use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
+use akrida_model::limits;
+use akrida_scenario::model::Scenario;
+use akrida_scenario::native::{self, NativeClass, Settings};
+use akrida_scenario::select::select;
+use akrida_scenario::{Format, ReadFile, Source};
+use anyhow::{Context, anyhow, ensure};
+use serde::{Deserialize, Serialize};
+
+use crate::bundle_file::{Files, Packed};
+use crate::run_spec;
+use crate::runnable::ReadLarge;
+
+/// What a program brings.
+#[derive(Debug, Default)]
+pub struct ProgramUsers {
+    /// What travels with a run.
+    pub outline: ProgramOutline,
+    /// Their code.
+    pub natives: Arc<NativeUsers>,
+}
+
+/// What a program says of its users: all that masters need to know.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct ProgramOutline {
+    /// The user classes.
+    pub classes: Vec<NativeClass>,
+    /// The target of users that name none.
+    pub host: Option<String>,
+    /// A part of a scenario file.
+    pub settings: Option<String>,
+}
+
+impl ProgramUsers {
+    /// What of the program runs, with its data files: whoever runs it must have the code itself.
+    pub fn packed(&self, name: &str, selection: BundleSelection) -> anyhow::Result<Packed> {
+        let files = Files::default();
+        let all = self.outline.scenario(name, &|data| files.read(Path::new(""), data))?;
+        let scenario = select(&all, &selection).with_context(|| name.to_owned())?.scenario;
+        let bundle = Bundle {
+            name: name.into(),
+            kind: BundleKind::Program,
+            text: serde_json::to_string(&self.outline)?.into(),
+            files: BTreeMap::new(),
+            selection,
+            large_files: BTreeMap::new(),
+        };
+        Ok(files.packed_with(bundle, Arc::new(scenario)))
+    }
+
+    /// The scenario of a program, if its users can run here.
+    ///
+    /// # Errors
+    /// If it is not understood, or the code of a class is not here or is other code, as far as that can be seen.
+    pub fn runnable(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+        let scenario = bundled(bundle, read_large)?;
+        let runs = |class: &NativeClass| scenario.classes.iter().any(|running| *running.name == *class.name);
+        let wanted: Vec<_> = outline_in(bundle)?.classes.into_iter().filter(runs).collect();
+        let own = |class: &NativeClass| self.outline.classes.iter().find(|own| own.name == class.name);
+        let name = &bundle.name;
+        let missing: Vec<_> = wanted.iter().filter(|class| own(class).is_none()).collect();
+        ensure!(
+            missing.is_empty(),
+            "this program has no user class {}, as {name} has: workers have to be {name} itself",
+            names(&missing)
+        );
+        // Users know the code of a task by its place among all tasks of the class.
+        let has_same_tasks = |class: &NativeClass| own(class).is_some_and(|own| task_names(own).eq(task_names(class)));
+        let changed: Vec<_> = wanted.iter().filter(|class| !has_same_tasks(class)).collect();
+        ensure!(
+            changed.is_empty(),
+            "the user class {} has other tasks here than in {name}: workers have to be the same build of it",
+            names(&changed)
+        );
+        Ok(scenario)
+    }
+}
+
+fn names(classes: &[&NativeClass]) -> String {
+    classes.iter().map(|class| class.name.as_str()).collect::<Vec<_>>().join(", ")
+}
+
+fn task_names(class: &NativeClass) -> impl Iterator<Item = &str> {
+    class.tasks.iter().map(|task| task.name.as_str())
+}
+
+/// The scenario of a program, whichever it is, as it was selected.
+pub fn bundled(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+    let name = &bundle.name;
+    let all = outline_in(bundle)?.scenario(name, &|data| run_spec::file_in(bundle, data, read_large))?;
+    let selected = select(&all, &bundle.selection).with_context(|| name.to_string())?;
+    Ok(Arc::new(selected.scenario))
+}
+
+fn outline_in(bundle: &Bundle) -> anyhow::Result<ProgramOutline> {
+    let Bundle { name, text, .. } = bundle;
+    ensure!(text.len() <= limits::SCENARIO_BYTES_MAX, "{name} says too much of its users");
+    serde_json::from_str(text).with_context(|| format!("{name}: not understood"))
+}
+
+impl ProgramOutline {
+    /// All that there is.
+    pub fn scenario(&self, name: &str, read_file: &ReadFile<'_>) -> anyhow::Result<Scenario> {
+        let settings = self.settings.as_deref().map(|text| settings(text, read_file)).transpose()?.unwrap_or_default();
+        let host = self.host.as_deref().map(|host| host.trim_end_matches('/').into());
+        let settings = Settings { host: host.or(settings.host), ..settings };
+        native::scenario(name, settings, &self.classes, functions::register)
+            .map_err(|problems| anyhow!(problems.join("\n")))
+    }
+}
+
+fn settings(text: &str, read_file: &ReadFile<'_>) -> anyhow::Result<Settings> {
+    let source = Source { name: "settings", text, format: Format::Yaml };
+    let read = native::settings(&source, functions::register, read_file);
+    read.map_err(|problems| anyhow!(problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use akrida_scenario::model::{TaskOrder, WaitTime};
+    use akrida_scenario::native::NativeTask;
+
+    use super::*;
+    use crate::runnable::{self, Origin, no_large_files};
+
+    fn class(name: &str, tasks: &[&str]) -> NativeClass {
+        let task = |name: &&str| NativeTask { name: (*name).to_owned(), weight: 1, tags: vec![(*name).to_owned()] };
+        NativeClass {
+            name: name.to_owned(),
+            weight: 2.5,
+            fixed_count: 0,
+            host: None,
+            wait_time: WaitTime::Between(Duration::ZERO, Duration::from_millis(1_500)),
+            order: TaskOrder::Sequential,
+            tags: Vec::new(),
+            tasks: tasks.iter().map(task).collect(),
+        }
+    }
+
+    fn program(classes: Vec<NativeClass>) -> ProgramUsers {
+        let outline = ProgramOutline { classes, host: Some("tcp://a.test:7".to_owned()), settings: None };
+        ProgramUsers { outline, natives: Arc::default() }
+    }
+
+    #[test]
+    fn a_program_brings_its_data_files_to_the_cluster() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("rows.csv");
+        std::fs::write(&file, "id\n1\n2\n").expect("a file");
+        let settings = Some(format!("data: {{ rows: {} }}", file.display()));
+        let outline = ProgramOutline { classes: vec![class("A", &["a"])], host: None, settings };
+        let users = ProgramUsers { outline, natives: Arc::default() };
+        let packed = users.packed("program", BundleSelection::default()).expect("the file is here");
+        folder.close().expect("removed");
+        let there = bundled(&packed.bundle, &no_large_files()).expect("the file came along");
+        assert_eq!((there.feeders[0].table.rows(), packed.scenario.feeders.len()), (2, 1));
+        assert!(users.packed("program", BundleSelection::default()).is_err(), "it is gone here");
+    }
+
+    #[test]
+    fn masters_know_what_a_program_says_without_its_code() {
+        let shop = program(vec![class("A", &["a", "b"]), class("B", &["c"])]);
+        let selection = BundleSelection { tags: vec!["b".to_owned()], ..BundleSelection::default() };
+        let packed = shop.packed("shop", selection).expect("within bounds");
+        let there = runnable::bundled(&packed.bundle, &no_large_files()).expect("understood");
+        assert_eq!(format!("{:?}", there.classes), format!("{:?}", packed.scenario.classes));
+        assert_eq!((there.classes.len(), there.host.as_deref()), (1, Some("tcp://a.test:7")));
+    }
+
+    #[test]
+    fn workers_need_the_code_of_the_classes_that_run() {
+        let shop = program(vec![class("A", &["a", "b"]), class("B", &["c"])]);
+        let of_b = BundleSelection { classes: vec!["B".to_owned()], ..BundleSelection::default() };
+        let [all, only_b] = [BundleSelection::default(), of_b].map(|selection| shop.packed("shop", selection));
+        let (all, only_b) = (all.expect("within bounds").bundle, only_b.expect("within bounds").bundle);
+        let refused = |classes, bundle: &Bundle| {
+            let prepared = program(classes).runnable(bundle, &no_large_files());
+            prepared.err().map(|error| error.to_string()).unwrap_or_default()
+        };
+        assert_eq!(refused(vec![class("B", &["c"]), class("A", &["a", "b"])], &all), "");
+        assert_eq!(refused(vec![class("B", &["c"])], &only_b), "");
+        assert!(refused(vec![class("B", &["c"])], &all).contains("no user class A, as shop has"));
+        assert!(refused(vec![class("A", &["b", "a"]), class("B", &["c"])], &all).contains("class A has other tasks"));
+        let without_code = Origin::File.runnable(&all, &no_large_files()).expect_err("there is no code");
+        assert!(without_code.to_string().contains("'shop --worker'"), "{without_code}");
+    }
+}

@@ -1,0 +1,33 @@
+//! The tables that are printed while a run lasts, on threads of their own: whoever reads them may stop, and the run must hear
+//! all the same that it is to end.
+
+use std::sync::Arc;
+use std::thread::{self, JoinHandle};
+
+use akrida_state::view::RunView;
+
+use crate::outputs;
+
+/// Prints such tables.
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    last: Option<JoinHandle<()>>,
+}
+
+impl Progress {
+    /// Prints the table of this moment, unless the last one is still to be read.
+    pub(crate) fn print(&mut self, view: Arc<RunView>) {
+        if self.last.as_ref().is_none_or(JoinHandle::is_finished) {
+            let print = move || outputs::print_progress(&view);
+            // Without a thread there is a table less.
+            self.last = thread::Builder::new().name("table".to_owned()).spawn(print).ok();
+        }
+    }
+
+    /// Waits until the last one is read, so that what is printed next comes after it.
+    pub(crate) fn finish(self) {
+        if let Some(last) = self.last {
+            let _ = last.join();
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! Makes the specification of a run from a scenario and what was asked for: the same on one machine and on the leader
+//! of a cluster.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_api::StartRun;
+use akrida_model::bundle::Bundle;
+use akrida_model::limits;
+use akrida_model::plan::classes::{ClassSequence, ClassShare};
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::threshold::Threshold;
+use akrida_model::threshold::parse::{Options, parse};
+use akrida_model::url_credentials::without_login;
+use akrida_scenario::Format;
+use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
+use akrida_scenario::model::{LoadModel, Scenario};
+use akrida_scenario::select::select;
+use akrida_scenario::threshold_names::unknown_names;
+use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
+use anyhow::{Context, anyhow, ensure};
+
+use crate::locustfile::own_options;
+use crate::locustfile::shapes::OwnFile;
+use crate::options::{RunOptions, SPAN_MAX};
+use crate::runnable::{self, ReadLarge};
+use crate::scenario_file::ScenarioText;
+
+/// What is asked of a run beside its scenario.
+#[derive(Clone, Debug)]
+pub struct Asked {
+    users: u64,
+    rate: SpawnRate,
+    run_time: Option<Duration>,
+    stop_timeout_ms: u64,
+    reset_stats: bool,
+    profile: Option<Arc<str>>,
+    thresholds: Vec<Threshold>,
+    bundle: Option<Arc<Bundle>>,
+    distribution: WorkerPolicy,
+}
+
+/// What the options ask for.
+pub fn asked_for(options: &RunOptions) -> anyhow::Result<Asked> {
+    Ok(Asked {
+        users: options.users,
+        rate: SpawnRate::per_second(options.spawn_rate_per_s).context("--spawn-rate is out of range")?,
+        run_time: options.run_time,
+        stop_timeout_ms: options.stop_timeout.as_millis() as u64,
+        reset_stats: options.reset_stats,
+        profile: options.profile.as_deref().map(Arc::from),
+        thresholds: options.thresholds.clone(),
+        bundle: None,
+        distribution: WorkerPolicy::default(),
+    })
+}
+
+/// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
+pub fn of(scenario: &Scenario, asked: &Asked) -> anyhow::Result<RunSpec> {
+    let thresholds = [&scenario.thresholds[..], &asked.thresholds[..]].concat();
+    ensure!(thresholds.len() <= limits::THRESHOLDS_MAX, "a run has at most {} thresholds", limits::THRESHOLDS_MAX);
+    let shares = shares(scenario);
+    let users = ClassSequence::new(&shares).users_max().map_or(asked.users, |most| most.min(asked.users));
+    let run_time = [asked.run_time, scenario.load.length()].into_iter().flatten().min();
+    Ok(RunSpec {
+        plan: scenario.load.plan(users, asked.rate, asked.run_time),
+        run_time_ms: run_time.map(|run_time| run_time.as_millis() as u64),
+        scenario: Arc::clone(&scenario.name),
+        host: one_host(scenario),
+        profile: asked.profile.clone(),
+        classes: scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect(),
+        shares,
+        stop_timeout_ms: asked.stop_timeout_ms,
+        reset_when_spawned: asked.reset_stats,
+        warm_up_ms: scenario.load.warm_up.as_millis() as u64,
+        thresholds,
+        bundle: asked.bundle.clone(),
+        distribution: WorkerPolicy {
+            unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, &scenario.load.model)).collect(),
+            ..asked.distribution.clone()
+        },
+        validity: scenario.validity,
+    })
+}
+
+/// What of the options has no effect on a run of this scenario, or not the one that may be expected.
+/// `heeds_load` tells whether a scenario that says its load itself makes it of the load that is asked for.
+pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> Vec<String> {
+    let mut warnings = scenario.remarks.clone();
+    let most = ClassSequence::new(&shares(scenario)).users_max();
+    if let Some(most) = most.filter(|most| *most < options.users) {
+        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", options.users));
+    }
+    if scenario.load.model != LoadModel::CommandLine && !heeds_load && !options.load_flags.is_empty() {
+        let flags = options.load_flags.join(" and ");
+        warnings.push(format!("no effect of {flags}: the scenario says itself how much load it makes"));
+    }
+    if scenario.load.model == LoadModel::CommandLine {
+        let users = most.map_or(options.users, |most| most.min(options.users));
+        warnings.extend(too_slow_start(users, options.spawn_rate_per_s, options.run_time));
+    }
+    let thresholds = [&scenario.thresholds[..], &options.thresholds[..]].concat();
+    warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
+    warnings
+}
+
+/// Says that a run ends before all of its users have started. Other tools start them all at once unless told otherwise.
+fn too_slow_start(users: u64, rate_per_s: f64, run_time: Option<Duration>) -> Option<String> {
+    let last_moment_us = u64::try_from(run_time?.as_micros()).unwrap_or(u64::MAX).saturating_sub(1);
+    let started = SpawnRate::per_second(rate_per_s)?.steps_by(last_moment_us);
+    (started < users).then(|| {
+        format!("only {started} of {users} users will start before the run ends: --spawn-rate is {rate_per_s} a second")
+    })
+}
+
+/// What becomes of a user class that has no tasks.
+pub(crate) fn of_idle_class(class: &str) -> String {
+    format!("the user class {class} has no tasks, or none with these tags: it gets no users")
+}
+
+impl Asked {
+    /// The same on a cluster, whose workers get the scenario.
+    pub fn on_cluster(self, bundle: Arc<Bundle>, distribution: WorkerPolicy) -> Self {
+        Self { bundle: Some(bundle), distribution, ..self }
+    }
+}
+
+/// The run that a client asks for, with its scenario read from the bundle; `defaults` is how the masters are configured
+/// to use workers, and `own_file` the locustfile that this one was given.
+pub fn of_start(
+    start: &StartRun,
+    defaults: &WorkerPolicy,
+    read_large: &ReadLarge,
+    own_file: &OwnFile,
+) -> anyhow::Result<RunSpec> {
+    let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
+    let bundle = own_options::changed(bundle, &start.options)?;
+    ensure!((1..=limits::USERS_MAX).contains(&start.users), "a run has 1 to {} users", limits::USERS_MAX);
+    let run_time = start.run_time_ms.map(Duration::from_millis);
+    ensure!(
+        run_time.is_none_or(|time| !time.is_zero() && time <= SPAN_MAX),
+        "the run time is out of range; allowed: more than 0s, up to {}h",
+        SPAN_MAX.as_secs() / 3_600
+    );
+    ensure!(Duration::from_millis(start.stop_timeout_ms) <= SPAN_MAX, "the stop time-out is out of range");
+    ensure!(start.select_tags.len() <= limits::TAGS_MAX, "a run selects by at most {} tags", limits::TAGS_MAX);
+    let is_short = |text: &String| text.chars().count() <= limits::ENDPOINT_NAME_CHARS_MAX;
+    ensure!(start.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
+    let thresholds = start.thresholds.iter().map(|text| threshold(text)).collect::<anyhow::Result<Vec<_>>>()?;
+    let bundle = own_file.shaped(bundle, start)?;
+    let distribution = WorkerPolicy {
+        strategy: start.strategy.map_or(defaults.strategy, Into::into),
+        on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
+        select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
+        unique_rows: Vec::new(),
+    };
+    let asked = Asked {
+        users: start.users,
+        rate: SpawnRate::per_second(start.spawn_rate_per_s).with_context(SpawnRate::out_of_range)?,
+        run_time,
+        stop_timeout_ms: start.stop_timeout_ms,
+        reset_stats: start.reset_stats,
+        profile: start.profile.as_deref().map(Arc::from),
+        thresholds,
+        bundle: Some(Arc::clone(&bundle)),
+        distribution,
+    };
+    of(&*runnable::bundled(&bundle, read_large)?, &asked)
+}
+
+/// A threshold that a client asks for.
+fn threshold(text: &str) -> anyhow::Result<Threshold> {
+    parse(text, Options::default()).map_err(|error| anyhow!("thresholds: {text:?}: {error}"))
+}
+
+/// The scenario that the text of a bundle is, as it was selected.
+pub fn bundled(bundle: &Bundle, format: Format, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+    ensure!(bundle.text.len() <= limits::SCENARIO_BYTES_MAX, "the scenario is too large");
+    let text = ScenarioText { name: bundle.name.to_string(), format, text: bundle.text.to_string() };
+    let scenario = text.understood(&|name| file_in(bundle, name, read_large))?;
+    selected(bundle, &scenario)
+}
+
+/// The content of a data file that came with a scenario.
+pub(crate) fn file_in(bundle: &Bundle, name: &str, read_large: &ReadLarge) -> io::Result<Vec<u8>> {
+    match (bundle.files.get(name), bundle.large_files.get(name)) {
+        (Some(content), _) => Ok(content.0.to_vec()),
+        (None, Some(file)) => read_large(file),
+        (None, None) => Err(io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario")),
+    }
+}
+
+/// What a bundle selects of its scenario.
+pub fn selected(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Scenario>> {
+    let wanted = &bundle.selection;
+    if let Some(host) = &wanted.host {
+        let scheme = url::Url::parse(host).map(|url| url.scheme().to_owned()).unwrap_or_default();
+        ensure!(["http", "https"].contains(&scheme.as_str()), "the host {host:?} is no base URL of HTTP");
+    }
+    let selected = select(scenario, wanted).map_err(|error| anyhow!("{}: {error}", bundle.name))?;
+    Ok(Arc::new(selected.scenario))
+}
+
+fn shares(scenario: &Scenario) -> Vec<ClassShare> {
+    let share = |class: &akrida_scenario::model::UserClass| ClassShare {
+        fixed_count: class.fixed_count,
+        weight_milli: class.weight_milli,
+    };
+    scenario.classes.iter().map(share).collect()
+}
+
+fn unique_rows(feeder: &Feeder, model: &LoadModel) -> Option<UniqueFeeder> {
+    // A row for the whole life of a user is drawn as soon as it is leased. An open model waits for no other worker: the
+    // arrivals of one without rows would be dropped meanwhile.
+    let is_drawn_late = feeder.per == Per::Iteration && !matches!(model, LoadModel::Arrivals(_));
+    match feeder.pick {
+        Pick::Unique(exhausted) => Some(UniqueFeeder {
+            rows: feeder.table.rows(),
+            recycles: exhausted == OnExhausted::Recycle,
+            ends_with_last_row: exhausted == OnExhausted::StopRun && is_drawn_late,
+        }),
+        Pick::Random | Pick::RoundRobin => None,
+    }
+}
+
+/// The host that all classes load, if it is one, as people may see it.
+pub fn one_host(scenario: &Scenario) -> Option<Arc<str>> {
+    let mut hosts = scenario.classes.iter().map(|class| class.host.as_ref().or(scenario.host.as_ref()));
+    let first = hosts.next()??;
+    hosts.all(|host| host == Some(first)).then(|| without_login(first).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whether a run with this load goes on until the last row that was leased is drawn.
+    fn ends_with_last_row(load: &str) -> bool {
+        let text = format!(
+            "host: http://a\nload: {load}\ndata: {{ ids: {{ file: ids.csv, pick: unique, on_exhausted: stop_run }} }}\n\
+             users: {{ A: {{ tasks: {{ t: \"/{{{{ ids.id }}}}\" }} }} }}\n"
+        );
+        let text = ScenarioText { name: "ids.yml".to_owned(), format: Format::Yaml, text };
+        let scenario = text.understood(&|_| Ok(b"id\n1\n2\n".to_vec())).unwrap();
+        let asked = Asked {
+            users: 1,
+            rate: SpawnRate::ONE_PER_SECOND,
+            run_time: None,
+            stop_timeout_ms: 0,
+            reset_stats: false,
+            profile: None,
+            thresholds: Vec::new(),
+            bundle: None,
+            distribution: WorkerPolicy::default(),
+        };
+        let spec = of(&scenario, &asked).unwrap();
+        let [Some(feeder)] = &spec.distribution.unique_rows[..] else { panic!("one feeder") };
+        feeder.ends_with_last_row
+    }
+
+    #[test]
+    fn a_run_that_ends_before_all_users_have_started_is_told() {
+        let said = |users, rate, seconds| too_slow_start(users, rate, Some(Duration::from_secs(seconds)));
+        let expected = "only 30 of 100 users will start before the run ends: --spawn-rate is 1 a second";
+        assert_eq!(said(100, 1.0, 30).as_deref(), Some(expected));
+        assert_eq!(said(100, 10.0, 10), None, "the last one starts a tenth of a second before the end");
+        assert_eq!(too_slow_start(100, 1.0, None), None);
+    }
+
+    #[test]
+    fn no_arrivals_are_dropped_to_wait_for_the_last_rows_of_others() {
+        assert!(ends_with_last_row("{ users: [ { users: 5 } ] }"));
+        assert!(!ends_with_last_row("{ arrival_rate: 10/s }"));
+    }
+}

@@ -1,0 +1,152 @@
+//! Request bodies: `json`, `form`, `multipart` or `body`.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::FileContent;
+use akrida_model::document::node::NodeValue;
+use akrida_model::document::problem::shown;
+use akrida_model::limits::SENT_FILE_BYTES_MAX;
+
+use super::Decoder;
+use super::cursor::{Cursor, Object};
+use super::keys::{BODY_FILE, PART};
+use crate::model::{Body, Part, PartContent, ValueTemplate};
+use crate::template::Template;
+
+const KINDS: &[&str] = &["json", "form", "multipart", "body"];
+
+impl<'n> Decoder<'n> {
+    /// The body of a request step.
+    pub(super) fn request_body(&mut self, step: &Object<'n>) -> Option<Body> {
+        let given = step.given(KINDS);
+        if given.len() > 1 {
+            let names: Vec<String> = given.iter().map(|(kind, _)| format!("`{kind}`")).collect();
+            self.problem(&given[1].1, format!("a request has one body, found {}", names.join(" and ")));
+            return None;
+        }
+        let Some((kind, cursor)) = given.first() else { return Some(Body::None) };
+        match *kind {
+            "json" => self.json_body(cursor).map(Body::Json),
+            "form" => self.fields(cursor, "an object of form fields").map(Body::Form),
+            "multipart" => self.multipart(cursor).map(Body::Multipart),
+            _ => self.raw_body(cursor),
+        }
+    }
+
+    /// A JSON value. Nobody means to send an object as a text, with all its quotes escaped.
+    fn json_body(&mut self, cursor: &Cursor<'n>) -> Option<ValueTemplate> {
+        if let NodeValue::Text(text) = &cursor.node.value
+            && holds_json(text)
+        {
+            let message = "this is a text that holds JSON, and would be sent as one: write the JSON itself, without \
+                           quotes or `|` around it, or send the text as `body`";
+            self.problem(cursor, message);
+            return None;
+        }
+        self.value(cursor)
+    }
+
+    fn raw_body(&mut self, cursor: &Cursor<'n>) -> Option<Body> {
+        match &cursor.node.value {
+            NodeValue::Map(entries) if entries.iter().any(|entry| entry.key == "file") => {
+                let file = self.object(cursor, &BODY_FILE)?.get("file")?;
+                self.sent_file(&file).map(|(_, content)| Body::File(content))
+            }
+            _ => self.template(cursor, "a text or `{ file: NAME }`").map(Body::Raw),
+        }
+    }
+
+    /// The name of a file that a request sends, and its content.
+    fn sent_file(&mut self, cursor: &Cursor<'n>) -> Option<(&'n str, FileContent)> {
+        let file = self.text(cursor, "the name of a file")?;
+        if let Some(known) = self.sent_files.get(file) {
+            return known.clone().map(|content| (file, content));
+        }
+        let content = match (self.read_file)(file) {
+            Ok(bytes) if bytes.len() <= SENT_FILE_BYTES_MAX => Some(FileContent(bytes.into())),
+            Ok(bytes) => {
+                let name = shown(file);
+                let message = format!("{name:?} has {} bytes, at most {SENT_FILE_BYTES_MAX} can be sent", bytes.len());
+                self.problem(cursor, message);
+                None
+            }
+            Err(reason) => {
+                self.problem(cursor, format!("cannot read {:?}: {reason}", shown(file)));
+                None
+            }
+        };
+        self.sent_files.insert(file, content.clone());
+        content.map(|content| (file, content))
+    }
+
+    fn multipart(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Part>> {
+        let entries = self.entries(cursor, "an object of parts")?;
+        let parts = self.all(entries, |decoder, entry| {
+            let part_at = cursor.entry(entry);
+            let name: Arc<str> = entry.key.as_str().into();
+            let items = part_at.items().unwrap_or_else(|| vec![part_at.clone()]);
+            decoder.all(items, |decoder, item| decoder.part(&item, &name))
+        })?;
+        Some(parts.into_iter().flatten().collect())
+    }
+
+    fn part(&mut self, cursor: &Cursor<'n>, name: &Arc<str>) -> Option<Part> {
+        let name = name.clone();
+        if !matches!(cursor.node.value, NodeValue::Map(_)) {
+            let content = self.template(cursor, "a text or an object with `content` or `file`")?;
+            return Some(Part { name, file_name: None, content_type: None, content: PartContent::Text(content) });
+        }
+        let object = self.object(cursor, &PART)?;
+        let (content, own_name) = match (object.get("content"), object.get("file")) {
+            (Some(text), None) => (self.template(&text, "a text").map(PartContent::Text), None),
+            (None, Some(file)) => match self.sent_file(&file) {
+                Some((name, content)) => (Some(PartContent::File(content)), Some(base_name(name))),
+                None => (None, None),
+            },
+            _ => {
+                self.problem(cursor, "expected one of the keys `content` and `file`");
+                return None;
+            }
+        };
+        let file_name = self.optional(&object, "file_name", |decoder, at| decoder.template(at, "a file name"));
+        let content_type = self.optional(&object, "content_type", Self::content_type);
+        let mut part = Part { name, file_name: file_name?, content_type: content_type?, content: content? };
+        if let Some(own_name) = own_name {
+            part.file_name.get_or_insert_with(|| Template::Literal(own_name.into()));
+            part.content_type.get_or_insert_with(|| "application/octet-stream".into());
+        }
+        Some(part)
+    }
+
+    fn content_type(&mut self, cursor: &Cursor<'n>) -> Option<Arc<str>> {
+        let text = self.text(cursor, "a media type such as `text/plain`")?;
+        if text.contains('/') && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+            return Some(text.into());
+        }
+        self.wrong_kind(cursor, "a media type such as `text/plain`");
+        None
+    }
+}
+
+/// Whether a text seems to be an object or a list in JSON, be it with templates.
+fn holds_json(text: &str) -> bool {
+    let between = |opening: char, closing: char| {
+        let inside = text.trim().strip_prefix(opening)?.strip_suffix(closing)?;
+        Some(inside.trim_start())
+    };
+    between('{', '}').is_some_and(|inside: &str| inside.starts_with('"'))
+        || between('[', ']').is_some_and(begins_with_item)
+}
+
+/// Whether what follows an opening bracket is the first item of a list, and not a tag as in `[{{ level }}] text [end]`.
+fn begins_with_item(inside: &str) -> bool {
+    match inside.strip_prefix("{{").and_then(|template| template.split_once("}}")) {
+        Some((_, rest)) => rest.trim().is_empty() || rest.trim_start().starts_with(','),
+        None => inside.starts_with(['{', '[', '"']),
+    }
+}
+
+/// The name of a file without its folders.
+fn base_name(file: &str) -> &str {
+    file.rsplit(['/', '\\']).next().unwrap_or(file)
+}

@@ -1,0 +1,151 @@
+//! Extractions: variables taken from a response.
+
+use std::sync::Arc;
+
+use akrida_model::document::problem::cut_text;
+use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
+use regex::bytes::Regex as BytesRegex;
+use scraper::Selector;
+use serde_json::Value;
+
+use crate::body::ParsedBody;
+use crate::json_query::JsonQuery;
+use crate::response::ResponseView;
+
+/// One extraction from a response.
+#[derive(Clone, Debug)]
+pub struct Extract {
+    /// The variable that is set.
+    pub variable: Arc<str>,
+    /// Where its value is found.
+    pub from: ExtractFrom,
+    /// The value when nothing is found; without one, finding nothing fails the sample.
+    pub default: Option<Value>,
+}
+
+/// Where an extraction looks.
+#[derive(Clone, Debug)]
+pub enum ExtractFrom {
+    /// A JSONPath in the body; the value keeps its type, several values become a list.
+    Json(JsonQuery),
+    /// A group of the first match of a pattern in the body.
+    Regex {
+        /// The pattern.
+        pattern: BytesRegex,
+        /// The group, 0 for the whole match.
+        group: usize,
+    },
+    /// The first element of the HTML that a CSS selector finds.
+    Css {
+        /// The selector as it was written.
+        source: Arc<str>,
+        /// The compiled selector.
+        selector: Selector,
+        /// The attribute to take; the trimmed text of the element when there is none.
+        attribute: Option<Arc<str>>,
+    },
+    /// The first header of this name.
+    Header(Arc<str>),
+    /// A group of the first match of a pattern in it.
+    HeaderPart {
+        /// The name of the header.
+        name: Arc<str>,
+        /// The pattern.
+        pattern: BytesRegex,
+        /// The group, 0 for the whole match.
+        group: usize,
+    },
+    /// A cookie that this response sets.
+    Cookie(Arc<str>),
+    /// The status code, a number.
+    Status,
+}
+
+impl Extract {
+    /// Takes the value from a response and its body.
+    ///
+    /// # Errors
+    /// Why there is no value, in at most [`ERROR_TEXT_CHARS_MAX`] characters. With a default there is always one.
+    pub fn apply(&self, response: &ResponseView<'_>, body: &ParsedBody<'_>) -> Result<Value, String> {
+        let found = match &self.from {
+            ExtractFrom::Json(query) => from_json(query, body),
+            ExtractFrom::Regex { pattern, group } => from_regex(pattern, *group, body),
+            ExtractFrom::Css { source, selector, attribute } => from_css(source, selector, attribute.as_deref(), body),
+            ExtractFrom::Header(name) => header(response, name).map(Value::from),
+            ExtractFrom::HeaderPart { name, pattern, group } => header(response, name).and_then(|value| {
+                group_of(pattern, *group, value.as_bytes(), || {
+                    format!("{:?} does not match header {name}", pattern.as_str())
+                })
+            }),
+            ExtractFrom::Cookie(name) => response
+                .headers
+                .set_cookie(name)
+                .map(Value::from)
+                .ok_or_else(|| format!("response sets no cookie {name}")),
+            ExtractFrom::Status => Ok(Value::from(response.status)),
+        };
+        match (found, &self.default) {
+            (Ok(value), _) => Ok(value),
+            (Err(_), Some(default)) => Ok(default.clone()),
+            (Err(reason), None) => {
+                Err(cut_text(&format!("cannot extract {}: {reason}", self.variable), ERROR_TEXT_CHARS_MAX))
+            }
+        }
+    }
+}
+
+fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<&'r str, String> {
+    response.headers.header(name).ok_or_else(|| format!("header {name} is missing"))
+}
+
+fn from_json(query: &JsonQuery, body: &ParsedBody<'_>) -> Result<Value, String> {
+    body.find(query)?.ok_or_else(|| format!("{} found nothing", query.source()))
+}
+
+fn from_regex(pattern: &BytesRegex, group: usize, body: &ParsedBody<'_>) -> Result<Value, String> {
+    group_of(pattern, group, body.text_bytes(), || {
+        format!("{:?} does not match the body{}", pattern.as_str(), body.unseen_note())
+    })
+}
+
+fn group_of(
+    pattern: &BytesRegex,
+    group: usize,
+    text: &[u8],
+    no_match: impl FnOnce() -> String,
+) -> Result<Value, String> {
+    let captures = pattern.captures(text).ok_or_else(no_match)?;
+    let matched = captures.get(group).ok_or_else(|| format!("group {group} of {:?} took no part", pattern.as_str()))?;
+    std::str::from_utf8(matched.as_bytes())
+        .map(Value::from)
+        .map_err(|_| format!("what {:?} matches is not UTF-8", pattern.as_str()))
+}
+
+fn from_css(
+    source: &str,
+    selector: &Selector,
+    attribute: Option<&str>,
+    body: &ParsedBody<'_>,
+) -> Result<Value, String> {
+    let element = body
+        .html()?
+        .select(selector)
+        .next()
+        .ok_or_else(|| format!("{source:?} finds no element{}", body.unseen_note()))?;
+    match attribute {
+        None => Ok(Value::from(element.text().collect::<String>().trim())),
+        Some(name) => {
+            element.attr(name).map(Value::from).ok_or_else(|| format!("element {source:?} has no attribute {name}"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    /// The scenario is shared by the arbiters of a process.
+    #[test]
+    fn a_scenario_can_be_shared_between_threads() {
+        fn shared<T: Send + Sync>() {}
+        shared::<crate::model::Scenario>();
+    }
+}

@@ -1,0 +1,56 @@
+//! The kind of load of a seed. Most seeds have closed plans; some have arrivals, and in some users draw rows that are
+//! theirs alone.
+
+use akrida_model::plan::Plan;
+use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_state::command::{RunSpec, UniqueFeeder};
+use fastrand::Rng;
+
+/// Makes the numbers that decide the kind others than those that decide the rest of a seed.
+const SALT: u64 = 0x6172_7269_7661_6c73;
+
+/// What all runs of a seed are like.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LoadKind {
+    /// What becomes of arrivals for which no user is free; `None` in the closed model.
+    late: Option<LatePolicy>,
+    /// Rows of a `unique` feeder, if there is one.
+    rows: Option<u64>,
+}
+
+impl LoadKind {
+    /// The kind of a seed. It has random numbers of its own, so that nothing else in a seed depends on whether there
+    /// are kinds.
+    pub(crate) fn of(seed: u64) -> Self {
+        let mut random = Rng::with_seed(seed ^ SALT);
+        let late = if random.bool() { LatePolicy::Queue } else { LatePolicy::Drop };
+        let late = (random.u32(..5) == 0).then_some(late);
+        let rows = (random.u32(..4) == 0).then(|| random.u64(300..5_000));
+        Self { late, rows }
+    }
+
+    /// Whether users draw rows.
+    pub(crate) fn has_rows(self) -> bool {
+        self.rows.is_some()
+    }
+
+    /// Makes a run with a closed plan one of this kind.
+    pub(crate) fn shape(self, mut spec: RunSpec) -> RunSpec {
+        if let Some(late) = self.late {
+            spec.plan = opened(&spec.plan, late);
+            // Without a number of users that is reached there is nothing to begin afresh at.
+            spec.reset_when_spawned = false;
+        }
+        let feeder = |rows| Some(UniqueFeeder { rows, recycles: false, ends_with_last_row: false });
+        spec.distribution.unique_rows = self.rows.map(feeder).into_iter().collect();
+        spec
+    }
+}
+
+/// As many arrivals a second as users were to start, for as many users as there were to be.
+fn opened(plan: &Plan, late: LatePolicy) -> Plan {
+    let rate = ArrivalRate::from(plan.rate_at(0));
+    let steady = RateStage { from: rate, to: rate, length_us: None };
+    let arrivals = ArrivalPlan::new(vec![steady], Distribution::Uniform, plan.users_max().max(1), late);
+    Plan::open(arrivals.expect("a steady rate needs no end"), plan.ends_at_us())
+}

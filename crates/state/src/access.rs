@@ -1,0 +1,251 @@
+//! Sessions, API tokens, and the key with which masters prove themselves to each other.
+//!
+//! Of a secret that somebody else keeps, only a hash is here. People and their passwords are in the configuration of the
+//! masters.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_model::limits;
+use serde::{Deserialize, Serialize};
+
+use crate::ClusterState;
+use crate::audit::Author;
+use crate::command::Refusal;
+
+/// What somebody may do. The greater may do all that the lesser may.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Look on.
+    Viewer,
+    /// Start, change and stop runs, and change the cluster.
+    Operator,
+}
+
+/// SHA-256 of a random secret that whoever signed in keeps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SecretHash(pub [u8; 32]);
+
+/// What masters prove to each other with that a word about a client is theirs. Whoever has the replicated state has it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RelayKey(pub [u8; 32]);
+
+impl std::fmt::Debug for RelayKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("***")
+    }
+}
+
+/// Somebody who is signed in with a browser.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Session {
+    /// Who.
+    pub user: Arc<str>,
+    /// Where from.
+    pub from: Arc<str>,
+    /// Since when, in milliseconds since the Unix epoch.
+    pub since_ms: u64,
+    /// When it was last used, to some minutes.
+    pub used_ms: u64,
+}
+
+/// What a program signs in with.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiToken {
+    /// What it may do.
+    pub role: Role,
+    /// SHA-256 of the token.
+    pub hash: SecretHash,
+    /// Who made it.
+    pub made_by: Arc<str>,
+    /// When, in milliseconds since the Unix epoch.
+    pub made_ms: u64,
+    /// From when on it is worth nothing; never if `None`.
+    pub expires_ms: Option<u64>,
+}
+
+/// Everything about who may do what that is not in the configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Access {
+    relay_key: Option<RelayKey>,
+    sessions: BTreeMap<SecretHash, Session>,
+    tokens: BTreeMap<Arc<str>, ApiToken>,
+}
+
+/// A change of it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AccessChange {
+    /// Gives masters something to prove themselves with, unless they have it.
+    SetRelayKey(RelayKey),
+    /// Somebody has signed in.
+    OpenSession {
+        /// What the session is known by.
+        hash: SecretHash,
+    },
+    /// A session is used.
+    UseSession {
+        /// Which.
+        hash: SecretHash,
+    },
+    /// Somebody signs out.
+    CloseSession {
+        /// Which session.
+        hash: SecretHash,
+    },
+    /// Ends all sessions of somebody.
+    CloseSessionsOf {
+        /// Who.
+        user: Arc<str>,
+    },
+    /// Makes an API token.
+    MakeToken {
+        /// Its name; no other has it.
+        name: Arc<str>,
+        /// What it may do.
+        role: Role,
+        /// SHA-256 of it.
+        hash: SecretHash,
+        /// After how long it is worth nothing; never if `None`.
+        lives_ms: Option<u64>,
+    },
+    /// Ends an API token.
+    RevokeToken {
+        /// Its name.
+        name: Arc<str>,
+    },
+    /// Ends what has expired. Nothing else does, so that a clock that is wrong for a moment ends nothing by the way.
+    Expire,
+    /// Somebody was not let in.
+    Refuse,
+}
+
+impl Access {
+    /// What masters prove themselves with; `None` until the first leader has drawn it.
+    #[must_use]
+    pub fn relay_key(&self) -> Option<&RelayKey> {
+        self.relay_key.as_ref()
+    }
+
+    /// The session that is known by this, also if its time is over.
+    #[must_use]
+    pub fn session(&self, hash: &SecretHash) -> Option<&Session> {
+        self.sessions.get(hash)
+    }
+
+    /// Everybody who is signed in.
+    pub fn sessions(&self) -> impl Iterator<Item = &Session> {
+        self.sessions.values()
+    }
+
+    /// The API token with this hash, also if its time is over, and its name.
+    #[must_use]
+    pub fn token(&self, hash: &SecretHash) -> Option<(&Arc<str>, &ApiToken)> {
+        self.tokens.iter().find(|(_, token)| token.hash == *hash)
+    }
+
+    /// All API tokens by name.
+    #[must_use]
+    pub fn tokens(&self) -> &BTreeMap<Arc<str>, ApiToken> {
+        &self.tokens
+    }
+
+    /// Whether something would go if time came to this.
+    #[must_use]
+    pub fn has_expired_at(&self, time_ms: u64) -> bool {
+        self.sessions.values().any(|session| session.is_over(time_ms))
+            || self.tokens.values().any(|token| token.is_over(time_ms))
+    }
+
+    fn expire(&mut self, time_ms: u64) {
+        self.sessions.retain(|_, session| !session.is_over(time_ms));
+        self.tokens.retain(|_, token| !token.is_over(time_ms));
+    }
+
+    fn change(&mut self, change: &AccessChange, author: &Author, time_ms: u64) -> Result<(), Refusal> {
+        match change {
+            AccessChange::SetRelayKey(key) => {
+                self.relay_key.get_or_insert_with(|| key.clone());
+            }
+            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms),
+            AccessChange::UseSession { hash } => {
+                // One whose time is over stays until `Expire`, and must not begin anew until then.
+                if let Some(session) = self.sessions.get_mut(hash).filter(|session| !session.is_over(time_ms)) {
+                    session.used_ms = time_ms;
+                }
+            }
+            AccessChange::CloseSession { hash } => {
+                self.sessions.remove(hash);
+            }
+            AccessChange::CloseSessionsOf { user } => self.sessions.retain(|_, session| session.user != *user),
+            AccessChange::MakeToken { name, role, hash, lives_ms } => {
+                if self.tokens.contains_key(name) {
+                    return Err(Refusal::TokenExists);
+                }
+                if self.tokens.len() >= limits::API_TOKENS_MAX {
+                    return Err(Refusal::TooManyTokens);
+                }
+                let expires_ms = lives_ms.map(|lives_ms| time_ms.saturating_add(lives_ms));
+                let made_by = Arc::clone(&author.who);
+                let token = ApiToken { role: *role, hash: *hash, made_by, made_ms: time_ms, expires_ms };
+                self.tokens.insert(Arc::clone(name), token);
+            }
+            AccessChange::RevokeToken { name } => {
+                self.tokens.remove(name).ok_or(Refusal::NoSuchToken)?;
+            }
+            AccessChange::Expire => self.expire(time_ms),
+            AccessChange::Refuse => return Err(Refusal::NotLetIn),
+        }
+        Ok(())
+    }
+
+    /// The session that was not used for longest makes room: nobody is kept out by sessions that were left behind, and who
+    /// opens many ends own ones first.
+    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64) {
+        let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
+        let own = self.sessions.values().filter(|session| session.user == user).count();
+        let is_full = self.sessions.len() >= limits::SESSIONS_MAX;
+        if own >= limits::SESSIONS_OF_ONE_MAX || is_full {
+            let of_them = self.sessions.iter().filter(|(_, session)| is_full || session.user == user);
+            let oldest = of_them.min_by_key(|(_, session)| session.used_ms).map(|(hash, _)| *hash);
+            oldest.and_then(|oldest| self.sessions.remove(&oldest));
+        }
+        self.sessions.insert(hash, Session { user, from, since_ms: time_ms, used_ms: time_ms });
+    }
+}
+
+impl Session {
+    /// Whether its time is over. One that was opened long after now was opened by a clock that was ahead, and would not end
+    /// otherwise.
+    #[must_use]
+    pub fn is_over(&self, time_ms: u64) -> bool {
+        let (unused, open) = (time_ms.abs_diff(self.used_ms), time_ms.abs_diff(self.since_ms));
+        unused > limits::SESSION_IDLE_MAX.as_millis() as u64 || open > limits::SESSION_AGE_MAX.as_millis() as u64
+    }
+
+    /// Whether the state should be told that it is still used.
+    #[must_use]
+    pub fn should_be_noted_at(&self, time_ms: u64) -> bool {
+        time_ms.abs_diff(self.used_ms) > limits::SESSION_NOTED_EVERY.as_millis() as u64
+    }
+}
+
+impl ApiToken {
+    /// Whether its time is over.
+    #[must_use]
+    pub fn is_over(&self, time_ms: u64) -> bool {
+        self.expires_ms.is_some_and(|end_ms| time_ms >= end_ms)
+    }
+}
+
+impl ClusterState {
+    /// Who is signed in, and which API tokens there are. It is another one whenever something has changed.
+    #[must_use]
+    pub fn access(&self) -> &Arc<Access> {
+        &self.access
+    }
+
+    pub(super) fn change_access(&mut self, change: &AccessChange, author: &Author) -> Result<(), Refusal> {
+        Arc::make_mut(&mut self.access).change(change, author, self.clock_ms)
+    }
+}

@@ -1,0 +1,123 @@
+//! The audit: the latest actions and logins, by whom, and what came of them.
+
+use std::cmp::Reverse;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use akrida_model::limits;
+use serde::{Deserialize, Serialize};
+
+use crate::access::AccessChange;
+use crate::command::{Command, Refusal};
+use crate::{ClusterState, Entry};
+
+/// Who asks for something.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Author {
+    /// The name of a person, or `token:` and that of an API token.
+    pub who: Arc<str>,
+    /// The address that the request came from.
+    pub from: Arc<str>,
+    /// What the request was, in a word or two and without secrets; "" for what masters do by themselves.
+    pub what: Arc<str>,
+}
+
+/// An action or a login.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Audited {
+    /// Its number: 1 for the first one ever.
+    pub number: u64,
+    /// When, in milliseconds since the Unix epoch by the clock of whoever led.
+    pub time_ms: u64,
+    /// Who, from where, and what.
+    pub author: Author,
+    /// What exactly, such as the run.
+    pub detail: Arc<str>,
+    /// Why it was refused; `None` if it was done.
+    pub refusal: Option<Arc<str>>,
+}
+
+/// The latest of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Audit {
+    noted: u64,
+    /// Oldest first.
+    latest: VecDeque<Audited>,
+    /// Those who were not let in, oldest first: however many they are, they push out nothing else.
+    not_let_in: VecDeque<Audited>,
+}
+
+impl Audit {
+    /// Notes an entry that somebody asked for, and why it was refused if it was.
+    pub(super) fn note(&mut self, entry: &Entry, refusal: Option<&Refusal>) {
+        let Some(author) = author_of(entry) else { return };
+        self.noted += 1;
+        let (kept, most) = match refusal {
+            Some(Refusal::NotLetIn) => (&mut self.not_let_in, limits::AUDIT_NOT_LET_IN_MAX),
+            _ => (&mut self.latest, limits::AUDIT_KEPT_MAX),
+        };
+        if kept.len() >= most {
+            kept.pop_front();
+        }
+        kept.push_back(Audited {
+            number: self.noted,
+            time_ms: entry.time_ms,
+            author: author.clone(),
+            detail: detail_of(&entry.command).into(),
+            refusal: refusal.map(|refusal| refusal.to_string().into()),
+        });
+    }
+
+    /// How many there have ever been.
+    #[must_use]
+    pub fn noted(&self) -> u64 {
+        self.noted
+    }
+
+    /// What was done after the action of this number, oldest first. Who was not let in has done nothing.
+    pub fn actions_after(&self, number: u64) -> impl Iterator<Item = &Audited> {
+        self.latest.range(self.latest.partition_point(|audited| audited.number <= number)..)
+    }
+
+    /// The newest first.
+    #[must_use]
+    pub fn newest(&self) -> Vec<&Audited> {
+        let mut all: Vec<_> = self.latest.iter().chain(&self.not_let_in).collect();
+        all.sort_unstable_by_key(|audited| Reverse(audited.number));
+        all
+    }
+}
+
+impl ClusterState {
+    /// What was done recently, and by whom.
+    #[must_use]
+    pub fn audit(&self) -> &Audit {
+        &self.audit
+    }
+}
+
+/// Who asked for an entry; nobody for what masters do by themselves.
+fn author_of(entry: &Entry) -> Option<&Author> {
+    let author = match (&entry.request, &entry.command) {
+        (Some(request), _) => request.author.as_deref()?,
+        (None, Command::Access { author, .. }) => author,
+        (None, _) => return None,
+    };
+    Some(author).filter(|author| !author.what.is_empty())
+}
+
+/// What a command does, for people; no secret can be in it.
+fn detail_of(command: &Command) -> String {
+    match command {
+        Command::StartRun { run, spec } => format!("{run}: {}, {} users", spec.scenario, spec.plan.users_max()),
+        Command::EditRun { run, users, .. } => format!("{run}: {users} users"),
+        Command::ResetStatistics { run, .. } | Command::StopRun { run, .. } => run.to_string(),
+        Command::ReadmitWorker { worker } => worker.to_string(),
+        Command::Access { change, .. } => match change {
+            AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),
+            AccessChange::CloseSessionsOf { user } => user.to_string(),
+            _ => String::new(),
+        },
+        _ => String::new(),
+    }
+}

@@ -1,0 +1,93 @@
+//! The version of a cluster: what its masters may write to the log while they are of different builds.
+//!
+//! A command that a build does not know, or knows with another meaning, would make its state another one than that of the
+//! others. So a release that adds one raises [`NEWEST`] and names it in [`Command::since`]; a leader writes it only where
+//! [`ClusterState::cluster_version`] has got there, and refuses it before. The leader raises that, by a command, when every
+//! master of the group has said that it knows so much. From then on an older build cannot take part any more.
+
+use crate::ClusterState;
+use crate::command::Command;
+
+/// The highest version that this build knows. What changes before the first release is part of that.
+///
+/// - 0: the first release, before any master has been heard
+/// - 1: every master has been heard; [`Command::ReadmitWorker`]
+pub const NEWEST: u32 = 1;
+
+/// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
+/// away: it may come back as it was.
+#[must_use]
+pub fn common(known: impl IntoIterator<Item = Option<u32>>) -> Option<u32> {
+    let known: Option<Vec<u32>> = known.into_iter().collect();
+    known?.into_iter().min()
+}
+
+impl Command {
+    /// The version that all masters must know before this is written.
+    #[must_use]
+    pub fn since(&self) -> u32 {
+        match self {
+            Self::RegisterWorker { .. }
+            | Self::LoseWorker { .. }
+            | Self::SetScenario { .. }
+            | Self::IntendRun { .. }
+            | Self::CancelIntended { .. }
+            | Self::StartRun { .. }
+            | Self::LaunchRun { .. }
+            | Self::ExcludeWorker { .. }
+            | Self::Rebalance { .. }
+            | Self::AdmitWorker { .. }
+            | Self::NoteElection { .. }
+            | Self::ReleaseSlots { .. }
+            | Self::LeaseRows { .. }
+            | Self::CloseRows { .. }
+            | Self::SetMembers(..)
+            | Self::EditRun { .. }
+            | Self::ResetStatistics { .. }
+            | Self::StopRun { .. }
+            | Self::MergeDeltas(..)
+            | Self::EndRun { .. }
+            | Self::NoteDrill { .. }
+            | Self::NoteRequest
+            | Self::ChangeMembers { .. }
+            | Self::RaiseVersion(..)
+            | Self::NoteLeader { .. }
+            | Self::DescribeRun { .. }
+            | Self::Access { .. } => 0,
+            Self::ReadmitWorker { .. } => 1,
+        }
+    }
+}
+
+impl ClusterState {
+    /// What may be used in this cluster.
+    #[must_use]
+    pub fn cluster_version(&self) -> u32 {
+        self.cluster_version
+    }
+
+    /// It is never lowered: what is in the log and in snapshots stays there.
+    pub(super) fn raise_version(&mut self, to: u32) {
+        self.cluster_version = self.cluster_version.max(to);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_oldest_build_decides_and_nobody_may_be_away() {
+        assert_eq!(common([Some(3), Some(2), Some(3)]), Some(2));
+        assert_eq!(common([Some(3), None, Some(3)]), None);
+        assert_eq!(common([]), None);
+    }
+
+    #[test]
+    fn a_version_is_never_lowered() {
+        let mut state = ClusterState::default();
+        state.raise_version(2);
+        state.raise_version(1);
+        assert_eq!(state.cluster_version(), 2);
+    }
+}

@@ -1,0 +1,262 @@
+//! The commands that change the replicated state.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::rows::ranges::RowRange;
+use serde::{Deserialize, Serialize};
+
+use crate::access::AccessChange;
+use crate::audit::Author;
+pub use crate::delta_batch::{DeltaBatch, DeltaPart};
+use crate::drill::DrillNote;
+use crate::intended::Present;
+use crate::member::Member;
+pub use crate::refusal::Refusal;
+pub use crate::run_spec::{LossPolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
+use crate::worker::{LossReason, WorkerProfile};
+
+/// One change of the state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// A worker connected.
+    RegisterWorker {
+        /// Its name.
+        worker: WorkerId,
+        /// Its current life; a new one starts with no deltas, and proves that the one before is dead.
+        incarnation: Incarnation,
+        /// What it says of itself.
+        profile: WorkerProfile,
+    },
+    /// A worker is no longer there, and none of its users is.
+    LoseWorker {
+        /// Which.
+        worker: WorkerId,
+        /// Which life of it; another one is not touched.
+        incarnation: Incarnation,
+        /// Why.
+        reason: LossReason,
+    },
+    /// Keeps a scenario for runs that bring none.
+    SetScenario {
+        /// The scenario.
+        bundle: Arc<Bundle>,
+        /// Whether it takes the place of another one.
+        replaces: bool,
+    },
+    /// Notes that masters start a run by themselves once its workers are there.
+    IntendRun {
+        /// Its id, unless the same command is carried out already.
+        run: RunId,
+        /// A hash of what is to be run.
+        command: u64,
+        /// The masters that are there.
+        present: Present,
+    },
+    /// Gives up a run that masters were to start; nothing once it was started.
+    CancelIntended {
+        /// Which run.
+        run: RunId,
+        /// Why.
+        reason: Arc<str>,
+    },
+    /// Prepares a run with the registered workers that it selects.
+    StartRun {
+        /// The new run.
+        run: RunId,
+        /// What it is.
+        spec: Box<RunSpec>,
+    },
+    /// Starts the load of a run whose participants are ready.
+    LaunchRun {
+        /// Which run.
+        run: RunId,
+    },
+    /// Leaves a worker out of a run that it cannot take part in.
+    ExcludeWorker {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Why.
+        reason: Arc<str>,
+    },
+    /// Has workers that registered since the start get ready for a run, and evens out the slots.
+    Rebalance {
+        /// Which run.
+        run: RunId,
+    },
+    /// Gives a worker that joins a run, and is ready, its share of the slots.
+    AdmitWorker {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Its life.
+        incarnation: Incarnation,
+    },
+    /// Notes that a master took the lead in mid-run, or went on after it had stood still.
+    NoteElection {
+        /// Which run.
+        run: RunId,
+        /// When, in plan time.
+        at_us: u64,
+    },
+    /// A worker has no users left in the slots that it was to give up.
+    ReleaseSlots {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Its life.
+        incarnation: Incarnation,
+        /// The distribution of the slots that it knew.
+        epoch: u64,
+    },
+    /// Leases rows of a `unique` feeder to a worker.
+    LeaseRows {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Its life.
+        incarnation: Incarnation,
+        /// Which feeder.
+        feeder: u32,
+        /// The number of the request: a repeat of the last one gets the same answer.
+        request: u64,
+        /// Rows that were used.
+        used: Vec<RowRange>,
+        /// How many more are wanted.
+        want: u64,
+    },
+    /// Takes back what a worker did not use of a `unique` feeder.
+    CloseRows {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Its life.
+        incarnation: Incarnation,
+        /// Which feeder.
+        feeder: u32,
+        /// What it did not use.
+        unused: Vec<RowRange>,
+    },
+    /// Names the masters. Who votes is decided by the group itself; this says where they are.
+    SetMembers(Vec<Member>),
+    /// Changes the load of the run from an instant of plan time on, as [`akrida_model::plan::Plan::edited`] says.
+    EditRun {
+        /// Which run.
+        run: RunId,
+        /// From when.
+        at_us: u64,
+        /// New target.
+        users: u64,
+        /// Rate to get there.
+        rate: SpawnRate,
+    },
+    /// Opens a new statistics segment at an instant of plan time.
+    ResetStatistics {
+        /// Which run.
+        run: RunId,
+        /// From when.
+        at_us: u64,
+        /// Whether the time series so far stays to be seen, as after a warm-up.
+        keep_series: bool,
+    },
+    /// Ends the plan at an instant of plan time.
+    StopRun {
+        /// Which run.
+        run: RunId,
+        /// When.
+        at_us: u64,
+        /// Why.
+        reason: StopReason,
+    },
+    /// Merges deltas of workers.
+    MergeDeltas(Box<DeltaBatch>),
+    /// Ends a run although deltas of some workers are missing.
+    EndRun {
+        /// Which run.
+        run: RunId,
+        /// Whose last deltas never came.
+        missing: Vec<WorkerId>,
+    },
+    /// Notes what a drill in mid-run has cost.
+    NoteDrill {
+        /// Which run.
+        run: RunId,
+        /// The drill.
+        drill: Box<DrillNote>,
+    },
+    /// Changes nothing: a request that is carried out outside of the state is noted by its key.
+    NoteRequest,
+    /// Names the masters, if they are still named as whoever wants that has seen them: of two that change them at the same
+    /// time, the second one has to look again.
+    ChangeMembers {
+        /// What was seen.
+        seen: Vec<Member>,
+        /// What they are to be.
+        wanted: Vec<Member>,
+    },
+    /// All masters know the commands of this [version](crate::cluster_version).
+    RaiseVersion(u32),
+    /// Notes who leads in a term.
+    NoteLeader {
+        /// Which term.
+        term: u64,
+        /// The name of the master.
+        leader: Arc<str>,
+    },
+    /// Changes what people say of a run that is kept.
+    DescribeRun {
+        /// Which run.
+        run: RunId,
+        /// What they say.
+        words: RunWords,
+    },
+    /// Changes who may do what.
+    Access {
+        /// What of it.
+        change: AccessChange,
+        /// Who asks for it.
+        author: Author,
+    },
+    /// Forgets how often a worker was lost, so that it may come back.
+    ReadmitWorker {
+        /// Which.
+        worker: WorkerId,
+    },
+}
+
+/// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
+/// one who changes the notes at the same moment do not undo each other.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunWords {
+    /// Its label, as given with `--profile`; an empty one removes it.
+    pub label: Option<Arc<str>>,
+    /// Whatever is worth knowing about it.
+    pub notes: Option<Arc<str>>,
+}
+
+/// Why a run was stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StopReason {
+    /// Its run time is over.
+    RunTime,
+    /// Somebody asked for it.
+    Requested,
+    /// A threshold that stops the run was violated.
+    Threshold,
+    /// Every row of a data feeder that stops the run was drawn.
+    DataExhausted,
+    /// A worker was lost, and the run was to fail then; or none was left.
+    WorkerLost,
+    /// No participant could prepare it.
+    NoWorkerReady,
+    /// The code of its locustfile has ended the users of all workers.
+    Quit,
+}

@@ -1,0 +1,34 @@
+//! A batch of workers' deltas, which one entry of the log merges.
+
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::stats::run::MergedIntervals;
+use serde::{Deserialize, Serialize};
+
+/// Deltas of one or more workers, merged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeltaBatch {
+    /// The run they belong to.
+    pub run: RunId,
+    /// Which deltas.
+    pub parts: Vec<DeltaPart>,
+    /// What they hold, merged.
+    pub intervals: MergedIntervals,
+}
+
+/// Consecutive deltas of one worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeltaPart {
+    /// The worker.
+    pub worker: WorkerId,
+    /// Its life.
+    pub incarnation: Incarnation,
+    /// The first delta.
+    pub first: Seq,
+    /// The last delta.
+    pub last: Seq,
+    /// Whether the last one is the worker's last of the run.
+    pub finished: bool,
+    /// What the worker itself had counted up to the end of the last one.
+    #[serde(default)]
+    pub exchanges_so_far: u64,
+}

@@ -1,0 +1,36 @@
+//! The time that a run's figures are of.
+
+use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::stats::series::Point;
+
+use crate::run::{Run, RunPhase};
+
+impl Run {
+    /// Up to when it was measured, in plan time: rates of the whole run are over the time until then. After the end of its
+    /// plan, that is when the last request ended. Users that hang until they are cut off would otherwise make every rate
+    /// seem lower: half as high if the stop time-out is as long as the run.
+    #[must_use]
+    pub fn measured_until_us(&self) -> u64 {
+        let stats = self.stats();
+        let Some(plan_end_us) = self.plan().ends_at_us().filter(|end_us| *end_us < stats.until_us) else {
+            return stats.until_us;
+        };
+        let last = stats.series.points().map(|(_, point)| point).rfind(|point| point.requests > 0);
+        let last_us = last.map_or(0, |point| self.last_request_us(point, plan_end_us));
+        last_us.max(plan_end_us).max(stats.since_us)
+    }
+
+    /// When the last request of the last point ended. If nothing was cut off, the run was over with it. Otherwise the point
+    /// goes on for a part of a second more, and the request was probably sent just before the plan ended. So it is where
+    /// Locust has the users, which tells of no schedule: the last report of its processes takes a while.
+    fn last_request_us(&self, point: &Point, plan_end_us: u64) -> u64 {
+        let measured = &self.stats().total;
+        if self.phase() == RunPhase::Ended && measured.interrupted == 0 && measured.schedule_lag.is_some() {
+            return point.to_us;
+        }
+        let requests = measured.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
+        let latencies = requests.flat_map(|(_, measured)| [&measured.ok_latency, &measured.failed_latency]);
+        let slowest_us = latencies.filter_map(|latency| latency.max_us()).max().unwrap_or(0);
+        plan_end_us.saturating_add(slowest_us).min(point.to_us).max(point.from_us)
+    }
+}

@@ -1,0 +1,95 @@
+//! The reasons why a command changes nothing.
+
+use akrida_model::ids::{Seq, WorkerId};
+use serde::{Deserialize, Serialize};
+
+/// Why a command changed nothing.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
+pub enum Refusal {
+    /// A run is active already.
+    #[error("a run is active")]
+    RunIsActive,
+    /// The start of a run that was given up.
+    #[error("the start of this run was cancelled")]
+    RunIsCancelled,
+    /// The start of a run that was started before.
+    #[error("the run was started before")]
+    RunWasStarted,
+    /// There is no active run of that id.
+    #[error("no such active run")]
+    NoSuchRun,
+    /// No worker is registered.
+    #[error("no workers are connected")]
+    NoWorkers,
+    /// An edit of a run that is stopping.
+    #[error("the run is stopping")]
+    RunIsStopping,
+    /// The run has not begun yet.
+    #[error("the run is being prepared")]
+    RunIsPreparing,
+    /// A part of a batch does not continue its worker's last delta.
+    #[error("deltas {first:?} of worker {worker} do not follow {expected:?}")]
+    OutOfOrder {
+        /// The worker.
+        worker: WorkerId,
+        /// What came.
+        first: Seq,
+        /// What was expected.
+        expected: Seq,
+    },
+    /// The key of the request was used for another one.
+    #[error("this idempotency key was used for another request")]
+    KeyReused,
+    /// The worker is not registered in this life, or not part of the run.
+    #[error("worker {worker} is not known in this life")]
+    UnknownWorker {
+        /// The worker.
+        worker: WorkerId,
+    },
+    /// A worker was lost too often.
+    #[error("worker {worker} was lost {losses} times and is in quarantine")]
+    Quarantined {
+        /// The worker.
+        worker: WorkerId,
+        /// How often.
+        losses: u32,
+    },
+    /// The scenario has no `unique` feeder of that number.
+    #[error("no such feeder of unique rows")]
+    NoSuchFeeder,
+    /// A worker named rows that it does not hold.
+    #[error(transparent)]
+    NotLeased(#[from] akrida_model::rows::leases::NotLeased),
+    /// Somebody else has changed what is said of the masters.
+    #[error("the masters were changed by somebody else meanwhile")]
+    MembersHaveChanged,
+    /// An API token of that name exists.
+    #[error("there is an API token of this name")]
+    TokenExists,
+    /// No more API tokens are kept.
+    #[error("there are too many API tokens; revoke one first")]
+    TooManyTokens,
+    /// There is no API token of that name.
+    #[error("there is no API token of this name")]
+    NoSuchToken,
+    /// Somebody did not prove who they are.
+    #[error("not let in")]
+    NotLetIn,
+    /// Masters of an earlier version do not know the command.
+    #[error("not all masters know how to do this yet: it can be done when all are upgraded")]
+    NotKnownToAll,
+    /// No worker of that name has ever registered, or it is forgotten.
+    #[error("there is no worker {worker}")]
+    NoSuchWorker {
+        /// Its name.
+        worker: WorkerId,
+    },
+    /// Workers are connected, and none has all tags that the run selects by. Never in the log: only who leads says so.
+    #[error("no connected worker has the tags that were asked for: {tags} ({connected} connected)")]
+    NoWorkerHasTags {
+        /// The tags.
+        tags: String,
+        /// Workers that are connected.
+        connected: u64,
+    },
+}

@@ -1,0 +1,83 @@
+//! The register of the cluster's workers.
+
+use std::sync::Arc;
+
+use akrida_model::ids::{Incarnation, Seq, WorkerId};
+use akrida_model::limits;
+
+use crate::command::Refusal;
+use crate::participant::{Participant, ParticipantState};
+use crate::worker::{LossReason, Worker, WorkerProfile};
+use crate::{ClusterState, Effect};
+
+impl ClusterState {
+    /// A worker is there. A new life of it proves that the one before is dead.
+    pub(super) fn register(
+        &mut self,
+        worker: &WorkerId,
+        incarnation: Incarnation,
+        profile: &WorkerProfile,
+    ) -> Result<Vec<Effect>, Refusal> {
+        let mut effects = Vec::new();
+        let before = self.workers.get(worker).map(|known| (known.incarnation, known.is_present));
+        if let Some((earlier, true)) = before.filter(|(earlier, _)| *earlier != incarnation) {
+            effects.extend(self.lose_worker(worker, earlier, LossReason::Died)?);
+        }
+        let losses = self.workers.get(worker).map_or(0, |known| known.losses);
+        let last_seq = match before {
+            Some((earlier, true)) if earlier == incarnation => {
+                self.workers.get(worker).map_or(Seq::default(), |known| known.last_seq)
+            }
+            Some(_) | None => Seq::default(),
+        };
+        let known = Worker { incarnation, profile: profile.clone(), last_seq, is_present: true, losses };
+        self.workers.insert(worker.clone(), known);
+        self.forget_one_too_many(worker);
+        effects.push(Effect::Welcome { worker: worker.clone(), last_seq });
+        Ok(effects)
+    }
+
+    /// A worker is trusted again, however often it was lost.
+    pub(super) fn readmit(&mut self, worker: &WorkerId) -> Result<Vec<Effect>, Refusal> {
+        let known = self.workers.get_mut(worker).ok_or_else(|| Refusal::NoSuchWorker { worker: worker.clone() })?;
+        known.losses = 0;
+        Ok(Vec::new())
+    }
+
+    /// Present workers with all these tags, in the order of their names.
+    pub fn selected<'a>(&'a self, tags: &'a [Arc<str>]) -> impl Iterator<Item = (&'a WorkerId, &'a Worker)> {
+        let has_tags = |worker: &Worker| tags.iter().all(|tag| worker.profile.tags.contains(tag));
+        self.workers.iter().filter(move |(_, worker)| worker.is_present && has_tags(worker))
+    }
+
+    /// A worker that left in good order is not missing, and its name may never come back: new pods have new names. One
+    /// that was lost before is remembered.
+    pub(super) fn forget_leaver(&mut self, worker: &WorkerId) {
+        if self.workers.get(worker).is_some_and(|known| !known.is_present && known.losses == 0) {
+            self.workers.remove(worker);
+        }
+    }
+
+    /// The same for those that left the last run while it went on, which has to name them until the next one.
+    pub(super) fn forget_leavers_of_last_run(&mut self) {
+        let Some(last) = self.run.clone() else { return };
+        let has_left = |known: &&Participant| known.state == ParticipantState::Lost(LossReason::Goodbye);
+        last.participants.iter().filter(has_left).for_each(|known| self.forget_leaver(&known.worker));
+    }
+
+    fn forget_one_too_many(&mut self, but_not: &WorkerId) {
+        if self.workers.len() <= limits::WORKERS_MAX {
+            return;
+        }
+        let needed = |id: &WorkerId| {
+            let run = self.run.as_ref();
+            run.is_some_and(|run| run.participants.iter().any(|known: &Participant| known.worker == *id))
+        };
+        let gone = self.workers.iter().filter(|(id, known)| !known.is_present && *id != but_not);
+        // One that was lost often is remembered as long as possible.
+        let found = gone.min_by_key(|(id, known)| (needed(id), known.losses)).map(|(id, _)| id.clone());
+        if let Some(id) = found {
+            self.workers.remove(&id);
+        }
+    }
+}

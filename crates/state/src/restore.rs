@@ -1,0 +1,32 @@
+//! `akrida cluster restore`: prepares the state of a lost cluster to go on in a new one.
+
+use akrida_model::ids::WorkerId;
+
+use crate::ClusterState;
+use crate::member::Member;
+use crate::worker::LossReason;
+
+impl ClusterState {
+    /// What a new cluster of one master begins with: all runs are kept, and the one that went on has ended. Its workers
+    /// count as lost in it: what they have measured since is known to nobody, and they hold statistics that do not follow
+    /// what is known here.
+    pub fn begin_anew(&mut self, founder: Member) {
+        self.members = vec![founder];
+        // Terms begin anew, too.
+        self.elections.clear();
+        let present = self.workers.iter().filter(|(_, worker)| worker.is_present);
+        let present: Vec<_> = present.map(|(id, worker)| (id.clone(), worker.incarnation)).collect();
+        for (worker, incarnation) in &present {
+            // They are all there, so none of them is refused.
+            let _ = self.lose_worker(worker, *incarnation, LossReason::Silence);
+        }
+        // That they are lost is no fault of theirs.
+        self.workers.values_mut().for_each(|worker| worker.losses = 0);
+        let time_ms = self.time_ms;
+        if let Some(run) = self.unfinished_run() {
+            let missing: Vec<WorkerId> = run.live().map(|(_, participant)| participant.worker.clone()).collect();
+            // There is nobody to tell.
+            let _ = run.end(time_ms, &missing);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! The course of a run, from its launch to its end: what entries of the log change in it.
+
+use akrida_model::ids::WorkerId;
+use akrida_model::limits;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stats::run::MergedIntervals;
+use akrida_model::threshold::evaluate::ThresholdWatch;
+
+use crate::Effect;
+use crate::command::{Refusal, StopReason};
+use crate::drill::DrillNote;
+use crate::packed_size::packed_size;
+use crate::participant::{Participant, ParticipantState};
+use crate::run::{Run, RunPhase};
+use crate::slots::Slots;
+
+impl Run {
+    pub(super) fn launch(&mut self, time_ms: u64) -> Result<Vec<Effect>, Refusal> {
+        if self.phase() != RunPhase::Preparing {
+            return Err(Refusal::NoSuchRun);
+        }
+        self.launched_unix_ms = Some(time_ms);
+        self.note_idle_users();
+        Ok(vec![Effect::LaunchRun(self.live().map(|(position, _)| position).collect())])
+    }
+
+    pub(super) fn edit(&mut self, at_us: u64, users: u64, rate: SpawnRate) -> Result<Vec<Effect>, Refusal> {
+        if self.stop_reason.is_some() {
+            return Err(Refusal::RunIsStopping);
+        }
+        self.spec.plan = self.spec.plan.edited(at_us, users, rate);
+        self.edited_at_us = at_us;
+        let mut effects = vec![Effect::UpdateRun];
+        effects.extend(self.keep_within_bounds());
+        Ok(effects)
+    }
+
+    pub(super) fn reset(&mut self, at_us: u64, keep_series: bool) -> Result<Vec<Effect>, Refusal> {
+        if self.phase() == RunPhase::Preparing {
+            return Err(Refusal::RunIsPreparing);
+        }
+        let next = self.stats.segment + 1;
+        if self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us < fresh_us) {
+            // What is measured from now on is still to be forgotten.
+            self.early_segment = next;
+        }
+        self.watch = ThresholdWatch::default();
+        if keep_series {
+            self.stats.reset_totals(next, at_us)
+        } else {
+            self.stats.reset(next, at_us)
+        }
+        Ok(vec![Effect::UpdateRun])
+    }
+
+    /// Ends the plan. A run that was not launched is over then.
+    pub(super) fn stop(&mut self, at_us: u64, reason: StopReason, time_ms: u64) -> Vec<Effect> {
+        let was_preparing = self.phase() == RunPhase::Preparing;
+        self.spec.plan = self.spec.plan.ended_at(at_us);
+        self.stop_reason.get_or_insert(reason);
+        if was_preparing {
+            return self.end(time_ms, &[]);
+        }
+        let mut effects = vec![Effect::UpdateRun];
+        effects.extend(self.dismiss_joiners());
+        // There may have been nobody else.
+        effects.extend(self.end_if_nobody_is_left(time_ms));
+        effects
+    }
+
+    /// Merges intervals and judges the thresholds behind the watermark. Gives what follows if one of them stops the run.
+    pub(super) fn merge(&mut self, intervals: &MergedIntervals) -> Vec<Effect> {
+        self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
+        self.stats.merge(intervals);
+        self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
+        let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
+        self.judge(complete_s);
+        if self.phase() != RunPhase::Active || self.watch.aborting(&self.spec.thresholds).is_none() {
+            return Vec::new();
+        }
+        self.stop(self.stats.until_us, StopReason::Threshold, 0)
+    }
+
+    /// Judges the thresholds, once so many seconds of plan time are complete.
+    fn judge(&mut self, complete_s: u64) {
+        let end_s = self.spec.plan.ends_at_us().map_or(u64::MAX, |end_us| end_us / 1_000_000);
+        self.watch.advance(&self.spec.thresholds, &self.stats, complete_s, end_s);
+    }
+
+    /// When it ended, as the clock of the launch would have it: the clock may have jumped since, or be another master's.
+    /// Where it does not fit what was measured, the end of that counts.
+    fn sensible_end_ms(&self, time_ms: u64) -> u64 {
+        if !self.was_launched() {
+            return time_ms.max(self.created_unix_ms);
+        }
+        let measured_ms = self.started_unix_ms().saturating_add(self.stats.until_us / 1_000);
+        let waits_ms = (limits::LOST_AFTER + limits::LAST_DELTAS_WAIT).as_millis() as u64 + self.spec.stop_timeout_ms;
+        let is_sensible = (measured_ms..=measured_ms.saturating_add(waits_ms)).contains(&time_ms);
+        if is_sensible { time_ms } else { measured_ms }
+    }
+
+    /// The last entry of a run: its result is final. What only a run that goes on needs is dropped.
+    pub(super) fn end(&mut self, time_ms: u64, missing: &[WorkerId]) -> Vec<Effect> {
+        // Nobody is waited for any more.
+        self.judge(self.stats.complete_s([]));
+        self.watch.close();
+        let mut effects = self.dismiss_joiners();
+        let left_over = |participant: &&Participant| participant.is_live();
+        let leave = |participant: &Participant| Effect::Leave { run: self.id, worker: participant.worker.clone() };
+        effects.extend(self.participants.iter().filter(left_over).map(leave));
+        self.ended_unix_ms = Some(self.sensible_end_ms(time_ms));
+        self.stop_reason.get_or_insert(StopReason::RunTime);
+        self.missing = missing.to_vec();
+        self.burnt_rows = self.burnt_rows();
+        self.rows = Vec::new();
+        self.slots = Slots::default();
+        self.spec.bundle = None;
+        effects.push(Effect::RunEnded);
+        effects
+    }
+
+    pub(super) fn note_election(&mut self, at_us: u64) -> Result<Vec<Effect>, Refusal> {
+        if self.phase() == RunPhase::Preparing {
+            return Err(Refusal::RunIsPreparing);
+        }
+        if self.elections_us.len() < limits::INCIDENTS_KEPT_MAX {
+            self.elections_us.push(at_us);
+        }
+        Ok(Vec::new())
+    }
+
+    pub(super) fn note_drill(&mut self, drill: &DrillNote) -> Vec<Effect> {
+        if self.drills.len() < limits::INCIDENTS_KEPT_MAX {
+            self.drills.push(drill.clone());
+        }
+        Vec::new()
+    }
+
+    /// Keeps of an ended run what is looked up later.
+    pub(super) fn thin(&mut self) {
+        self.stats.recent.clear();
+        self.kept_bytes = packed_size(self);
+    }
+
+    fn dismiss_joiners(&mut self) -> Vec<Effect> {
+        let (run, mut effects) = (self.id, Vec::new());
+        for participant in &mut self.participants {
+            if participant.state == ParticipantState::Joining {
+                participant.state = ParticipantState::Dismissed;
+                effects.push(Effect::Leave { run, worker: participant.worker.clone() });
+            }
+        }
+        effects
+    }
+}

@@ -1,0 +1,116 @@
+//! The specification of a run, and how it uses the workers.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::plan::Plan;
+use akrida_model::plan::classes::ClassShare;
+use akrida_model::threshold::Threshold;
+use akrida_model::validity_limits::ValidityLimits;
+use serde::{Deserialize, Serialize};
+
+/// The specification of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunSpec {
+    /// The load.
+    pub plan: Plan,
+    /// The run time that was asked for; the plan may end earlier because the run was stopped.
+    pub run_time_ms: Option<u64>,
+    /// The scenario's name.
+    pub scenario: Arc<str>,
+    /// The host, if it is one for all classes.
+    pub host: Option<Arc<str>>,
+    /// The label given with `--profile`.
+    pub profile: Option<Arc<str>>,
+    /// The user classes in the order of the scenario.
+    pub classes: Vec<Arc<str>>,
+    /// How many users each class gets, in the same order.
+    pub shares: Vec<ClassShare>,
+    /// Grace for running tasks at the end.
+    pub stop_timeout_ms: u64,
+    /// Whether the statistics start afresh once all users are spawned.
+    pub reset_when_spawned: bool,
+    /// How long after the start the statistics start afresh; 0 without a warm-up.
+    pub warm_up_ms: u64,
+    /// What the run is held to.
+    pub thresholds: Vec<Threshold>,
+    /// The scenario as workers get it; `None` when they have it.
+    pub bundle: Option<Arc<Bundle>>,
+    /// How it uses the workers.
+    pub distribution: WorkerPolicy,
+    /// How late the generator may be until the figures are doubted.
+    #[serde(default, skip_serializing_if = "ValidityLimits::are_default")]
+    pub validity: ValidityLimits,
+}
+
+impl RunSpec {
+    /// A run of one class of users, of which nothing is asked but its load.
+    #[must_use]
+    pub fn of_one_class(scenario: &str, class: &str, plan: Plan) -> Self {
+        Self {
+            plan,
+            run_time_ms: None,
+            scenario: scenario.into(),
+            host: None,
+            profile: None,
+            classes: vec![class.into()],
+            shares: vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }],
+            stop_timeout_ms: 0,
+            reset_when_spawned: false,
+            warm_up_ms: 0,
+            thresholds: Vec::new(),
+            bundle: None,
+            distribution: WorkerPolicy::default(),
+            validity: ValidityLimits::default(),
+        }
+    }
+}
+
+/// What happens to the users of a worker that is lost in mid-run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LossPolicy {
+    /// The other workers take them over.
+    #[default]
+    Replace,
+    /// The run goes on with those that are left.
+    Continue,
+    /// The run stops.
+    Fail,
+}
+
+/// How the slots of a run are dealt to its workers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Strategy {
+    /// To each as many.
+    #[default]
+    RoundRobin,
+    /// To each as many, and fewer to one that is busier than the others, at the next rebalance.
+    LeastLoaded,
+    /// By the cores that each may use.
+    Weighted,
+}
+
+/// How a run uses the workers of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkerPolicy {
+    /// How the slots are dealt.
+    pub strategy: Strategy,
+    /// What happens when a worker is lost.
+    pub on_loss: LossPolicy,
+    /// Only workers with all these tags take part; all if there are none.
+    pub select_tags: Vec<Arc<str>>,
+    /// Rows of each feeder of the scenario that is `unique`, and whether they recycle; `None` for the other feeders.
+    pub unique_rows: Vec<Option<UniqueFeeder>>,
+}
+
+/// A `unique` feeder as the leader knows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UniqueFeeder {
+    /// Its rows.
+    pub rows: u64,
+    /// Whether they are used again when all were.
+    pub recycles: bool,
+    /// Whether the run ends when the last row is drawn, which may be long after it was leased.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_with_last_row: bool,
+}

@@ -1,0 +1,63 @@
+//! The line of a run in a list.
+
+use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::threshold::result::ThresholdResult;
+
+use super::validity::Verdict;
+use super::{RunInfo, RunView, Status, build};
+use crate::run::Run;
+
+/// What of a [`RunView`] fits in a line. It is made without merging the latencies of all endpoints.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RunLine {
+    /// Which run and how it was started.
+    pub run: RunInfo,
+    /// Where it stands.
+    pub status: Status,
+    /// Users that exist.
+    pub user_count: u64,
+    /// Requests, failed ones included.
+    pub requests: u64,
+    /// Failed requests.
+    pub failures: u64,
+    /// Thresholds that were not kept.
+    pub thresholds_missed: u64,
+    /// Whether the generator spoiled the run.
+    pub validity: Verdict,
+}
+
+impl RunLine {
+    /// What there is to say of a run.
+    #[must_use]
+    pub fn of(run: &Run) -> Self {
+        let stats = run.stats();
+        let requests = stats.total.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
+        Self {
+            run: build::info(run),
+            status: build::status(run),
+            user_count: stats.users(),
+            requests: stats.total.requests(),
+            failures: requests.map(|(_, measured)| measured.failures()).fold(0, u64::saturating_add),
+            thresholds_missed: missed(&run.threshold_results()),
+            validity: build::validity(run).verdict,
+        }
+    }
+}
+
+impl From<&RunView> for RunLine {
+    fn from(view: &RunView) -> Self {
+        Self {
+            run: view.run.clone(),
+            status: view.status,
+            user_count: view.user_count,
+            requests: view.total.requests,
+            failures: view.total.failures,
+            thresholds_missed: missed(&view.thresholds),
+            validity: view.validity.verdict,
+        }
+    }
+}
+
+fn missed(thresholds: &[ThresholdResult]) -> u64 {
+    thresholds.iter().filter(|result| !result.verdict.is_kept()).count() as u64
+}

@@ -1,0 +1,82 @@
+//! A worker in the replicated state.
+
+use std::sync::Arc;
+
+use akrida_model::ids::{Incarnation, Seq};
+use serde::{Deserialize, Serialize};
+
+/// A worker that has registered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Worker {
+    /// Its current life.
+    pub incarnation: Incarnation,
+    /// What it says of itself.
+    pub profile: WorkerProfile,
+    /// The last delta of the current run that was applied.
+    pub last_seq: Seq,
+    /// Whether it is there: registered and not lost since.
+    pub is_present: bool,
+    /// How often it was lost in mid-run, other than by a goodbye, since it last ended a run in good order.
+    pub losses: u32,
+}
+
+/// What a worker says of itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkerProfile {
+    /// Its tags.
+    pub tags: Vec<Arc<str>>,
+    /// The most users that it may run; any number if `None`.
+    pub users_max: Option<u64>,
+    /// Its share of the load beside others with the strategy `weighted`, in thousandths of a core that it may use.
+    pub cpu_millis: u32,
+    /// The version of its program.
+    pub version: Arc<str>,
+    /// Whether something starts it again when its process ends. Drills kill no other worker.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_supervised: bool,
+}
+
+/// Why a worker is no longer there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LossReason {
+    /// It said goodbye.
+    Goodbye,
+    /// It was not heard of for so long that its lease has surely ended.
+    Silence,
+    /// Nobody listens at its process any more, or a new life of it has registered.
+    Died,
+}
+
+impl LossReason {
+    /// As metrics name it.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Goodbye => "goodbye",
+            Self::Silence => "silence",
+            Self::Died => "died",
+        }
+    }
+}
+
+/// The condition of a worker, for monitoring.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Vitals {
+    /// Users that exist.
+    pub users: u64,
+    /// CPU use, in thousandths of what may be used.
+    pub cpu_permille: u16,
+    /// Resident memory in bytes, with that of processes that it has started for its users.
+    pub memory_bytes: u64,
+    /// What it may use, if that is limited.
+    #[serde(default)]
+    pub memory_limit_bytes: Option<u64>,
+}
+
+impl Vitals {
+    /// Whether the worker uses more memory than it may.
+    #[must_use]
+    pub fn is_short_of_memory(&self) -> bool {
+        self.memory_limit_bytes.is_some_and(|limit| self.memory_bytes > limit)
+    }
+}

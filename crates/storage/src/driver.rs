@@ -1,0 +1,382 @@
+//! The raft thread of a master that belongs to a cluster.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{RecvTimeoutError, SyncSender};
+use std::time::{Duration, Instant};
+
+use akrida_actors::coordinator::log::{LogEvent, Told};
+use akrida_cluster::wire::refused::RefusedCallers;
+use akrida_model::ids::{ClusterId, LogIndex, RaftId};
+use akrida_model::limits;
+use akrida_replica::change::MemberChange;
+use akrida_replica::formation::{FormationMessage, answer};
+use akrida_replica::output::{Send, Write};
+use akrida_replica::screen::Refused;
+use akrida_replica::stored::NamedMember;
+use akrida_replica::ticks::TickClock;
+use akrida_replica::{Output, Replica};
+use bytes::Bytes;
+
+use crate::counters;
+use crate::handle::ReplaceRefused;
+use crate::inbox::Inbox;
+use crate::joiners::Joiners;
+use crate::peers::PeerFrame;
+use crate::status::{MemberStatus, Phase, Role};
+use crate::thread::Life;
+
+/// How long the thread waits for the disk when too much is to be written.
+const DISK_PAUSE: Duration = Duration::from_millis(1);
+
+/// Carries between the replica and the world.
+pub(super) struct Driver {
+    life: Life,
+    replica: Replica,
+    cluster: ClusterId,
+    clock: TickClock,
+    jobs: SyncSender<Write>,
+    jobs_sent: u64,
+    /// Names of masters that the group does not know, as a joiner hears them.
+    learned: BTreeMap<RaftId, Arc<str>>,
+    joiners: Joiners,
+    /// A leader that has said that this master is no member. It may be wrong if it is not the leader any more.
+    excluded_by: Option<Arc<str>>,
+    /// Why this master takes no part any more: its log lacks what it had promised to keep, so its vote could cost the others
+    /// entries.
+    forgetful: Option<String>,
+    refused: RefusedCallers,
+    started: Instant,
+    next_look: Instant,
+    is_disk_stuck: bool,
+    is_stopping: bool,
+}
+
+impl Driver {
+    pub(super) fn new(life: Life, replica: Replica, cluster: ClusterId, jobs: SyncSender<Write>) -> Self {
+        let now = Instant::now();
+        let clock = TickClock::new(life.options.tick.as_micros() as u64, life.options.election_ticks(), 0);
+        Self {
+            life,
+            replica,
+            cluster,
+            clock,
+            jobs,
+            jobs_sent: 0,
+            learned: BTreeMap::new(),
+            joiners: Joiners::default(),
+            excluded_by: None,
+            forgetful: None,
+            refused: RefusedCallers::default(),
+            started: now,
+            next_look: now,
+            is_disk_stuck: false,
+            is_stopping: false,
+        }
+    }
+
+    /// Runs until it is stopped.
+    pub(super) fn run(mut self) -> Life {
+        self.carry_out();
+        while !self.is_stopping {
+            self.life.shared.note_turn();
+            self.take_turn();
+            self.take_shared();
+            let ticks = self.clock.due(self.elapsed_us());
+            if ticks > 0 {
+                self.note_snapshots_under_way();
+            }
+            if self.forgetful.is_none() {
+                (0..ticks).for_each(|_| self.replica.tick());
+            }
+            self.note_disk();
+            self.carry_out();
+            self.look(Instant::now());
+        }
+        self.life
+    }
+
+    /// The time that the ticks go by.
+    fn elapsed_us(&self) -> u64 {
+        self.started.elapsed().as_micros() as u64
+    }
+
+    /// Takes what is in the inbox, waiting until the next tick at most. Messages come before ticks: what a leader said
+    /// while this thread stood still must count before its silence does.
+    fn take_turn(&mut self) {
+        let wait = Duration::from_micros(self.clock.next_us().saturating_sub(self.elapsed_us()));
+        let under_way = self.jobs_sent - self.life.shared.writes_done.load(Ordering::Acquire);
+        if under_way >= limits::RAFT_WRITES_MAX as u64 / 2 {
+            std::thread::sleep(DISK_PAUSE.min(wait));
+            return;
+        }
+        match self.life.inbox.recv_timeout(wait) {
+            Ok(first) => self.take(first),
+            Err(RecvTimeoutError::Timeout) => return,
+            Err(RecvTimeoutError::Disconnected) => self.is_stopping = true,
+        }
+        for _ in 1..limits::RAFT_TURN {
+            let Ok(next) = self.life.inbox.try_recv() else { return };
+            self.take(next);
+        }
+    }
+
+    fn take_shared(&mut self) {
+        let shared = self.life.shared.clone();
+        let persisted = shared.persisted.load(Ordering::Acquire);
+        self.replica.persisted(persisted);
+        self.replica.applied(LogIndex(shared.applied.load(Ordering::Acquire)));
+        if let Some((index, state)) = shared.take_snapshot() {
+            self.replica.snapshot(index, &state);
+        }
+    }
+
+    /// An answer to a snapshot is not expected before all of it has left.
+    fn note_snapshots_under_way(&mut self) {
+        for member in self.replica.awaited_answers() {
+            if self.name_of(member).is_some_and(|name| self.life.peers.is_busy(&name)) {
+                self.replica.still_sending(member);
+            }
+        }
+    }
+
+    /// Has others see how long the disk keeps this master waiting, and says once that it is too long.
+    fn note_disk(&mut self) {
+        let waits = self.life.options.tick * self.replica.waits_for_disk() as u32;
+        self.life.shared.note_disk(waits);
+        let is_stuck = waits >= limits::RAFT_DISK_PATIENCE;
+        if is_stuck && !self.is_disk_stuck {
+            let leads = self.replica.leads();
+            tracing::warn!(leads, "the disk does not answer; a master that leads gives the lead to another one");
+        }
+        self.is_disk_stuck = is_stuck;
+    }
+
+    fn take(&mut self, what: Inbox) {
+        match what {
+            Inbox::Wake => {}
+            Inbox::Peer { from, kind: PeerFrame::Raft, body } => self.hear(from, &body),
+            Inbox::Peer { from, kind: PeerFrame::Formation, body } => self.answer(from, &body),
+            Inbox::Ended(name) => self.ended(&name),
+            Inbox::Propose(proposal, record) => {
+                counters::proposed();
+                self.replica.propose(proposal, record);
+            }
+            Inbox::Read(read) => self.replica.read(read),
+            Inbox::Transfer(to) => self.replica.transfer(to),
+            Inbox::HandOver => self.replica.hand_over(),
+            Inbox::SetPriority(priority) => self.replica.set_priority(priority),
+            Inbox::Change(change, reply) => {
+                // Nobody may wait for the answer any more.
+                let _ = reply.send(self.replica.change(change));
+            }
+            Inbox::Replace(name, reply) => {
+                let _ = reply.send(self.replace(name));
+            }
+            Inbox::Stop => self.is_stopping = true,
+        }
+    }
+
+    fn ended(&mut self, name: &str) {
+        let leader = self.replica.status().leader;
+        let Some(leader) = leader.filter(|leader| self.name_of(*leader).as_deref() == Some(name)) else { return };
+        if self.replica.ended(leader) {
+            tracing::warn!(master = name, "the process of the leader has ended; another one is elected at once");
+        }
+    }
+
+    fn hear(&mut self, from: Arc<str>, body: &[u8]) {
+        if self.forgetful.is_some() {
+            return;
+        }
+        let id = match self.replica.receive(body) {
+            Ok(id) => id,
+            Err(Refused::LostEntries { commit, last }) => return self.give_up(&from, commit, last),
+            Err(refused) => return self.log_refusal(&from, &refused.to_string()),
+        };
+        counters::heard(&from);
+        self.life.shared.note_heard(&from);
+        if self.replica.leads() && !self.replica.has_member(id) {
+            // Somebody who was removed while he was away does not know it.
+            let message = answer(self.cluster, self.replica.id(), id, false);
+            self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
+        }
+        if self.replica.name_of(id).is_none() {
+            if self.learned.len() >= limits::MASTERS_MAX {
+                self.learned.clear();
+            }
+            self.learned.insert(id, from);
+        }
+    }
+
+    /// The leader has proved that this log lacks entries.
+    fn give_up(&mut self, leader: &str, commit: u64, last: u64) {
+        let text = forgetful_text(&self.life.options.name, leader, commit, last);
+        tracing::error!("{text}");
+        self.forgetful = Some(text);
+        self.next_look = Instant::now();
+    }
+
+    /// A master without data asks. A leader that tells a member of the same cluster what it tells those without data says
+    /// that it is none. Others only answer each other's questions of long ago.
+    fn answer(&mut self, from: Arc<str>, body: &[u8]) {
+        match FormationMessage::from_bytes(body) {
+            Ok(FormationMessage::Empty { id, .. }) => {
+                let is_member = self.replica.has_member(id);
+                let message = answer(self.cluster, self.replica.id(), id, is_member);
+                self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
+                if is_member {
+                    self.joiners.joined(&from);
+                } else {
+                    self.joiners.asks(from, id, Instant::now());
+                }
+            }
+            Ok(FormationMessage::Member { cluster, .. }) if cluster == self.cluster => {
+                if self.excluded_by.is_none() && self.replica.status().leader.is_none() {
+                    tracing::warn!("{}", excluded_text(&from, cluster));
+                    self.excluded_by = Some(from);
+                }
+            }
+            Ok(_) => {}
+            Err(error) => self.log_refusal(&from, &error.to_string()),
+        }
+    }
+
+    /// Says that messages of another master are refused, but not for each of them.
+    fn log_refusal(&mut self, from: &str, reason: &str) {
+        let now = self.started.elapsed();
+        if let Some(times) = self.refused.note(from, reason, now) {
+            tracing::warn!(from, times, "messages of another master are refused: {reason}");
+        }
+    }
+
+    fn replace(&mut self, name: Arc<str>) -> Result<(), ReplaceRefused> {
+        let members = self.replica.status().members;
+        // A change of leader may have left one half-way that has learned of the group since, and asks no more.
+        let is_half_way = |member: &&MemberStatus| !member.is_voter && member.name.as_ref() == Some(&name);
+        let half_way = members.iter().find(is_half_way).map(|member| member.id);
+        let waits = self.joiners.id_of(&name, Instant::now()).or(half_way);
+        let id = waits.ok_or_else(|| ReplaceRefused::NobodyWaits(name.clone()))?;
+        let is_old = |member: &NamedMember| member.name == name && member.id != id;
+        let named = members.into_iter().filter_map(|member| Some(NamedMember { id: member.id, name: member.name? }));
+        let remove = named.filter(is_old).map(|member| member.id).collect();
+        let add = vec![NamedMember { id, name: name.clone() }];
+        tracing::info!(%name, %id, "a master with an empty data folder takes the place of the one that it was");
+        Ok(self.replica.change(MemberChange { add, remove })?)
+    }
+
+    fn carry_out(&mut self) {
+        loop {
+            let due = self.replica.take();
+            if due.is_empty() {
+                return;
+            }
+            due.into_iter().for_each(|output| self.carry_out_one(output));
+        }
+    }
+
+    fn carry_out_one(&mut self, output: Output) {
+        match output {
+            Output::Send(send) => self.send(send),
+            Output::Write(write) => self.write(write),
+            // Those that are under way are bounded by the replica's window, and by what the actor itself asks for.
+            Output::Tell(event) => {
+                self.note(&event);
+                self.life.events.do_send(Told(event));
+            }
+            Output::Removed => {
+                tracing::warn!("this master was removed from the cluster");
+                self.next_look = Instant::now();
+            }
+        }
+    }
+
+    /// Logs who leads, and has it shown soon.
+    fn note(&mut self, event: &LogEvent) {
+        match event {
+            LogEvent::Leads { term } => tracing::info!(term, "this master leads"),
+            LogEvent::Follows { term, leader } => {
+                let name = leader.and_then(|leader| self.name_of(leader));
+                tracing::info!(term, leader = name.as_deref().unwrap_or("nobody known"), "this master follows");
+            }
+            LogEvent::Dropped(_) => return counters::dropped(),
+            _ => return,
+        }
+        self.next_look = Instant::now();
+    }
+
+    fn write(&mut self, write: Write) {
+        self.jobs_sent += 1;
+        // The writer ends the process rather than itself.
+        let _ = self.jobs.send(write);
+    }
+
+    fn send(&mut self, send: Send) {
+        let Send { to, message, is_snapshot } = send;
+        if message.len() > limits::PEER_MESSAGE_BYTES_MAX {
+            let (bytes, most) = (message.len(), limits::PEER_MESSAGE_BYTES_MAX);
+            tracing::error!(
+                bytes,
+                most,
+                "the state is too large to be sent: a master that lags behind cannot catch up"
+            );
+        }
+        let name = self.name_of(to);
+        let is_sent = name.is_some_and(|name| self.send_to(&name, message));
+        if !is_sent {
+            self.replica.not_sent(to, is_snapshot);
+        }
+    }
+
+    fn send_to(&self, name: &str, message: Bytes) -> bool {
+        let is_sent = self.life.peers.send(name, PeerFrame::Raft, message);
+        counters::said(name, is_sent);
+        is_sent
+    }
+
+    fn name_of(&self, member: RaftId) -> Option<Arc<str>> {
+        self.replica.name_of(member).or_else(|| self.learned.get(&member)).cloned()
+    }
+
+    /// Shows the group to others, now and then.
+    fn look(&mut self, now: Instant) {
+        if now < self.next_look {
+            return;
+        }
+        self.next_look = now + limits::RAFT_STATUS_EVERY;
+        let group = self.replica.status();
+        if group.leader.is_some() {
+            self.excluded_by = None;
+        }
+        let phase = match (&self.forgetful, &self.excluded_by) {
+            _ if group.role == Role::Removed => Phase::Removed,
+            (Some(text), _) => Phase::Waiting(text.clone()),
+            (None, Some(leader)) => Phase::Waiting(excluded_text(leader, self.cluster)),
+            (None, None) => Phase::Running,
+        };
+        self.joiners.forget_members(|id| self.replica.has_member(id));
+        let joiners = self.joiners.list(now);
+        self.life.show.change(|status| {
+            status.phase = phase;
+            status.cluster = Some(self.cluster);
+            status.group = Some(group);
+            status.joiners = joiners;
+        });
+    }
+}
+
+fn forgetful_text(name: &str, leader: &str, commit: u64, last: u64) -> String {
+    format!(
+        "the data folder of {name} is an old copy, or its disk has lost writes: the log ends with entry {last}, and {leader} \
+         knows that it had entry {commit}; {name} takes no part any more: stop it, move its data folder away, start it \
+         with an empty one, and run `akrida cluster replace {name}`"
+    )
+}
+
+fn excluded_text(leader: &str, cluster: ClusterId) -> String {
+    format!(
+        "{leader} leads cluster {cluster} and says that this master is no member of it any more: it was removed while it \
+         was away; stop it, and delete its data folder before it is added again"
+    )
+}

@@ -1,0 +1,6 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! What a process reports of itself: [`logging`], and [`monitoring`] by metrics and health checks.
+
+pub mod logging;
+pub mod monitoring;

@@ -1,0 +1,22 @@
+//! Monitoring of masters and workers: `/metrics` for Prometheus on one port, `/health` and `/ready` for supervisors and
+//! balancers on another.
+//!
+//! - [`Watched`]: what is asked of the process; `compose` knows the answers
+//! - [`figures`]: the figures of a process, as plain data
+//! - `exposition`: figures as Prometheus reads them
+//! - `server`: the two ports
+//! - [`resources`]: what a process uses, held against what it may use
+//! - [`container`]: what its container lets it use
+//! - [`ServiceReports`]: what systemd hears
+
+pub mod container;
+mod exposition;
+pub mod figures;
+pub mod resources;
+mod server;
+mod service_manager;
+
+pub use exposition::set_commit;
+pub use figures::Figures;
+pub use server::{Answering, Endpoint, MonitoringServer, Watched, metrics_text, start};
+pub use service_manager::ServiceReports;

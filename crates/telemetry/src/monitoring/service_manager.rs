@@ -1,0 +1,73 @@
+//! Reports to systemd, for a process that it started as `Type=notify`: that it is up, that it lives, and how it is.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_model::limits;
+use sd_notify::NotifyState;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Figures, Watched};
+
+/// Speaks to the service manager until it is dropped, and says then that the process ends.
+#[derive(Debug)]
+pub struct ServiceReports(Option<JoinHandle<()>>);
+
+impl ServiceReports {
+    /// Starts on the calling thread's runtime. Does nothing when no service manager listens.
+    #[must_use = "the reports end when this is dropped"]
+    pub fn start(watched: Arc<dyn Watched>) -> Self {
+        let is_heard = std::env::var_os("NOTIFY_SOCKET").is_some();
+        Self(is_heard.then(|| actix_rt::spawn(report(watched, sd_notify::watchdog_enabled()))))
+    }
+}
+
+impl Drop for ServiceReports {
+    fn drop(&mut self) {
+        if let Some(reports) = &self.0 {
+            reports.abort();
+            tell(NotifyState::Stopping);
+        }
+    }
+}
+
+/// The watchdog is fed only while the process says itself that it lives, which takes all of its loops.
+async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
+    let every = watchdog.map_or(limits::SERVICE_REPORT_EVERY, |limit| limits::SERVICE_REPORT_EVERY.min(limit / 3));
+    let latest_start = Instant::now() + limits::SERVICE_START_WAIT;
+    let (mut is_up, mut said) = (false, "");
+    loop {
+        if timeout(limits::MONITORING_ANSWER_WAIT, watched.is_alive()).await == Ok(true) {
+            tell(NotifyState::Watchdog);
+            let is_ready = timeout(limits::MONITORING_ANSWER_WAIT, watched.is_ready()).await == Ok(true);
+            if !is_up && (is_ready || Instant::now() >= latest_start) {
+                is_up = true;
+                tell(NotifyState::Ready);
+            }
+            let figures = timeout(limits::MONITORING_ANSWER_WAIT, watched.figures()).await.ok().flatten();
+            let state = figures.as_ref().map_or(said, state_of);
+            if state != said {
+                said = state;
+                tell(NotifyState::Status(state));
+            }
+        }
+        sleep(every).await;
+    }
+}
+
+fn state_of(figures: &Figures) -> &'static str {
+    match figures {
+        Figures::Master(master) if master.is_leader => "leads",
+        Figures::Master(master) if master.has_leader => "follows",
+        Figures::Master(_) => "waits for other masters",
+        Figures::Worker(worker) if worker.is_connected => "connected to the masters",
+        Figures::Worker(_) => "looks for a master that leads",
+    }
+}
+
+fn tell(state: NotifyState<'_>) {
+    if let Err(error) = sd_notify::notify(&[state]) {
+        tracing::debug!(%error, "the service manager does not listen");
+    }
+}

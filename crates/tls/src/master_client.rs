@@ -1,0 +1,39 @@
+//! TLS for clients of the web port of masters.
+//!
+//! Certificates are checked as browsers do. Besides, one is believed that is known itself: one that nobody signed, or the
+//! one that this master shows, too. Names may be others than that of the host: masters often share the name of their
+//! balancer.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use rustls::ClientConfig;
+
+use crate::client::{TlsError, certificates, roots, usual_check};
+pub use crate::known_certificates::Acquainted;
+use crate::known_certificates::{InFile, Verifier};
+
+/// TLS for somebody outside the cluster, who may have files with certificates (PEM) to believe beside the system's.
+///
+/// # Errors
+/// When a file cannot be read or used, or nothing at all would be believed.
+pub fn of_client(files: &[&Path]) -> Result<Arc<ClientConfig>, TlsError> {
+    let known = files.iter().copied().map(certificates).collect::<Result<Vec<_>, _>>()?;
+    build(files, Arc::new(InFile(known.concat())))
+}
+
+/// TLS that believes the system's certificates, those of some files, and what `known` says.
+///
+/// # Errors
+/// As [`of_client`].
+pub fn build(files: &[&Path], known: Arc<dyn Acquainted>) -> Result<Arc<ClientConfig>, TlsError> {
+    let provider = Arc::new(crate::crypto_provider());
+    let usual = usual_check(roots(files.iter().copied())?, &provider)?;
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(TlsError::Unavailable)?;
+    let verifier = Arc::new(Verifier { usual, known });
+    let mut config = config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
+    config.alpn_protocols = vec![b"http/1.1".to_vec()];
+    Ok(Arc::new(config))
+}

@@ -1,0 +1,10 @@
+//! Chunks of large files: kept on disk by their hash, and fetched where they are missing.
+//!
+//! - [`store`]: those that are on this disk
+//! - [`questions`]: questions about chunks that wait for their answer
+//!
+//! Workers get theirs over their links ([`crate::chunk_lines`]).
+
+pub mod questions;
+mod room;
+pub mod store;

@@ -1,0 +1,68 @@
+//! Questions about chunks that were asked and are not answered yet.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
+use akrida_model::limits;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+/// Questions that wait. They are told apart by their numbers.
+#[derive(Debug, Default)]
+pub struct Questions(Mutex<Waiting>);
+
+#[derive(Debug, Default)]
+struct Waiting {
+    last: u64,
+    askers: BTreeMap<u64, oneshot::Sender<ChunkContent>>,
+}
+
+impl Questions {
+    /// Asks a question by `send`, which tells whether it is on its way, and waits for the answer; `None` if none comes in
+    /// time.
+    pub async fn ask(&self, content: ChunkContent, send: impl FnOnce(ChunkMessage) -> bool) -> Option<ChunkContent> {
+        let (sender, answer) = oneshot::channel();
+        let question = {
+            let mut waiting = self.waiting();
+            waiting.last += 1;
+            let question = waiting.last;
+            waiting.askers.insert(question, sender);
+            question
+        };
+        let _forgotten = Forgotten { questions: self, question };
+        if !send(ChunkMessage { question, content }) {
+            return None;
+        }
+        timeout(limits::CHUNK_ANSWER_WAIT, answer).await.ok()?.ok()
+    }
+
+    /// An answer has come. One that nobody waits for any more is dropped.
+    pub fn answer(&self, ChunkMessage { question, content }: ChunkMessage) {
+        if let Some(asker) = self.waiting().askers.remove(&question) {
+            // It may have given up just now.
+            let _ = asker.send(content);
+        }
+    }
+
+    /// Nobody will answer any more.
+    pub fn give_up(&self) {
+        self.waiting().askers.clear();
+    }
+
+    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Forgets a question when nobody waits for the answer any more.
+struct Forgotten<'a> {
+    questions: &'a Questions,
+    question: u64,
+}
+
+impl Drop for Forgotten<'_> {
+    fn drop(&mut self) {
+        self.questions.waiting().askers.remove(&self.question);
+    }
+}

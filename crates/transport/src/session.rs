@@ -1,0 +1,194 @@
+//! The actor of a worker's connection to a master.
+
+use std::future::pending;
+use std::sync::Arc;
+
+use actix::{Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Recipient, WrapFuture};
+use akrida_cluster::wire::body::{pack, unpack};
+use akrida_cluster::wire::frame::FrameKind;
+use akrida_cluster::wire::handshake::refusal::Refusal;
+use akrida_cluster::wire::handshake::{HandshakeError, PeerHello, WorkerHello};
+use akrida_cluster::wire::{FromWorker, Leadership};
+use akrida_model::limits;
+use bytes::Bytes;
+use tokio::sync::{Notify, watch};
+
+use crate::chunk_giver::ChunkGiver;
+use crate::chunks::store::ChunkStore;
+use crate::connection::{FrameReader, FrameWriter};
+use crate::error::LinkError;
+use crate::places::Place;
+use crate::queue::{FrameQueue, FrameSender, queue};
+use crate::{Attach, Detach, Downlink, Uplink, counters};
+
+/// Who is told of workers and of what they say.
+#[derive(Clone, Debug)]
+pub struct Attachments {
+    /// Hears of a link that came up.
+    pub attach: Recipient<Attach>,
+    /// Hears of its end.
+    pub detach: Recipient<Detach>,
+    /// Takes what workers say. A worker's next message is read when this one has been taken.
+    pub uplink: Recipient<Uplink>,
+}
+
+/// A worker's connection. Takes [`Downlink`]s and never makes their sender wait: a worker that does not keep up with them
+/// loses its connection.
+pub(super) struct Session {
+    worker: WorkerHello,
+    queue: FrameSender,
+    cut: Arc<Notify>,
+    /// Taken when the actor starts.
+    line: Option<(Line, FrameQueue)>,
+}
+
+/// What the session carries on.
+pub(super) struct Line {
+    pub(super) reader: FrameReader,
+    pub(super) writer: FrameWriter,
+    pub(super) to: Attachments,
+    /// The chunks of files that this master has, if it gives any.
+    pub(super) chunks: Option<Arc<ChunkStore>>,
+    /// Who this master is, as it is now.
+    pub(super) own: watch::Receiver<PeerHello>,
+    /// Turns true when the server stops.
+    pub(super) stop: watch::Receiver<bool>,
+    /// Is free again when the session ends.
+    pub(super) place: Place,
+}
+
+impl Session {
+    pub(super) fn new(worker: WorkerHello, line: Line) -> Self {
+        let (sender, waiting) = queue();
+        Self { worker, queue: sender, cut: Arc::new(Notify::new()), line: Some((line, waiting)) }
+    }
+}
+
+impl Actor for Session {
+    type Context = Context<Self>;
+
+    fn started(&mut self, context: &mut Self::Context) {
+        context.set_mailbox_capacity(limits::LINK_QUEUE_FRAMES_MAX);
+        let Some((line, waiting)) = self.line.take() else { return };
+        let downlink = context.address().recipient();
+        let giver = ChunkGiver::new(line.chunks.clone(), self.queue.clone());
+        let served = serve(line, waiting, giver, self.worker.clone(), downlink, Arc::clone(&self.cut));
+        context.spawn(served.into_actor(self).map(|(), _, context| context.stop()));
+    }
+}
+
+impl Handler<Downlink> for Session {
+    type Result = ();
+
+    fn handle(&mut self, message: Downlink, _: &mut Self::Context) {
+        let (kind, body) = packed(&message);
+        if self.queue.try_push(kind, body).is_err() {
+            self.cut.notify_one();
+        }
+    }
+}
+
+fn packed(message: &Downlink) -> (FrameKind, Bytes) {
+    match message {
+        Downlink::Leads { term } => (FrameKind::Leadership, pack(&Leadership::Leads { term: *term })),
+        Downlink::Follows { term } => (FrameKind::Leadership, pack(&Leadership::Follows { term: *term })),
+        Downlink::Masters(masters) => (FrameKind::Masters, pack(masters)),
+        Downlink::Message(message) => (FrameKind::ToWorker, pack(message)),
+    }
+}
+
+/// Attaches the worker, carries messages until the connection ends, and detaches it.
+async fn serve(
+    line: Line,
+    waiting: FrameQueue,
+    giver: ChunkGiver,
+    worker: WorkerHello,
+    downlink: Recipient<Downlink>,
+    cut: Arc<Notify>,
+) {
+    let Line { reader, writer, to, own, mut stop, place, .. } = line;
+    let WorkerHello { id, incarnation, cluster } = worker.clone();
+    let attach = Attach { worker: id.clone(), incarnation, downlink: downlink.clone() };
+    if to.attach.send(attach).await.is_err() {
+        return;
+    }
+    tracing::info!(worker = %id, "worker has connected");
+    let mut died = false;
+    let never = Notify::new();
+    let ended = tokio::select! {
+        error = writer.run(waiting, &never) => error,
+        error = receive(reader, &giver, &worker, &to.uplink, &mut died) => error,
+        () = cut.notified() => LinkError::TooSlow,
+        refusal = turns_out_to_be_strange(own, cluster) => HandshakeError::Refuse(refusal).into(),
+        _ = stop.wait_for(|stop| *stop) => LinkError::Finished,
+    };
+    counters::ended(&ended);
+    match ended {
+        LinkError::Closed if died => tracing::info!(worker = %id, "worker has left"),
+        // This master ends, and says so itself: not once more for each worker.
+        LinkError::Finished => tracing::debug!(worker = %id, "link to worker is closed"),
+        // A worker says goodbye to its leader alone, and closes its links to all. The leader warns of those that it loses.
+        LinkError::Closed => tracing::info!(worker = %id, "worker has closed its link"),
+        error => tracing::warn!(worker = %id, %error, "link to worker has ended"),
+    }
+    // Its place is free before its end is known, so that a worker that comes back at once finds it.
+    drop(place);
+    if to.detach.send(Detach { worker: id, incarnation, downlink, died }).await.is_err() {
+        tracing::debug!("nobody is left who would hear of the end of a link");
+    }
+}
+
+/// Ends once this master belongs to another cluster than the worker. Before it belonged to any, it took every worker in.
+async fn turns_out_to_be_strange(mut own: watch::Receiver<PeerHello>, cluster: Option<u64>) -> Refusal {
+    let Some(caller) = cluster else { return pending().await };
+    let is_other = |own: &PeerHello| own.cluster.is_some_and(|master| master != caller);
+    let found = own.wait_for(is_other).await.ok().and_then(|own| own.cluster);
+    match found {
+        Some(master) => Refusal::OtherCluster { caller, master },
+        None => pending().await,
+    }
+}
+
+/// Delivers what the worker says, at the pace of the receiver. Statistics in another's name are not taken. `goodbye` turns
+/// true when it says so.
+async fn receive(
+    mut reader: FrameReader,
+    giver: &ChunkGiver,
+    worker: &WorkerHello,
+    uplink: &Recipient<Uplink>,
+    goodbye: &mut bool,
+) -> LinkError {
+    loop {
+        let message = match next(&mut reader, giver).await {
+            Ok(message) => message,
+            Err(error) => return error,
+        };
+        if let FromWorker::Delta(delta) = &message
+            && delta.worker != worker.id
+        {
+            tracing::warn!(worker = %worker.id, of = %delta.worker, "a worker sends statistics of another one");
+            continue;
+        }
+        *goodbye |= message == FromWorker::Goodbye;
+        let said = Uplink { worker: worker.id.clone(), incarnation: worker.incarnation, message };
+        if uplink.send(said).await.is_err() {
+            return LinkError::ListenerGone;
+        }
+    }
+}
+
+/// The next message for the leader. Questions about chunks are answered here.
+async fn next(reader: &mut FrameReader, giver: &ChunkGiver) -> Result<FromWorker, LinkError> {
+    loop {
+        let frame = reader.next().await?;
+        match frame.kind {
+            FrameKind::FromWorker => {
+                let message: FromWorker = unpack(&frame.body)?;
+                message.check_bounds()?;
+                return Ok(message);
+            }
+            FrameKind::Chunks => giver.hear(&frame.body)?,
+            other => return Err(LinkError::NotAllowed(other)),
+        }
+    }
+}

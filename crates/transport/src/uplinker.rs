@@ -1,0 +1,56 @@
+//! Sends a worker's messages on one connection to a master.
+
+use actix::{Actor, ActorContext, ActorFutureExt, Addr, AtomicResponse, Context, Handler, Message, WrapFuture};
+use akrida_cluster::wire::body::pack;
+use akrida_cluster::wire::frame::FrameKind;
+use akrida_model::limits;
+
+use crate::Says;
+use crate::queue::FrameSender;
+
+/// Takes what the worker says on one connection. A message for a connection that has ended goes nowhere: what matters is
+/// said again on the next.
+pub(super) struct Uplinker {
+    queue: FrameSender,
+}
+
+/// Answered when everything that was said before is queued.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub(super) struct Flush;
+
+impl Uplinker {
+    /// Starts one for the connection whose frames are queued there.
+    pub(super) fn open(queue: FrameSender) -> Addr<Self> {
+        Self::create(|context| {
+            context.set_mailbox_capacity(limits::UPLINK_MAILBOX);
+            Self { queue }
+        })
+    }
+}
+
+impl Actor for Uplinker {
+    type Context = Context<Self>;
+}
+
+impl Handler<Says> for Uplinker {
+    type Result = AtomicResponse<Self, ()>;
+
+    /// Answers when there is place for the message, and takes no other one before.
+    fn handle(&mut self, Says(message): Says, _: &mut Self::Context) -> Self::Result {
+        let queue = self.queue.clone();
+        let pushed = async move { queue.push(FrameKind::FromWorker, pack(&message)).await };
+        AtomicResponse::new(Box::pin(pushed.into_actor(self).map(|is_open, _, context| {
+            if !is_open {
+                context.stop();
+            }
+        })))
+    }
+}
+
+impl Handler<Flush> for Uplinker {
+    type Result = ();
+
+    /// Messages are taken one after the other, so nothing is left to do.
+    fn handle(&mut self, _: Flush, _: &mut Self::Context) {}
+}

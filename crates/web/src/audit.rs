@@ -1,0 +1,21 @@
+//! Serves the audit: recent actions, and who did them.
+
+use actix_web::web::Data;
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::AuditListed;
+use akrida_model::limits;
+
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::site::Site;
+
+/// The latest actions and logins, the newest first.
+pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Result<HttpResponse, Failure> {
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let audit: Vec<_> = site.cluster().audit().await?.iter().map(AuditListed::of).collect();
+        Ok(HttpResponse::Ok().json(audit))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}

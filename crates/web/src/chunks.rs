@@ -1,0 +1,36 @@
+//! Chunks of large data files: clients send them before they start a run that names them. Any master takes them, and each is
+//! answered when a majority has it on disk, so that an upload goes on at another master where it was.
+
+use std::sync::Arc;
+
+use actix_web::web::{Data, Path, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{Chunks, Done};
+use akrida_model::chunks::ChunkHash;
+use akrida_model::limits;
+use tokio::time::timeout;
+
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::relayed::{Relayed, body};
+use crate::site::Site;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// Takes a chunk in.
+pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<Site>) -> Answer {
+    let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
+    // Before it is read, so that there is memory for all that are.
+    let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
+    let _turn = turn.map_err(|_| Failure::busy("too many chunks of files are being taken in at once"))?;
+    let content = body(payload, limits::CHUNK_BYTES).await?;
+    let kept = timeout(limits::WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
+    kept.unwrap_or(Err(ControlError::TimedOut))?;
+    Ok(HttpResponse::Ok().json(Done { done: true }))
+}
+
+/// Tells which of some chunks no master has.
+pub(super) async fn lacking(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let Chunks { chunks } = Relayed::changing(&request, payload, limits::WEB_CHUNK_LIST_BYTES_MAX).await?.parsed()?;
+    Ok(HttpResponse::Ok().json(Chunks { chunks: site.cluster().lacking_chunks(chunks).await? }))
+}

@@ -1,0 +1,256 @@
+//! The interface between the web port and its master.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use akrida_state::access::{Access, AccessChange};
+use akrida_state::audit::{Audited, Author};
+use akrida_state::command::Refusal;
+use akrida_state::drill::DrillNote;
+use akrida_state::request::{Reply, RequestKey};
+use akrida_state::view::RunView;
+use akrida_transport::cable::Cable;
+use bytes::Bytes;
+
+/// An answer that takes a while. It comes, or [`ControlError::TimedOut`] does: it never waits without end.
+pub type Answering<'a, T> = Pin<Box<dyn Future<Output = Result<T, ControlError>> + Send + 'a>>;
+
+/// A master as the web port knows it. Nothing here forwards anything: what only a leader can do fails with
+/// [`ControlError::NotLeader`] on every other master.
+pub trait MasterControl: Send + Sync + 'static {
+    /// Who leads, as this master knows at this moment. It neither waits nor asks anybody.
+    fn leadership(&self) -> Leadership;
+
+    /// How this process is. It neither waits nor asks anybody.
+    fn health(&self) -> Health;
+
+    /// Whether the wall clock of this machine has jumped in the last minutes, and so may be wrong. It neither waits nor asks
+    /// anybody.
+    fn has_clock_jumped(&self) -> bool;
+
+    /// Where the view of the active or last run appears, as this master has applied it.
+    fn views(&self) -> ViewReceiver;
+
+    /// The same with its place in the log.
+    fn placed_views(&self) -> PlacedViewReceiver;
+
+    /// The cluster as this master knows it. It answers without a leader too.
+    fn status(&self) -> Answering<'_, ClusterStatus>;
+
+    /// Carries out an order as the leader; answered when it is applied. A key that was used for the same order before
+    /// gives the reply of that one, whatever has become of the run since: the requests that are remembered are looked
+    /// at before anything else.
+    fn order(&self, order: Order, key: Option<RequestKey>) -> Answering<'_, Reply>;
+
+    /// What came of the order with this key, if it was carried out before, as this master has applied it; an order that was
+    /// refused then fails with the same refusal.
+    fn outcome_of(&self, key: Option<RequestKey>) -> Answering<'_, Option<Reply>>;
+
+    /// Proof that this master leads, at a time after the call, and has applied everything that was committed before
+    /// it: what it tells next is not out of date.
+    fn read_barrier(&self) -> Answering<'_, ()>;
+
+    /// The runs that are remembered, the newest first, as this master has applied them.
+    fn runs(&self) -> Answering<'_, Vec<RunListed>>;
+
+    /// One of them; `None` if there is no such run.
+    fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>>;
+
+    /// The scenario of runs that bring none, as this master has applied it. Until the cluster has one it is that which this
+    /// master brings along; `None` if there is neither.
+    fn scenario(&self) -> Answering<'_, Option<Arc<Bundle>>>;
+
+    /// The scenario of a run while that goes on, and afterwards that of the masters if it has the same name, as this
+    /// master has applied it.
+    fn scenario_of(&self, run: RunId) -> Answering<'_, Option<Arc<Bundle>>>;
+
+    /// Those of these chunks of data files that no master has which answers.
+    fn lacking_chunks(&self, chunks: Vec<ChunkHash>) -> Answering<'_, Vec<ChunkHash>>;
+
+    /// Keeps a chunk; answered when a majority of the masters has it on disk.
+    fn keep_chunk(&self, chunk: ChunkHash, content: Bytes) -> Answering<'_, ()>;
+
+    /// Has the large data files of a scenario on this master's disk, so that they can be read here.
+    fn gather_files(&self, bundle: Arc<Bundle>) -> Answering<'_, ()>;
+
+    /// The last lines of the log of each worker, as far as this master was told: a leader is told by all of them.
+    fn worker_logs(&self) -> Answering<'_, BTreeMap<String, Arc<[Arc<str>]>>>;
+
+    /// Who is signed in and which API tokens there are, as this master has applied it. It neither waits nor asks anybody.
+    fn access(&self) -> Arc<Access>;
+
+    /// Changes that as the leader; answered when it is applied. A key that was used for the same change before gives what
+    /// came of that one; the audit names the author of the key, if there is one.
+    fn change_access(&self, change: AccessChange, author: Author, key: Option<RequestKey>) -> Answering<'_, ()>;
+
+    /// What was done recently, the newest first, as this master has applied it.
+    fn audit(&self) -> Answering<'_, Vec<Audited>>;
+
+    /// Changes who is a master or who leads, as the leader; answered when it is done.
+    fn change_members(&self, change: MemberChange, key: Option<RequestKey>) -> Answering<'_, ()>;
+
+    /// Has this master do something to itself, or as the leader a worker; answered before it begins.
+    fn suffer(&self, _fault: Fault) -> Answering<'_, FaultBegins> {
+        Box::pin(async { Err(ControlError::Impossible("this master does no drills".to_owned())) })
+    }
+
+    /// Notes in a run what a drill has cost it, as the leader.
+    fn note_drill(&self, _run: RunId, _drill: DrillNote, _key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async { Err(ControlError::Impossible("this master does no drills".to_owned())) })
+    }
+
+    /// What everything goes through that reaches or leaves this master.
+    fn cable(&self) -> Cable {
+        Cable::default()
+    }
+
+    /// A backup of the replicated state as this master has applied it: the bytes of a file.
+    fn snapshot(&self) -> Answering<'_, Bytes>;
+
+    /// The same in short.
+    fn digest(&self) -> Answering<'_, StateDigest>;
+}
+
+/// A master, shared by all that ask it.
+#[derive(Clone)]
+pub struct ClusterHandle(Arc<dyn MasterControl>);
+
+impl ClusterHandle {
+    /// A handle to a master.
+    pub fn new(control: impl MasterControl) -> Self {
+        Self(Arc::new(control))
+    }
+}
+
+impl<C: MasterControl> From<Arc<C>> for ClusterHandle {
+    fn from(control: Arc<C>) -> Self {
+        Self(control)
+    }
+}
+
+impl std::ops::Deref for ClusterHandle {
+    type Target = dyn MasterControl;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.0
+    }
+}
+
+impl fmt::Debug for ClusterHandle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("ClusterHandle").field(&self.leadership()).finish()
+    }
+}
+
+/// Who leads, as one master knows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leadership {
+    /// The term that it knows.
+    pub term: u64,
+    /// What it is itself.
+    pub role: Role,
+    /// How long it has known of no leader: 0 while it knows one, `u64::MAX` before it has known any.
+    pub without_leader_ms: u64,
+}
+
+/// What a master is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// It leads.
+    Leading {
+        /// Whether it has applied the first entry of its own term and has heard a quorum since: before that it must not
+        /// act.
+        is_ready: bool,
+    },
+    /// It does not lead.
+    Following {
+        /// Who does, as far as it is known.
+        leader: Option<WebAddress>,
+    },
+}
+
+/// Where the web port of a master is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WebAddress {
+    /// The master's name.
+    pub name: Arc<str>,
+    /// Its host.
+    pub host: Arc<str>,
+    /// Its web port.
+    pub port: u16,
+}
+
+/// How a master's process is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Health {
+    /// Whether its Raft thread has ticked and its disk has answered lately.
+    pub is_alive: bool,
+    /// Whether it is about to end, and wants no more requests.
+    pub is_draining: bool,
+}
+
+/// A change of who is a master or who leads.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MemberChange {
+    /// Hand the lead to this master.
+    Transfer(String),
+    /// Add a master.
+    Add(AddMember),
+    /// Remove a master.
+    Remove(String),
+    /// Let a master with an empty data folder take the place of the one of its name.
+    Replace(String),
+}
+
+impl MemberChange {
+    /// The name of the master that it is about.
+    #[must_use]
+    pub fn subject(&self) -> &str {
+        match self {
+            Self::Transfer(name) | Self::Remove(name) | Self::Replace(name) => name,
+            Self::Add(member) => &member.name,
+        }
+    }
+}
+
+/// Why a master did not do what it was asked.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ControlError {
+    /// The state refused it; nothing has changed.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// It cannot be done, for a reason that a repetition does not mend; nothing has changed.
+    #[error("{0}")]
+    Impossible(String),
+    /// Parts of the data files that a run needs are on no master that answers; nothing has changed.
+    #[error("the cluster lacks parts of the data files of this run: they have to be sent first")]
+    FilesLacking,
+    /// A part of a data file is another one than was said; nothing has changed.
+    #[error("the content is not the one whose hash was given")]
+    OtherContent,
+    /// This master does not lead, or no longer. What was asked may have been done all the same.
+    #[error("this master does not lead")]
+    NotLeader,
+    /// The master cannot act now. What was asked may have been done all the same.
+    #[error("the cluster cannot act at the moment")]
+    Unavailable,
+    /// It took too long. What was asked may still be done.
+    #[error("the cluster did not answer in time")]
+    TimedOut,
+}
+
+impl ControlError {
+    /// Whether it may go better in a moment, here or on another master.
+    #[must_use]
+    pub fn may_pass(&self) -> bool {
+        matches!(self, Self::NotLeader | Self::Unavailable | Self::TimedOut)
+    }
+}

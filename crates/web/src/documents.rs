@@ -1,0 +1,185 @@
+//! Documents of the active or last run that Locust serves beside its statistics: CSV files, exceptions, ratios of
+//! tasks, the report, and the logs of the leader and of the workers.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use actix_web::http::StatusCode;
+use actix_web::http::header::CONTENT_DISPOSITION;
+use actix_web::web::{self, Data, Path, Query, ServiceConfig, resource as at};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::run_id;
+use akrida_model::limits;
+use akrida_state::view::RunView;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::serious_lines::is_serious;
+use crate::site::{Document, Made, Shown, Site, Theme};
+use crate::to_leader::NotDone;
+use crate::user_classes;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// The documents that take no options.
+const DOCUMENTS: [(&str, Document); 6] = [
+    ("/stats/requests/csv", Document::RequestsCsv),
+    ("/stats/requests_full_history/csv", Document::HistoryCsv),
+    ("/stats/failures/csv", Document::FailuresCsv),
+    ("/exceptions/csv", Document::ExceptionsCsv),
+    ("/exceptions", Document::Exceptions),
+    ("/tasks", Document::Tasks),
+];
+
+/// Registers the paths.
+pub(super) fn configure(config: &mut ServiceConfig) {
+    for (path, document) in DOCUMENTS {
+        let serve =
+            move |request: HttpRequest, site: Data<Site>| async move { site.document(&request, document, false).await };
+        config.service(at(path).route(web::get().to(serve)));
+    }
+    config
+        .service(at("/stats/report").route(web::get().to(report)))
+        .service(at("/worker-count").route(web::get().to(worker_count)))
+        .service(at("/logs").route(web::get().to(logs)))
+        .service(at("/user").route(web::post().to(user_classes::change)));
+}
+
+/// The files of each run that is remembered, by name.
+const FILES: [(&str, Document); 6] = [
+    ("report.html", Document::Report(Theme::System)),
+    ("stats.csv", Document::RequestsCsv),
+    ("history.csv", Document::HistoryCsv),
+    ("failures.csv", Document::FailuresCsv),
+    ("exceptions.csv", Document::ExceptionsCsv),
+    ("junit.xml", Document::Junit),
+];
+
+/// A file of a run, also of one of the past.
+pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, site: Data<Site>) -> Answer {
+    let (id, name) = &*path;
+    let run = run_id(id).ok_or_else(Failure::no_such_run)?;
+    let known = FILES.iter().find(|(known, _)| known == name);
+    let &(name, document) = known.ok_or_else(|| {
+        let names = FILES.map(|(name, _)| name).join(", ");
+        Failure::new(StatusCode::NOT_FOUND, "no_such_file", format!("a run has the files {names}"))
+    })?;
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        let made = site.made(document, Some(view)).await?;
+        Ok(served(document, made.text, Some(&format!("{run}_{name}"))))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// How a report is wanted.
+#[derive(Debug, Deserialize)]
+struct Wanted {
+    /// Whether to save it and not to show it: with any value but an empty one, as in Locust.
+    #[serde(default)]
+    download: String,
+    #[serde(default)]
+    theme: String,
+}
+
+async fn report(request: HttpRequest, wanted: Query<Wanted>, site: Data<Site>) -> Answer {
+    let theme = match &*wanted.theme {
+        "dark" => Theme::Dark,
+        "light" => Theme::Light,
+        "" => Theme::System,
+        other => return Err(Failure::bad_request(format!("there is no theme {other:?}; allowed: dark, light"))),
+    };
+    site.document(&request, Document::Report(theme), !wanted.download.is_empty()).await
+}
+
+/// How many workers there are.
+async fn worker_count(request: HttpRequest, site: Data<Site>) -> Answer {
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let status = site.cluster().status().await?;
+        let present = status.workers.iter().filter(|worker| worker.is_present()).count();
+        Ok(HttpResponse::Ok().json(json!({"worker_count": present})))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// Which lines of logs are wanted.
+#[derive(Debug, Deserialize)]
+struct Lines {
+    /// Warnings and errors alone.
+    #[serde(default)]
+    serious: bool,
+}
+
+/// The last lines of the logs of the leader and of the workers.
+async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<Site>) -> Answer {
+    let relayed = Relayed::reading(&request);
+    let is_wanted = |line: &str| !wanted.serious || is_serious(line);
+    let local = async || {
+        let mut master = (site.setup.recent_log)();
+        master.retain(|line| is_wanted(line));
+        let told = site.cluster().worker_logs().await?;
+        let of_worker = |lines: &[Arc<str>]| lines.iter().filter(|line| is_wanted(line)).cloned().collect::<Vec<_>>();
+        let workers: BTreeMap<_, _> = told.iter().map(|(worker, lines)| (worker, of_worker(lines))).collect();
+        Ok(HttpResponse::Ok().json(json!({"leader": site.setup.name, "master": master, "workers": workers})))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+impl Site {
+    /// A document of the active or last run, made by the leader, which knows the latest.
+    async fn document(&self, request: &HttpRequest, document: Document, is_download: bool) -> Answer {
+        let relayed = Relayed::reading(request);
+        let local = async || {
+            self.cluster().read_barrier().await?;
+            let view = self.cluster().views().borrow().clone();
+            if view.is_none() && matches!(document, Document::Report(_)) {
+                return Err(Failure::no_such_run().into());
+            }
+            let made = self.made(document, view).await?;
+            let is_download = is_download || media_type(document) == "text/csv";
+            Ok(served(document, made.text, is_download.then_some(&made.file_name)))
+        };
+        self.at_leader(&relayed, limits::WEB_HOLD, local).await
+    }
+
+    /// Makes a document. It may be large, hence another thread does it.
+    async fn made(&self, document: Document, view: Option<Arc<RunView>>) -> Result<Made, NotDone> {
+        let bundle = match &view {
+            Some(view) => self.cluster().scenario_of(view.run.id).await?,
+            None => self.cluster().scenario().await?,
+        };
+        // A scenario whose data files are lost is not known any more.
+        let bundle = match bundle {
+            Some(bundle) if self.cluster().gather_files(Arc::clone(&bundle)).await.is_err() => None,
+            bundle => bundle,
+        };
+        let (make, shown) = (self.setup.make_document.clone(), Shown { view, bundle });
+        let made = self.made_apart(move || make(document, &shown)).await?;
+        Ok(made.map_err(|reason| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", reason))?)
+    }
+}
+
+fn media_type(document: Document) -> &'static str {
+    match document {
+        Document::Exceptions | Document::Tasks => "application/json",
+        Document::Report(_) => "text/html; charset=utf-8",
+        Document::Junit => "text/xml; charset=utf-8",
+        Document::RequestsCsv | Document::HistoryCsv | Document::FailuresCsv | Document::ExceptionsCsv => "text/csv",
+    }
+}
+
+/// An answer with a document; it is saved if it has a name.
+fn served(document: Document, text: String, file_name: Option<&String>) -> HttpResponse {
+    let mut response = HttpResponse::Ok();
+    response.content_type(media_type(document));
+    if let Some(name) = file_name {
+        response.insert_header((CONTENT_DISPOSITION, format!("attachment;filename={name}")));
+    }
+    response.body(text)
+}

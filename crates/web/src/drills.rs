@@ -1,0 +1,56 @@
+//! Drills: faults that masters and workers do to themselves, and what they have cost.
+
+use actix_web::web::{Data, Path, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{Done, Fault, run_id};
+use akrida_model::limits;
+use akrida_state::drill::DrillNote;
+
+use crate::cluster_handle::{ControlError, Role, WebAddress};
+use crate::failure::Failure;
+use crate::forward;
+use crate::relayed::Relayed;
+use crate::site::Site;
+use crate::to_leader::Local;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// Has a master or worker do something to itself. The leader passes it on to another master, so that one order is enough
+/// whoever is asked.
+pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let fault: Fault = relayed.parsed()?;
+    let leads = matches!(site.cluster().leadership().role, Role::Leading { .. });
+    if relayed.was_forwarded && !leads && fault.node == *site.setup.name {
+        return Ok(HttpResponse::Ok().json(site.cluster().suffer(fault).await?));
+    }
+    site.at_leader(&relayed, limits::WEB_HOLD, async || site.order_fault(&relayed, fault.clone()).await).await
+}
+
+impl Site {
+    async fn order_fault(&self, relayed: &Relayed, fault: Fault) -> Local {
+        let members = self.cluster().status().await?.members;
+        let other = members.into_iter().find(|member| member.name == fault.node && member.name != *self.setup.name);
+        let Some(other) = other else { return Ok(HttpResponse::Ok().json(self.cluster().suffer(fault).await?)) };
+        let address =
+            WebAddress { name: other.name.as_str().into(), host: other.host.as_str().into(), port: other.web_port };
+        // It is not asked twice: it may have done it.
+        let unanswered = |_| ControlError::Impossible(format!("{} does not answer", fault.node));
+        Ok(forward::send(self, &address, relayed).await.map_err(unanswered)?)
+    }
+}
+
+/// Notes in a run what a drill has cost it.
+pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let drill: DrillNote = relayed.parsed()?;
+    if drill.name.len().max(drill.node.len()) > limits::NODE_NAME_BYTES_MAX {
+        return Err(Failure::bad_request("the name of a drill or of a node is too long"));
+    }
+    let local = async || {
+        site.cluster().note_drill(run, drill.clone(), relayed.request_key()).await?;
+        Ok(HttpResponse::Ok().json(Done { done: true }))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}

@@ -1,0 +1,152 @@
+//! One live feed: an actor for each connection.
+//!
+//! An event is followed by a ping with its number, which every WebSocket answers in turn. Until the answer has come
+//! nothing more is sent, and then what is newest: whoever is slow skips, and nothing piles up here.
+
+use std::sync::Arc;
+
+use actix::{Actor, ActorContext, AsyncContext, StreamHandler};
+use actix_web::web::Payload;
+use actix_web::{Error, HttpRequest, HttpResponse};
+use actix_web_actors::ws::{CloseCode, CloseReason, Message, ProtocolError, WebsocketContext, WsResponseBuilder};
+use akrida_model::ids::LogIndex;
+use akrida_model::limits;
+use futures_util::stream::unfold;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
+
+use super::board::{Beat, Board};
+use super::catch_up::CatchUp;
+use crate::metrics::Counted;
+
+/// A connection.
+struct Session {
+    board: Arc<Board>,
+    /// Up to where the other side knows everything.
+    at: Option<LogIndex>,
+    catch_up: CatchUp,
+    /// The number of the event sent last.
+    number: u64,
+    /// Since when the other side has an event to take.
+    unanswered: Option<Instant>,
+    /// Whether there was something to say meanwhile.
+    has_skipped: bool,
+    _counted: Counted,
+    visit: Visit,
+}
+
+/// What a connection holds as long as it is open.
+pub(super) struct Visit {
+    /// Its place among the feeds of this master.
+    #[allow(dead_code, reason = "it is given back when this is dropped")]
+    pub(super) place: OwnedSemaphorePermit,
+    /// Whether whoever listens still may: they may have signed out meanwhile.
+    pub(super) is_welcome: Box<dyn Fn() -> bool>,
+}
+
+/// Answers a request for a feed that goes on after an entry.
+///
+/// # Errors
+/// When it is no request for a WebSocket.
+pub(super) fn start(
+    request: &HttpRequest,
+    payload: Payload,
+    board: &Arc<Board>,
+    after: Option<LogIndex>,
+    visit: Visit,
+) -> Result<HttpResponse, Error> {
+    let session = Session {
+        board: Arc::clone(board),
+        at: after,
+        catch_up: CatchUp::new(board.index(), Instant::now()),
+        number: 0,
+        unanswered: None,
+        has_skipped: false,
+        _counted: Counted::feed(),
+        visit,
+    };
+    WsResponseBuilder::new(session, request, payload).frame_size(limits::WEB_FEED_FRAME_BYTES_MAX).start()
+}
+
+impl Session {
+    fn say(&mut self, context: &mut WebsocketContext<Self>) {
+        if self.board.is_cut_off() {
+            return;
+        }
+        if let Some(since) = self.unanswered {
+            self.has_skipped = true;
+            if since.elapsed() > limits::WEB_FEED_TAKE_WAIT {
+                context.stop();
+            }
+            return;
+        }
+        if self.catch_up.is_in_vain(self.board.index(), self.at, Instant::now()) {
+            self.at = None;
+        }
+        let event = self.board.event(self.at);
+        self.at = event.index.or(self.at);
+        self.number += 1;
+        self.unanswered = Some(Instant::now());
+        self.has_skipped = false;
+        context.text(&*event.text);
+        context.ping(self.number.to_string().as_bytes());
+    }
+
+    fn hear_pong(&mut self, payload: &[u8], context: &mut WebsocketContext<Self>) {
+        if payload != self.number.to_string().as_bytes() {
+            return;
+        }
+        self.unanswered = None;
+        if self.has_skipped {
+            self.say(context);
+        }
+    }
+}
+
+impl Actor for Session {
+    type Context = WebsocketContext<Self>;
+
+    fn started(&mut self, context: &mut Self::Context) {
+        let beats = unfold(self.board.beats(), async |mut beats| {
+            beats.changed().await.ok()?;
+            let beat = *beats.borrow_and_update();
+            Some((beat, beats))
+        });
+        context.add_stream(beats);
+        self.say(context);
+    }
+}
+
+impl StreamHandler<Beat> for Session {
+    fn handle(&mut self, beat: Beat, context: &mut Self::Context) {
+        if beat.is_last {
+            // The other side is to look for another master.
+            context.close(Some(CloseReason::from(CloseCode::Restart)));
+            return context.stop();
+        }
+        if !(self.visit.is_welcome)() {
+            context.close(Some(CloseReason::from(CloseCode::Policy)));
+            return context.stop();
+        }
+        self.say(context);
+    }
+}
+
+impl StreamHandler<Result<Message, ProtocolError>> for Session {
+    fn handle(&mut self, message: Result<Message, ProtocolError>, context: &mut Self::Context) {
+        match message {
+            Ok(Message::Ping(payload)) => context.pong(&payload),
+            Ok(Message::Pong(payload)) => self.hear_pong(&payload, context),
+            Ok(Message::Close(reason)) => {
+                context.close(reason);
+                context.stop();
+            }
+            // Nothing is expected, and what comes all the same is let go.
+            Ok(Message::Text(_) | Message::Binary(_) | Message::Continuation(_) | Message::Nop) => {}
+            Err(problem) => {
+                tracing::debug!(%problem, "a live feed ends");
+                context.stop();
+            }
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! The middleware that every request passes.
+
+use actix_web::body::MessageBody;
+use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::StatusCode;
+use actix_web::http::header::{
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, ETAG, HeaderMap, HeaderName, HeaderValue, REFERRER_POLICY,
+    STRICT_TRANSPORT_SECURITY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
+};
+use actix_web::middleware::Next;
+use actix_web::web::Data;
+use actix_web::{Error, HttpResponse, ResponseError as _};
+
+use crate::failure::Failure;
+use crate::security::{origin, rules};
+use crate::site::Site;
+
+/// What is said of every answer that says nothing else itself: it is kept in no cache, taken for nothing but what it is, and
+/// shown by no page of another site.
+const UNLESS_SAID: [(HeaderName, &str); 5] = [
+    (CACHE_CONTROL, "no-store"),
+    (CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
+    (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    (X_FRAME_OPTIONS, "DENY"),
+    (REFERRER_POLICY, "no-referrer"),
+];
+
+/// Keeps answers out of caches, and pages of other sites from acting through a visitor's browser.
+pub(super) async fn pass(
+    request: ServiceRequest,
+    next: Next<impl MessageBody + 'static>,
+) -> Result<ServiceResponse<impl MessageBody>, Error> {
+    // As the router sees it: decoded.
+    let (method, path, headers) = (request.method(), request.match_info().as_str(), request.headers());
+    let is_led = rules::changes_by_get(method, path) && (origin::is_unsaid(headers) || origin::is_led(headers));
+    let mut response = if rules::changes(method, path) && origin::is_elsewhere(headers) || is_led {
+        let reason = "links and pages of other sites may not change anything here";
+        let refused = Failure::new(StatusCode::FORBIDDEN, "cross_site", reason);
+        request.into_response(refused.error_response()).map_into_right_body()
+    } else {
+        let cable = request.app_data::<Data<Site>>().map(|site| site.cluster().cable()).unwrap_or_default();
+        cable.plugged().await;
+        let response = next.call(request).await?;
+        cable.plugged().await;
+        response.map_into_left_body()
+    };
+    if response.request().app_data::<Data<Site>>().is_some_and(|site| site.is_https()) {
+        response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
+    }
+    say_the_rest(response.headers_mut());
+    Ok(response)
+}
+
+/// Adds what an answer does not say itself.
+fn say_the_rest(headers: &mut HeaderMap) {
+    // The file of another front end: whoever has it need not load it again, but has to ask.
+    if headers.contains_key(ETAG) && !headers.contains_key(CACHE_CONTROL) {
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    }
+    for (name, value) in UNLESS_SAID {
+        if !headers.contains_key(&name) {
+            headers.insert(name, HeaderValue::from_static(value));
+        }
+    }
+}
+
+/// For paths that are none.
+pub(super) async fn not_found() -> Result<HttpResponse, Failure> {
+    Err(Failure::new(StatusCode::NOT_FOUND, "not_found", "there is nothing here"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_has_a_tag_may_be_kept() {
+        let kept = |said: Vec<(HeaderName, &'static str)>| {
+            let mut headers = HeaderMap::new();
+            for (name, value) in said {
+                headers.insert(name, HeaderValue::from_static(value));
+            }
+            say_the_rest(&mut headers);
+            headers.get(CACHE_CONTROL).and_then(|value| value.to_str().ok()).map(str::to_owned)
+        };
+        assert_eq!(kept(vec![]).as_deref(), Some("no-store"));
+        assert_eq!(kept(vec![(ETAG, "\"1\"")]).as_deref(), Some("no-cache"));
+        assert_eq!(kept(vec![(ETAG, "\"1\""), (CACHE_CONTROL, "immutable")]).as_deref(), Some("immutable"));
+    }
+}

@@ -1,0 +1,62 @@
+//! The web port over TLS.
+//!
+//! - `identity`: the certificate that it shows, which can be replaced while it runs
+//! - `port`: speaks TLS, and tells clients that do not where to go
+//!
+//! Masters ask each other over it, too. They believe what browsers do, the authority of the cluster, the certificate that
+//! they have themselves, and others for a name that is on it.
+
+mod identity;
+mod port;
+
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use akrida_config::credentials::WebTlsFiles;
+use akrida_tls::client::TlsError;
+use akrida_tls::master_client;
+use rustls::ClientConfig;
+
+use identity::Identity;
+pub(super) use port::listen;
+
+/// What a web port speaks HTTPS with.
+#[derive(Clone)]
+pub struct Https {
+    identity: Arc<Identity>,
+    /// For requests to other masters.
+    pub(super) to_masters: Arc<ClientConfig>,
+}
+
+impl Https {
+    /// Reads certificate and key. `authority` is a file (PEM) with what the cluster believes beside the system.
+    ///
+    /// # Errors
+    /// When a file cannot be read, or certificate and key do not belong together.
+    pub fn load(files: &WebTlsFiles, authority: Option<&Path>) -> Result<Self, TlsError> {
+        let identity = Arc::new(Identity::load(files.clone())?);
+        let believed: Vec<&Path> = authority.into_iter().chain([files.certificate.as_path()]).collect();
+        Ok(Self { to_masters: master_client::build(&believed, Arc::clone(&identity) as _)?, identity })
+    }
+
+    /// Reads the files again. New connections get the new certificate; after an error they get the old one.
+    ///
+    /// # Errors
+    /// As [`Https::load`].
+    pub fn renew(&self) -> Result<(), TlsError> {
+        self.identity.renew()
+    }
+
+    /// When the certificate expires that new connections get, in seconds since the Unix epoch.
+    #[must_use]
+    pub fn expires_unix_s(&self) -> Option<i64> {
+        self.identity.expires_unix_s()
+    }
+}
+
+impl fmt::Debug for Https {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.identity.fmt(f)
+    }
+}

@@ -1,0 +1,30 @@
+//! Serves the distribution of a run's latencies.
+
+use actix_web::HttpResponse;
+use actix_web::web::{Data, Path, Query};
+use akrida_api::run_id;
+use serde::Deserialize;
+
+use crate::failure::Failure;
+use crate::site::Site;
+
+/// An endpoint whose latencies are wanted beside those of the whole run.
+#[derive(Debug, Deserialize)]
+pub(super) struct Endpoint {
+    #[serde(default)]
+    method: String,
+    name: Option<String>,
+}
+
+/// The heat map of a run and its percentiles, as this master has applied it: pages ask for it again and again, and are not
+/// cut off by the loss of the leader.
+pub(super) async fn of_run(id: Path<String>, of: Query<Endpoint>, site: Data<Site>) -> Result<HttpResponse, Failure> {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let latest = site.cluster().views().borrow().clone().filter(|view| view.run.id == run);
+    let view = match latest {
+        Some(view) => view,
+        None => site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?,
+    };
+    let endpoint = of.name.as_deref().map(|name| (&*of.method, name));
+    Ok(HttpResponse::Ok().json((site.setup.renderers.latencies)(&view, endpoint)))
+}

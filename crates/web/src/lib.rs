@@ -1,0 +1,59 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! The web port of a master.
+//!
+//! Every master answers everything: what changes or reads the state of a run is passed on, one hop, to the leader
+//! (`forward`). A request that finds no leader is held until there is one (`to_leader`), and every request that
+//! changes something has a key that makes its repetition harmless (`idempotency`). What the cluster is and does is
+//! behind a [`ClusterHandle`]; this part knows HTTP only. The live feed (`feed`) tells what this master has applied, whoever
+//! leads.
+
+mod audit;
+mod base_path;
+mod chunks;
+mod cluster;
+pub mod cluster_handle;
+mod connections;
+mod documents;
+mod drills;
+mod failure;
+mod feed;
+mod form_parts;
+mod forward;
+mod front_end;
+mod gate;
+mod health;
+mod https;
+mod idempotency;
+mod latencies;
+mod locust;
+mod methods;
+mod metrics;
+mod preparations;
+mod relayed;
+mod routes;
+mod runs;
+mod scenario;
+mod security;
+mod serious_lines;
+mod server;
+mod site;
+mod statistics;
+mod swarm_form;
+mod to_leader;
+#[cfg(feature = "ui")]
+mod ui;
+mod user_classes;
+
+pub use cluster_handle::{
+    Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress,
+};
+pub use health::is_ready;
+pub use https::Https;
+pub use security::password::hash as hash_password;
+pub use security::{new_relay_key, new_secret};
+pub use server::{WebServer, start};
+pub use site::{
+    BuildSpec, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown, Theme,
+    WebSetup,
+};

@@ -1,0 +1,334 @@
+//! The part of Locust's own interface that scripts use.
+//!
+//! `/swarm` and `/stop` answer with status 200 and say in the body whether it worked, as in Locust. Without a leader the
+//! answer is 503: a made-up state would end the polling of Locust's pages for good.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::web::{Data, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{ClassWish, JSON, StartRun};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::limits;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::url_credentials::without_login;
+use akrida_state::command::Refusal;
+use akrida_state::request::Reply;
+use akrida_state::view::Status;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::runs::goes_on;
+use crate::site::Site;
+use crate::statistics;
+use crate::swarm_form::{Fields, NO_LOAD, SwarmForm};
+use crate::to_leader::{Local, NotDone};
+
+type Answer = Result<HttpResponse, Failure>;
+
+const STARTED: &str = "Swarming started";
+
+/// The load shape of a run that is to follow none.
+const NO_SHAPE: &str = "Default";
+
+/// What an edit is answered that asks for more than an edit can do.
+const EDITED: &str = "Swarming started; the run that goes on keeps its host, run time, label, user classes and options";
+
+/// What a reset is answered once the run is over.
+const KEPT: &str = "the run is over, and its statistics are kept; the next run starts afresh";
+
+/// The statistics of the active or last run.
+pub(super) async fn stats_requests(request: HttpRequest, site: Data<Site>) -> Answer {
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let view = site.cluster().views().borrow().clone();
+        let body = statistics::of(view, &site).await?;
+        Ok(HttpResponse::Ok().content_type(JSON).body(body))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// Stops the active run. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
+/// figures right after it, so it waits for the last ones.
+pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || match site.cluster().order(Order::Stop, relayed.request_key()).await {
+        Ok(_) | Err(ControlError::Refused(Refusal::NoSuchRun | Refusal::RunIsStopping)) => {
+            site.await_end(site.setup.end_wait).await;
+            Ok(HttpResponse::Ok().json(json!({"success": true, "message": "Test stopped"})))
+        }
+        Err(error) => Err(error.into()),
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD + site.setup.end_wait, local).await
+}
+
+/// Forgets the statistics so far. Those of a run that is over are its result, and stay.
+pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || {
+        let said = match site.cluster().order(Order::Reset, relayed.request_key()).await {
+            // Before its first request a run has nothing to forget.
+            Ok(_) | Err(ControlError::Refused(Refusal::RunIsPreparing)) => "ok",
+            Err(ControlError::Refused(Refusal::NoSuchRun)) if site.cluster().views().borrow().is_none() => "ok",
+            Err(ControlError::Refused(Refusal::NoSuchRun | Refusal::RunIsStopping)) => KEPT,
+            Err(error) => return Err(error.into()),
+        };
+        Ok(HttpResponse::Ok().content_type("text/html").body(said))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// Starts a run, or changes the users of the active one.
+pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.swarm(&relayed).await).await
+}
+
+impl Site {
+    async fn swarm(&self, relayed: &Relayed) -> Local {
+        // What is to be done depends on the run, and a stop may just have been answered.
+        self.cluster().read_barrier().await?;
+        let known = self.known_host().await?;
+        let mut form = match SwarmForm::read(relayed.content_type.as_deref(), &relayed.body).await {
+            Ok(form) => form,
+            Err(message) => return Ok(refused(&message, known.as_deref())),
+        };
+        if form.host.is_none() && known.is_none() {
+            form.host = self.host_before().await?;
+        }
+        let shown = form.host.as_deref().map(without_login);
+        let host = shown.as_deref().or(known.as_deref());
+        let mut answer = match self.swarmed(relayed, &form).await {
+            Ok((Reply::Run(_), shape)) => swarm_answer(true, &started_with(shape.as_deref()), host, form.run_time_ms),
+            Ok((Reply::Done, Some(shape))) => swarm_answer(true, &goes_on_with(&shape), known.as_deref(), None),
+            Ok((Reply::Done, None)) => {
+                let wants_options = self.wants_other_options(&form.others).await?;
+                let wants_more = wants_options || host != known.as_deref() || self.wants_another_run(&form);
+                swarm_answer(true, if wants_more { EDITED } else { STARTED }, known.as_deref(), None)
+            }
+            Err(error) => return not_swarmed(error, host),
+        };
+        if self.setup.has_class_picker {
+            answer["user_classes"] = self.classes_that_run().into();
+        }
+        Ok(HttpResponse::Ok().json(answer))
+    }
+
+    /// Whether a form asks for a run time, a label or user classes that an edit does not give to the active run.
+    fn wants_another_run(&self, form: &SwarmForm) -> bool {
+        let view = self.cluster().views().borrow().clone();
+        let label = view.as_ref().and_then(|view| view.run.profile.as_deref());
+        let mut classes = form.classes.clone();
+        classes.sort_unstable();
+        let chooses = self.setup.has_class_picker && !classes.is_empty();
+        form.run_time_ms.is_some()
+            || (form.profile.is_some() && form.profile.as_deref() != label)
+            || (chooses && classes != self.classes_that_run())
+    }
+
+    /// The user classes of the active or last run, in the order of their names.
+    fn classes_that_run(&self) -> Vec<String> {
+        let view = self.cluster().views().borrow().clone();
+        let mut classes: Vec<_> = view.iter().flat_map(|view| &view.run.classes).map(ToString::to_string).collect();
+        classes.sort_unstable();
+        classes
+    }
+
+    /// The host of the active run, or else the one that the masters were given with their scenario, as people may see it.
+    async fn known_host(&self) -> Result<Option<String>, ControlError> {
+        let view = self.cluster().views().borrow().clone();
+        if let Some(view) = view.filter(|view| goes_on(view.status)) {
+            return Ok(view.run.host.as_deref().map(str::to_owned));
+        }
+        Ok(self.cluster().scenario().await?.and_then(|bundle| bundle.selection.host.as_deref().map(without_login)))
+    }
+
+    /// The host of the run before, if it was one of the masters' scenario, whose user classes have none. As in Locust, it need
+    /// not be named again, but for a login: that is forgotten when its run ends.
+    async fn host_before(&self) -> Result<Option<String>, NotDone> {
+        let Some(own) = self.cluster().scenario().await? else { return Ok(None) };
+        let view = self.cluster().views().borrow().clone();
+        let Some(view) = view.filter(|view| view.run.scenario == own.name) else { return Ok(None) };
+        let has_host = |class: &Value| !class["host"].is_null();
+        if self.outline(own).await?["users"].as_array().is_some_and(|classes| classes.iter().any(has_host)) {
+            return Ok(None);
+        }
+        Ok(view.run.host.as_deref().map(str::to_owned))
+    }
+
+    /// Edits the active run, unless it follows a load shape, or starts one. The reply tells which, also when the request is a
+    /// repeat; with it comes the load shape.
+    async fn swarmed(&self, relayed: &Relayed, form: &SwarmForm) -> Result<(Reply, Option<String>), NotDone> {
+        // The run that goes on may be the one that this very request has started.
+        if let Some(reply) = self.cluster().outcome_of(relayed.request_key()).await? {
+            let shape = if matches!(reply, Reply::Run(_)) { self.shape_of(form).await? } else { None };
+            return Ok((reply, shape));
+        }
+        let view = self.cluster().views().borrow().clone();
+        if let Some(view) = view.filter(|view| goes_on(view.status)) {
+            let shape = self.first_shape(self.cluster().scenario_of(view.run.id).await?).await?;
+            if shape.is_some() {
+                return Ok((Reply::Done, shape));
+            }
+            if let Some((users, rate)) = form.load {
+                return Ok((self.cluster().order(Order::Edit { users, rate }, relayed.request_key()).await?, None));
+            }
+        }
+        // If it takes longer, the start is refused.
+        self.await_end(self.setup.hold).await;
+        let shape = self.shape_of(form).await?;
+        let (users, rate) = match form.load {
+            Some(load) => load,
+            None => self.load_of_scenario(shape.as_deref()).await?,
+        };
+        let classes = if self.setup.has_class_picker { &form.classes[..] } else { &[] };
+        let start = StartRun {
+            host: form.host.clone(),
+            classes: classes.iter().map(|name| ClassWish { name: name.clone(), ..ClassWish::default() }).collect(),
+            users,
+            spawn_rate_per_s: rate.as_per_second(),
+            run_time_ms: form.run_time_ms,
+            stop_timeout_ms: self.setup.load.stop_timeout_ms,
+            reset_stats: self.setup.load.reset_stats,
+            profile: form.profile.clone(),
+            thresholds: self.setup.load.thresholds.clone(),
+            options: self.known_options(&form.others).await?,
+            shape: shape.clone(),
+            ..StartRun::default()
+        };
+        Ok((Reply::Run(self.started(relayed, start).await?), shape))
+    }
+
+    /// The load shape that a run of this form follows. As in Locust, a form can choose it with the class picker alone, and
+    /// then follows none unless it names one.
+    async fn shape_of(&self, form: &SwarmForm) -> Result<Option<String>, NotDone> {
+        if self.setup.has_class_picker {
+            return Ok(Some(form.shape.clone().unwrap_or_else(|| NO_SHAPE.to_owned())));
+        }
+        self.first_shape(self.cluster().scenario().await?).await
+    }
+
+    /// Waits for the end of a run that was told to stop, but no longer than this.
+    async fn await_end(&self, within: Duration) {
+        let mut views = self.cluster().views();
+        let is_over = views.wait_for(|view| view.as_ref().is_none_or(|view| view.status != Status::Stopping));
+        let _ = timeout(within, is_over).await;
+    }
+
+    /// Those of the other fields of a form that are options of the masters' locustfile.
+    async fn known_options(&self, others: &Fields) -> Result<Fields, NotDone> {
+        if others.is_empty() {
+            return Ok(Fields::new());
+        }
+        let options = self.options_of(self.cluster().scenario().await?).await?;
+        let known = options.iter().filter_map(|option| option["name"].as_str());
+        Ok(known.filter_map(|name| Some((name.to_owned(), others.get(name)?.clone()))).collect())
+    }
+
+    /// Whether these have another value for an option than the active run.
+    async fn wants_other_options(&self, others: &Fields) -> Result<bool, NotDone> {
+        let run = self.cluster().views().borrow().as_ref().map(|view| view.run.id);
+        let Some(run) = run.filter(|_| !others.is_empty()) else { return Ok(false) };
+        let options = self.options_of(self.cluster().scenario_of(run).await?).await?;
+        let is_other = |option: &Value| {
+            let said = option["name"].as_str().and_then(|name| others.get(name));
+            said.is_some_and(|texts| texts.join(",") != text_of(&option["value"]))
+        };
+        Ok(options.iter().any(is_other))
+    }
+
+    /// The options that a locustfile adds; none for other scenarios.
+    async fn options_of(&self, bundle: Option<Arc<Bundle>>) -> Result<Vec<Value>, NotDone> {
+        let Some(bundle) = bundle else { return Ok(Vec::new()) };
+        Ok(self.outline(bundle).await?["options"].as_array().cloned().unwrap_or_default())
+    }
+
+    /// What stands for the load of a form that says none: what the masters offer. Only a scenario that says its load itself
+    /// can do without; a load shape may still look at this one.
+    async fn load_of_scenario(&self, shape: Option<&str>) -> Result<(u64, SpawnRate), NotDone> {
+        let outline = match self.cluster().scenario().await? {
+            Some(bundle) => self.outline(bundle).await?,
+            None => Value::Null,
+        };
+        let is_up_to_shape = outline["shapes"].as_array().is_some_and(|shapes| !shapes.is_empty());
+        let says_load = outline["says_load"] == true && !(is_up_to_shape && shape == Some(NO_SHAPE));
+        let rate = SpawnRate::per_second(self.setup.load.spawn_rate_per_s).filter(|_| says_load);
+        Ok((self.setup.load.users, rate.ok_or_else(|| Failure::bad_request(NO_LOAD))?))
+    }
+}
+
+/// What a start is answered, in Locust's words.
+fn started_with(shape: Option<&str>) -> String {
+    let shape = shape.filter(|shape| *shape != NO_SHAPE);
+    shape.map_or_else(|| STARTED.to_owned(), |shape| format!("{STARTED} using shape class '{shape}'"))
+}
+
+/// What is answered while a run follows a load shape. As in Locust, its load is the shape's alone.
+fn goes_on_with(shape: &str) -> String {
+    format!("{}; the run that follows it is not edited", started_with(Some(shape)))
+}
+
+/// A value as a form says it.
+fn text_of(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        Value::Array(values) => values.iter().map(text_of).collect::<Vec<_>>().join(","),
+        other => other.to_string(),
+    }
+}
+
+/// What is answered when nothing was started or edited: in Locust's way, unless it may go better in a moment. Scripts and
+/// balancers repeat a 503 by themselves.
+fn not_swarmed(error: NotDone, host: Option<&str>) -> Local {
+    match error {
+        NotDone::Control(error) if !error.may_pass() => Ok(refused(&error.to_string(), host)),
+        NotDone::Failure(failure) if !failure.may_pass() => Ok(refused(&failure.to_string(), host)),
+        may_pass => Err(may_pass),
+    }
+}
+
+fn refused(message: &str, host: Option<&str>) -> HttpResponse {
+    HttpResponse::Ok().json(swarm_answer(false, message, host, None))
+}
+
+fn swarm_answer(success: bool, message: &str, host: Option<&str>, run_time_ms: Option<u64>) -> Value {
+    let mut answer = json!({"success": success, "message": message, "host": host});
+    if let Some(run_time_ms) = run_time_ms {
+        answer["run_time"] = run_time_ms.div_ceil(1_000).into();
+    }
+    answer
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_start_names_its_load_shape() {
+        assert_eq!(started_with(Some("Steps")), "Swarming started using shape class 'Steps'");
+        assert_eq!([started_with(Some("Default")), started_with(None)], [STARTED, STARTED]);
+    }
+
+    #[test]
+    fn what_may_pass_is_no_refusal() {
+        let is_refused = |error: NotDone| not_swarmed(error, None).is_ok();
+        assert!(is_refused(Failure::bad_request(NO_LOAD).into()));
+        assert!(is_refused(ControlError::Refused(Refusal::NoWorkers).into()));
+        assert!(!is_refused(Failure::busy("busy").into()));
+        assert!(!is_refused(Failure::from(ControlError::TimedOut).into()));
+        assert!(!is_refused(ControlError::Unavailable.into()));
+    }
+
+    #[test]
+    fn a_run_of_less_than_a_second_is_told_as_one() {
+        let run_time_s = |ms| swarm_answer(true, STARTED, None, Some(ms))["run_time"].as_u64();
+        assert_eq!([400, 1_000, 1_001].map(run_time_s), [Some(1), Some(1), Some(2)]);
+    }
+}

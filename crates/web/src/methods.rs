@@ -1,0 +1,42 @@
+//! What holds for the methods of all paths: HEAD is answered as GET, without the body, and whoever uses a method that a
+//! path does not have is told which ones it has.
+
+use actix_web::body::MessageBody;
+use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::header::{ALLOW, HeaderValue};
+use actix_web::http::{Method, StatusCode};
+use actix_web::middleware::Next;
+use actix_web::{Error, HttpResponse, ResponseError as _};
+
+use crate::failure::Failure;
+use crate::security::rules;
+
+/// Has HEAD answered by what answers GET, but for paths where that changes something: whoever asks for a head only
+/// looks. The server itself leaves the body out and says how long it would be.
+pub(super) async fn answer(
+    mut request: ServiceRequest,
+    next: Next<impl MessageBody + 'static>,
+) -> Result<ServiceResponse<impl MessageBody>, Error> {
+    let has_head = !rules::changes_by_get(&Method::HEAD, request.match_info().as_str());
+    if has_head && request.method() == Method::HEAD {
+        request.head_mut().method = Method::GET;
+    }
+    let response = next.call(request).await?;
+    if response.status() != StatusCode::METHOD_NOT_ALLOWED {
+        return Ok(response.map_into_left_body());
+    }
+    let refused = not_allowed(response.headers().get(ALLOW), has_head);
+    Ok(response.into_response(refused).map_into_right_body())
+}
+
+/// The answer to a method that a path does not have, with those that have a route.
+fn not_allowed(routed: Option<&HeaderValue>, has_head: bool) -> HttpResponse {
+    let failure = Failure::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", "not with this method");
+    let mut response = failure.error_response();
+    if let Some(routed) = routed {
+        let with_head = routed.to_str().ok().filter(|routed| has_head && routed.split(", ").any(|name| name == "GET"));
+        let with_head = with_head.and_then(|routed| HeaderValue::try_from(format!("{routed}, HEAD")).ok());
+        response.headers_mut().insert(ALLOW, with_head.unwrap_or_else(|| routed.clone()));
+    }
+    response
+}

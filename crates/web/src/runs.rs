@@ -1,0 +1,282 @@
+//! Starts, shows and changes runs.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Path, Payload, Query};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{DescribeRun, Done, EditRun, MSGPACK, StartRun, Started, run_id};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::ids::RunId;
+use akrida_model::limits;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::command::{Refusal, RunSpec, RunWords};
+use akrida_state::request::Reply;
+use akrida_state::view::{RunView, Status};
+use serde::Deserialize;
+use tokio::sync::OwnedSemaphorePermit;
+
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::relayed::{Relayed, announced_bytes};
+use crate::site::Site;
+use crate::to_leader::{Local, NotDone};
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// How much worse a figure may be, as a share, unless it is said: as `akrida runs compare` has it.
+const TOLERANCE: f64 = 0.1;
+
+/// Starts a run.
+pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
+    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
+}
+
+impl Site {
+    /// Reads a request that may bring a scenario with its files. Few are taken in at once, until the permit is dropped.
+    pub(super) async fn with_bundle(
+        &self,
+        request: &HttpRequest,
+        payload: Payload,
+    ) -> Result<(Relayed, OwnedSemaphorePermit), Failure> {
+        let permit = || {
+            let busy = |_| Failure::busy("too many scenarios are being sent at once");
+            Arc::clone(&self.turns.starts).try_acquire_owned().map_err(busy)
+        };
+        // What is read before its turn comes must be small; and who sends a little slowly must not take the turn of others.
+        let is_small = announced_bytes(request).is_some_and(|bytes| bytes <= limits::WEB_BODY_BYTES_MAX as u64);
+        let before = if is_small { None } else { Some(permit()?) };
+        let relayed = Relayed::changing(request, payload, limits::WEB_START_BYTES_MAX).await?;
+        Ok((relayed, before.map_or_else(permit, Ok)?))
+    }
+
+    /// Starts a run as the leader.
+    async fn start_run(&self, relayed: &Relayed, start: StartRun) -> Local {
+        let started = self.started(relayed, start).await?;
+        Ok(HttpResponse::Created().json(Started { run: started.to_string() }))
+    }
+
+    /// The run that a request started, now or before.
+    pub(super) async fn started(&self, relayed: &Relayed, start: StartRun) -> Result<RunId, NotDone> {
+        let spec = self.spec(relayed, start).await?;
+        let run = RunId(fastrand::u64(..));
+        match self.cluster().order(Order::Start(run, Box::new(spec)), relayed.request_key()).await? {
+            Reply::Run(started) => Ok(started),
+            Reply::Done => Ok(run),
+        }
+    }
+
+    /// The specification of a run. A scenario with its data takes long to read, hence another thread does it.
+    async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, NotDone> {
+        if start.bundle.is_none() {
+            start.bundle = self.cluster().scenario().await?;
+        }
+        if start.bundle.is_none() && start.text.is_none() {
+            return Err(Failure::bad_request("the run has no scenario, and the masters were given none").into());
+        }
+        if let Some(bundle) = &start.bundle {
+            self.cluster().gather_files(Arc::clone(bundle)).await?;
+        }
+        let build = Arc::clone(&self.setup.build_spec);
+        let built = self.specs.made(relayed.request_key(), move || build(&start)).await;
+        let built = built.ok_or_else(|| Failure::from(ControlError::Unavailable))?;
+        Ok(built
+            .map(Arc::unwrap_or_clone)
+            .map_err(|reason| Failure::new(StatusCode::BAD_REQUEST, "bad_run", reason))?)
+    }
+}
+
+/// Lists the runs that are remembered.
+pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(site.cluster().runs().await?))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// The summary of a run.
+pub(super) async fn summary(request: HttpRequest, id: Path<String>, site: Data<Site>) -> Answer {
+    let render = site.setup.renderers.summary;
+    show(request, &id, &site, |view| Ok(HttpResponse::Ok().json(render(view)))).await
+}
+
+/// The whole view of a run.
+pub(super) async fn view(request: HttpRequest, id: Path<String>, site: Data<Site>) -> Answer {
+    show(request, &id, &site, packed).await
+}
+
+async fn show(request: HttpRequest, id: &str, site: &Site, render: impl Fn(&RunView) -> Answer) -> Answer {
+    let run = run_id(id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        Ok(render(&view)?)
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// What a run is held against.
+#[derive(Debug, Deserialize)]
+pub(super) struct Against {
+    base: String,
+    tolerance: Option<f64>,
+}
+
+/// What has become worse in a run since another one.
+pub(super) async fn compare(
+    request: HttpRequest,
+    id: Path<String>,
+    against: Query<Against>,
+    site: Data<Site>,
+) -> Answer {
+    let tolerance = against.tolerance.unwrap_or(TOLERANCE);
+    if !tolerance.is_finite() || tolerance < 0.0 {
+        return Err(Failure::bad_request("a tolerance is a share: 0.1 lets figures be a tenth worse"));
+    }
+    let [base, new] = [&*against.base, &*id].map(run_id);
+    let (base, new) = base.zip(new).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::reading(&request);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let base = site.cluster().run_view(base).await?.ok_or_else(Failure::no_such_run)?;
+        let new = site.cluster().run_view(new).await?.ok_or_else(Failure::no_such_run)?;
+        Ok(HttpResponse::Ok().json((site.setup.renderers.comparison)(&base, &new, tolerance)))
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+fn packed(view: &RunView) -> Answer {
+    let bytes = rmp_serde::to_vec_named(view).map_err(|error| {
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", format!("the view cannot be written: {error}"))
+    })?;
+    Ok(HttpResponse::Ok().content_type(MSGPACK).body(bytes))
+}
+
+/// Whether to wait for news.
+#[derive(Debug, Deserialize)]
+pub(super) struct News {
+    /// How long to wait for a view that is newer than the one that there is now.
+    #[serde(default)]
+    wait_ms: u64,
+}
+
+/// The view of the active or last run as this master knows it. Nothing is asked of the leader, so its loss
+/// keeps nobody from the view.
+pub(super) async fn current_view(news: Query<News>, site: Data<Site>) -> Answer {
+    let mut views = site.cluster().views();
+    views.borrow_and_update();
+    let wait = Duration::from_millis(news.wait_ms).min(limits::WEB_NEWS_WAIT_MAX);
+    if !wait.is_zero() {
+        // Without news in time, or ever, what there is is told again.
+        let _ = tokio::time::timeout(wait, views.changed()).await;
+    }
+    let view = views.borrow().clone();
+    packed(&*view.ok_or_else(Failure::no_such_run)?)
+}
+
+/// Stops a run. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
+/// first.
+pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || {
+        let stopped = site.order_done(&relayed, &Order::To(run, Box::new(Order::Stop))).await;
+        let ends_anyway = match &stopped {
+            Err(NotDone::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
+            Err(NotDone::Control(ControlError::Refused(Refusal::NoSuchRun))) => {
+                site.cluster().run_view(run).await?.is_some()
+            }
+            _ => false,
+        };
+        if ends_anyway { Ok(HttpResponse::Ok().json(Done { done: true })) } else { stopped }
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// Forgets the statistics of a run so far.
+pub(super) async fn reset(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    site.ordered(&relayed, Order::To(run, Box::new(Order::Reset))).await
+}
+
+/// Changes the users of a run, unless it follows a load shape: an edit would cut off the rest of it.
+pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let order = Order::To(run, Box::new(edit_order(relayed.parsed()?)?));
+    let local = async || {
+        // The run may just have been started.
+        site.cluster().read_barrier().await?;
+        let view = site.cluster().views().borrow().clone();
+        // Of a run that is over, the masters may have another scenario by now.
+        if view.is_some_and(|view| view.run.id == run && goes_on(view.status))
+            && let Some(shape) = site.first_shape(site.cluster().scenario_of(run).await?).await?
+        {
+            let reason = format!("the run follows the load shape {shape}, and its load is not edited");
+            return Err(Failure::new(StatusCode::CONFLICT, "follows_shape", reason).into());
+        }
+        site.order_done(&relayed, &order).await
+    };
+    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+}
+
+/// Changes what people say of a run.
+pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let said: DescribeRun = relayed.parsed()?;
+    let label = trimmed("a label", said.label.as_deref(), limits::ENDPOINT_NAME_CHARS_MAX)?;
+    let notes = trimmed("notes", said.notes.as_deref(), limits::RUN_NOTES_CHARS_MAX)?;
+    site.ordered(&relayed, Order::Describe(run, RunWords { label, notes })).await
+}
+
+/// A text without the space around it, unless it is too long even so.
+fn trimmed(what: &str, text: Option<&str>, chars_max: usize) -> Result<Option<Arc<str>>, Failure> {
+    match text.map(str::trim) {
+        Some(text) if text.chars().count() > chars_max => {
+            Err(Failure::bad_request(format!("{what} may have {chars_max} characters")))
+        }
+        text => Ok(text.map(Arc::from)),
+    }
+}
+
+impl Site {
+    /// Gives an order to the leader, and says that it is done.
+    pub(super) async fn ordered(&self, relayed: &Relayed, order: Order) -> Answer {
+        self.at_leader(relayed, limits::WEB_HOLD, async || self.order_done(relayed, &order).await).await
+    }
+
+    async fn order_done(&self, relayed: &Relayed, order: &Order) -> Local {
+        self.cluster().order(order.clone(), relayed.request_key()).await?;
+        Ok(HttpResponse::Ok().json(Done { done: true }))
+    }
+
+    /// The load shape that a run of this scenario follows; only locustfiles have some.
+    pub(super) async fn first_shape(&self, bundle: Option<Arc<Bundle>>) -> Result<Option<String>, NotDone> {
+        let bundle = bundle.filter(|bundle| bundle.kind == BundleKind::Locustfile);
+        let Some(bundle) = bundle else { return Ok(None) };
+        Ok(self.outline(bundle).await?["shapes"][0]["name"].as_str().map(str::to_owned))
+    }
+}
+
+/// Whether the users of a run can be edited.
+pub(super) fn goes_on(status: Status) -> bool {
+    matches!(status, Status::Spawning | Status::Running)
+}
+
+/// The order that an edit comes to.
+fn edit_order(edit: EditRun) -> Result<Order, Failure> {
+    if edit.users > limits::USERS_MAX {
+        return Err(Failure::bad_request(format!("a run has at most {} users", limits::USERS_MAX)));
+    }
+    let rate = SpawnRate::per_second(edit.spawn_rate_per_s);
+    let rate = rate.ok_or_else(|| Failure::bad_request(SpawnRate::out_of_range()))?;
+    Ok(Order::Edit { users: edit.users, rate })
+}

@@ -1,0 +1,94 @@
+//! Shows, checks and replaces the scenario of runs that bring none.
+
+use std::sync::Arc;
+
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{Done, KeepScenario, ScenarioText, StartRun};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::limits;
+use akrida_state::access::Role;
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::security::Caller;
+use crate::site::Site;
+use crate::to_leader::Local;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// A text in JSON takes more bytes than it has.
+const BODY_BYTES_MAX: usize = 2 * limits::SCENARIO_BYTES_MAX;
+
+/// What a run of the masters' own scenario would be, as this master has applied it. Its text is for operators alone: it may
+/// say passwords for the target.
+pub(super) async fn of_masters(request: HttpRequest, site: Data<Site>) -> Answer {
+    let none = || {
+        Failure::new(
+            StatusCode::NOT_FOUND,
+            "no_scenario",
+            "the masters were given no scenario; write one on the page Scenario, or start them with -f",
+        )
+    };
+    let bundle = site.cluster().scenario().await?.ok_or_else(none)?;
+    let mut outline = site.outline(bundle).await?;
+    if Caller::of(&request).role == Role::Viewer {
+        outline["text"] = Value::Null;
+    }
+    Ok(HttpResponse::Ok().json(outline))
+}
+
+/// What a run of this text would be, or what is wrong with it.
+pub(super) async fn check(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, BODY_BYTES_MAX).await?;
+    let bundle = site.with_text(relayed.parsed()?).await?;
+    Ok(HttpResponse::Ok().json(site.outline(bundle).await?))
+}
+
+/// Keeps a scenario for runs that bring none, if it is one.
+pub(super) async fn keep(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
+    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.keep(&relayed).await).await
+}
+
+impl Site {
+    /// Keeps a scenario as the leader.
+    async fn keep(&self, relayed: &Relayed) -> Local {
+        let _turn = self.scenario_turn().await?;
+        let asked: KeepScenario = relayed.parsed()?;
+        let bundle = match asked {
+            KeepScenario { bundle: None, text: None } => {
+                return Err(Failure::bad_request("there is no scenario: `text` has one").into());
+            }
+            KeepScenario { bundle: None, text: Some(text) } => self.with_text(ScenarioText { text }).await?,
+            KeepScenario { bundle, text } => wanted(bundle, text)?,
+        };
+        if let Value::String(problem) = &self.outline(Arc::clone(&bundle)).await?["problem"] {
+            return Err(Failure::new(StatusCode::BAD_REQUEST, "bad_scenario", problem).into());
+        }
+        self.cluster().order(Order::SetScenario(bundle), relayed.request_key()).await?;
+        Ok(HttpResponse::Ok().json(Done { done: true }))
+    }
+
+    /// The masters' scenario with another text.
+    async fn with_text(&self, ScenarioText { text }: ScenarioText) -> Result<Arc<Bundle>, Failure> {
+        wanted(self.cluster().scenario().await?, Some(text))
+    }
+
+    /// What a scenario is, and the load that this master offers for a run of it. It may have data that takes long to read.
+    pub(super) async fn outline(&self, bundle: Arc<Bundle>) -> Result<Value, Failure> {
+        self.cluster().gather_files(Arc::clone(&bundle)).await?;
+        let outline = Arc::clone(&self.setup.outline_scenario);
+        let mut outline = self.made_apart(move || outline(&bundle)).await?;
+        outline["load"] = json!(self.setup.load);
+        Ok(outline)
+    }
+}
+
+/// A scenario with another text, if there is one.
+fn wanted(bundle: Option<Arc<Bundle>>, text: Option<String>) -> Result<Arc<Bundle>, Failure> {
+    StartRun { bundle, text, ..StartRun::default() }.wanted_bundle().map_err(Failure::bad_request)
+}

@@ -1,0 +1,52 @@
+//! The caller of a request, and what they may do.
+
+use std::sync::Arc;
+
+use actix_web::http::header::HeaderName;
+use actix_web::{HttpMessage as _, HttpRequest};
+use akrida_state::access::{RelayKey, Role};
+use akrida_state::audit::Author;
+
+use super::client_address::{Client, WORD_OF_MASTER};
+use super::credential::Credential;
+
+/// The name of everybody, as long as nobody has to sign in.
+const ANYBODY: &str = "anonymous";
+
+/// Length of what the audit says of a request.
+const WHAT_CHARS_MAX: usize = 200;
+
+/// Who makes a request, and what they may do.
+#[derive(Clone, Debug)]
+pub(crate) struct Caller {
+    /// The name of a person, or `token:` and that of an API token.
+    pub(crate) who: Arc<str>,
+    pub(crate) role: Role,
+    pub(crate) client: Client,
+    /// What was proved with that it is so.
+    pub(super) credential: Option<Credential>,
+}
+
+impl Caller {
+    /// Somebody who did not have to say who they are.
+    pub(super) fn anybody(client: Client) -> Self {
+        Self { who: ANYBODY.into(), role: Role::Operator, client, credential: None }
+    }
+
+    /// Whom the guard has let in with a request.
+    pub(crate) fn of(request: &HttpRequest) -> Self {
+        request.extensions().get::<Self>().cloned().unwrap_or_else(|| Self::anybody(Client::default()))
+    }
+
+    /// As the audit names them, with what they ask for: one short line, whatever a client sent.
+    pub(crate) fn author(&self, what: &str) -> Author {
+        let what: String = what.chars().map(|c| if c.is_control() { ' ' } else { c }).take(WHAT_CHARS_MAX).collect();
+        Author { who: Arc::clone(&self.who), from: self.client.to_string().into(), what: what.into() }
+    }
+
+    /// The headers with which a request for this path is passed on: what it came with, and from where.
+    pub(crate) fn headers(&self, path: &str, key: Option<&RelayKey>) -> Vec<(HeaderName, String)> {
+        let word = key.map(|key| (HeaderName::from_static(WORD_OF_MASTER), self.client.word(path, key)));
+        self.credential.as_ref().map(Credential::header).into_iter().chain(word).collect()
+    }
+}

@@ -1,0 +1,159 @@
+//! Admits or refuses requests, before anything else looks at them.
+
+use actix_web::body::MessageBody;
+use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::StatusCode;
+use actix_web::middleware::Next;
+use actix_web::web::Data;
+use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, ResponseError as _};
+use akrida_api::{FORWARDED_BY, Identity, paths};
+use akrida_model::limits;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::access::{AccessChange, Role, SecretHash};
+use akrida_state::audit::Author;
+
+use super::client_address::Client;
+use super::credential::{Credential, hash_of};
+use super::rules::{self, Need};
+use super::{Caller, login};
+use crate::cluster_handle::Role as MasterRole;
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::site::Site;
+
+/// Notes who makes a request, or refuses it: programs are told so, people are shown the form to sign in.
+pub(crate) async fn admit(
+    request: ServiceRequest,
+    next: Next<impl MessageBody + 'static>,
+) -> Result<ServiceResponse<impl MessageBody>, Error> {
+    let Some(site) = request.app_data::<Data<Site>>().cloned() else {
+        return Err(Failure::no_leader().into());
+    };
+    let need = rules::need(request.method(), request.match_info().as_str());
+    match site.caller(request.request(), need).await {
+        Ok(caller) => {
+            request.extensions_mut().insert(caller);
+            next.call(request).await.map(ServiceResponse::map_into_left_body)
+        }
+        Err(refused) => {
+            #[cfg(feature = "ui")]
+            if refused.status_code() == StatusCode::UNAUTHORIZED
+                && let Some(form) = super::form::way_from(request.request())
+            {
+                return Ok(request.into_response(form).map_into_right_body());
+            }
+            let answer = refused.error_response();
+            Ok(request.into_response(answer).map_into_right_body())
+        }
+    }
+}
+
+impl Site {
+    /// Who makes a request, if they may.
+    async fn caller(&self, request: &HttpRequest, need: Need) -> Result<Caller, Failure> {
+        let access = self.cluster().access();
+        let client = Client::of(request, self.is_https(), &self.security.proxies, access.relay_key());
+        let Need::Somebody(needed) = need else { return Ok(Caller::anybody(client)) };
+        if !self.security.asks() {
+            return Ok(Caller::anybody(client));
+        }
+        let credential = Credential::of(request, client.is_https);
+        let credential = credential.ok_or_else(|| Failure::not_let_in("this needs somebody who has signed in"))?;
+        let was_forwarded = request.headers().contains_key(FORWARDED_BY);
+        let Identity { name, role, .. } = self.identity(&credential, client, was_forwarded).await?;
+        if role < needed {
+            // Also some looks are for operators, such as that at the tokens.
+            let reason = format!("this is for operators, and {name} is a viewer");
+            return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+        }
+        Ok(Caller { who: name.into(), role, client, credential: Some(credential) })
+    }
+
+    async fn identity(
+        &self,
+        credential: &Credential,
+        client: Client,
+        was_forwarded: bool,
+    ) -> Result<Identity, Failure> {
+        let known = match credential {
+            Credential::Password { user, password } => {
+                let role = self.security.check(user, password, &client).await?;
+                Some(Identity::of(user, role))
+            }
+            Credential::Session(secret) | Credential::Token(secret) => {
+                let hash = hash_of(secret);
+                match self.known(credential, hash) {
+                    Some(known) => Some(known),
+                    None => self.known_to_leader(credential, hash, client, was_forwarded).await?,
+                }
+            }
+        };
+        known.ok_or_else(|| {
+            // A session that has ended is that of a page that was left open. Who has passed a request on says it itself.
+            if matches!(credential, Credential::Token(_)) && !was_forwarded {
+                self.security.log_refusal("(a token)", &client, "ended_or_none");
+            }
+            Failure::not_let_in("the session or token has ended, or is none")
+        })
+    }
+
+    /// Whose session or token this is, as this master has applied it. Nobody's once its time is over by this master's clock,
+    /// unless that has jumped lately: the log ends it when the leader's clock has been steady for a while.
+    fn known(&self, credential: &Credential, hash: SecretHash) -> Option<Identity> {
+        let (access, now_ms) = (self.cluster().access(), now_unix_ms());
+        // Asked after the time was read, so that no jump lies between them.
+        let is_right = !self.cluster().has_clock_jumped();
+        let Credential::Session(secret) = credential else {
+            let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
+            return Some(Identity::of(&format!("token:{name}"), token.role));
+        };
+        let session = access.session(&hash)?;
+        let is_over = session.is_over(now_ms);
+        if is_over && is_right {
+            return None;
+        }
+        let role = self.security.role_in(secret, &session.user, access.relay_key())?;
+        let leads = matches!(self.cluster().leadership().role, MasterRole::Leading { is_ready: true });
+        if leads && !is_over && session.should_be_noted_at(now_ms) {
+            let cluster = self.cluster().clone();
+            // If it fails, the next request tries again.
+            actix_rt::spawn(async move {
+                cluster.change_access(AccessChange::UseSession { hash }, Author::default(), None).await
+            });
+        }
+        Some(Identity::of(&session.user, role))
+    }
+
+    /// The same as the leader has it: somebody who has just signed in through another master may be ahead of this one.
+    async fn known_to_leader(
+        &self,
+        credential: &Credential,
+        hash: SecretHash,
+        client: Client,
+        was_forwarded: bool,
+    ) -> Result<Option<Identity>, Failure> {
+        let caller = Caller { who: "".into(), role: Role::Viewer, client, credential: Some(credential.clone()) };
+        let relayed = Relayed { was_forwarded, ..Relayed::asking(paths::SESSION, caller) };
+        let local = async || {
+            self.cluster().read_barrier().await?;
+            let known = self.known(credential, hash);
+            known.map(|known| HttpResponse::Ok().json(known)).ok_or_else(|| Failure::not_let_in("").into())
+        };
+        match self.at_leader(&relayed, limits::WEB_HOLD, local).await {
+            Ok(answer) if answer.status() == StatusCode::OK => Ok(login::read(answer)),
+            Ok(_) => Ok(None),
+            Err(failure) if failure.status_code() == StatusCode::UNAUTHORIZED => Ok(None),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// Whether somebody who was let in before still may be here.
+    pub(crate) fn still_welcomes(&self, caller: &Caller) -> bool {
+        match &caller.credential {
+            Some(credential @ (Credential::Session(secret) | Credential::Token(secret))) => {
+                self.known(credential, hash_of(secret)).is_some()
+            }
+            Some(Credential::Password { .. }) | None => true,
+        }
+    }
+}

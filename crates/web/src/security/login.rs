@@ -1,0 +1,97 @@
+//! Signs people in and out.
+
+use actix_web::body::MessageBody as _;
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{Identity, Login};
+use akrida_model::limits;
+use akrida_state::access::AccessChange;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::credential::{self, Credential, hash_of};
+use super::{Caller, Denied};
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::site::Site;
+use crate::to_leader::Local;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// What a leader tells the master that passed a login on: that one knows how the browser came, and makes the cookie.
+#[derive(Serialize, Deserialize)]
+struct Opened {
+    secret: String,
+    identity: Identity,
+}
+
+/// Who makes the request.
+pub(crate) async fn identity(request: HttpRequest, site: Data<Site>) -> HttpResponse {
+    let Caller { who, role, .. } = Caller::of(&request);
+    HttpResponse::Ok().json(Identity { name: who.to_string(), role, may_sign_out: site.security.asks() })
+}
+
+/// Signs somebody in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.
+pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let relayed = Relayed { key: None, ..relayed };
+    let answer = site.at_leader(&relayed, limits::WEB_HOLD, async || site.open_session(&relayed).await).await?;
+    if relayed.was_forwarded || answer.status() != StatusCode::OK {
+        return Ok(answer);
+    }
+    let Opened { secret, identity } = read(answer).ok_or_else(Failure::no_leader)?;
+    let cookie = credential::cookie(Some(&secret), relayed.caller.client.is_https);
+    Ok(HttpResponse::Ok().cookie(cookie).json(identity))
+}
+
+/// Ends the session that a request came with.
+pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || {
+        if let Some(Credential::Session(secret)) = &relayed.caller.credential {
+            let change = AccessChange::CloseSession { hash: hash_of(secret) };
+            site.cluster().change_access(change, relayed.caller.author("sign out"), None).await?;
+        }
+        Ok(HttpResponse::NoContent().finish())
+    };
+    let mut answer = site.at_leader(&relayed, limits::WEB_HOLD, local).await?;
+    if !relayed.was_forwarded {
+        let forgotten = credential::cookie(None, relayed.caller.client.is_https);
+        // A cookie that is made here fits into a header.
+        let _ = answer.add_cookie(&forgotten);
+    }
+    Ok(answer)
+}
+
+impl Site {
+    async fn open_session(&self, relayed: &Relayed) -> Local {
+        let Login { user, password } = relayed.parsed()?;
+        let client = relayed.caller.client;
+        let caller = |who: &str| Caller { who: who.into(), ..relayed.caller.clone() };
+        let role = match self.security.check(&user, &password, &client).await {
+            Ok(role) => role,
+            Err(denied) => {
+                if denied == Denied::Wrong {
+                    let author = caller(self.security.name_to_tell(&user)).author("sign in");
+                    // It is refused, which is the point.
+                    let _ = self.cluster().change_access(AccessChange::Refuse, author, None).await;
+                }
+                return Err(Failure::from(denied).into());
+            }
+        };
+        // Until the first leader has drawn the key, nobody can sign in; it does so at once.
+        let access = self.cluster().access();
+        let secret = access.relay_key().and_then(|key| self.security.new_session(&user, key));
+        let secret = secret.ok_or(ControlError::Unavailable)?;
+        let change = AccessChange::OpenSession { hash: hash_of(&secret) };
+        self.cluster().change_access(change, caller(&user).author("sign in"), None).await?;
+        Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::of(&user, role) }))
+    }
+}
+
+/// What an answer says that a leader gave, here or elsewhere.
+pub(super) fn read<T: DeserializeOwned>(answer: HttpResponse) -> Option<T> {
+    serde_json::from_slice(&answer.into_body().try_into_bytes().ok()?).ok()
+}

@@ -1,0 +1,201 @@
+//! Access control of the web port.
+//!
+//! Whoever the configuration names signs in with a password and gets a session; programs have API tokens. Sessions and
+//! tokens are in the replicated state, as hashes, so that each master knows them. A master that passes a request on sends
+//! along what it came with, and the leader looks at it again: no master believes another one about who somebody is.
+//!
+//! - `rules`: what a request needs
+//! - `credential`: what a request brings
+//! - `guard`: puts the two together, before anything else happens
+//! - `people`, `password`: those of the configuration, and how their passwords are checked
+//! - `attempts`: how often somebody may be wrong
+//! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
+//! - `login`: signs people in and out; `tokens`: makes and ends API tokens
+
+mod attempts;
+mod caller;
+mod client_address;
+mod credential;
+#[cfg(feature = "ui")]
+mod form;
+pub(super) mod guard;
+pub(super) mod login;
+pub(super) mod origin;
+pub(super) mod password;
+mod people;
+pub(super) mod rules;
+pub(super) mod tokens;
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use akrida_cluster::wire::refused::RefusedCallers;
+use akrida_config::credentials::WebUser;
+use akrida_config::network::TrustedProxy;
+use akrida_model::limits;
+use akrida_state::access::{RelayKey, Role};
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::timeout;
+
+use crate::failure::Failure;
+use crate::metrics;
+use attempts::Attempts;
+pub(super) use caller::Caller;
+use client_address::Client;
+pub use credential::new_secret;
+use people::{People, UnusableHash};
+
+/// What all threads of a web port know about who may do what.
+pub(super) struct Security {
+    people: Arc<People>,
+    proxies: Vec<TrustedProxy>,
+    attempts: Mutex<Attempts>,
+    /// Those that were not let in, for the log.
+    refused: Mutex<RefusedCallers>,
+    started: Instant,
+    /// Passwords that may be checked at once: each takes tens of megabytes and milliseconds.
+    turns: Semaphore,
+}
+
+/// What a request may be refused for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Denied {
+    /// The name or the password is wrong; which of them is not said.
+    Wrong,
+    /// There were too many of those; in so many seconds it may be tried again.
+    TooMany {
+        /// How many.
+        seconds: u64,
+    },
+    /// Too many others are signing in.
+    Busy,
+}
+
+/// What masters prove themselves with to each other, drawn anew.
+#[must_use]
+pub fn new_relay_key() -> RelayKey {
+    RelayKey(credential::random_bytes())
+}
+
+impl Security {
+    /// # Errors
+    /// When the hash of a password is none.
+    pub(super) fn new(users: &[WebUser], proxies: Vec<TrustedProxy>) -> Result<Self, UnusableHash> {
+        Ok(Self {
+            people: Arc::new(People::new(users)?),
+            proxies,
+            attempts: Mutex::default(),
+            refused: Mutex::default(),
+            started: Instant::now(),
+            turns: Semaphore::new(limits::PASSWORD_CHECKS_AT_ONCE_MAX),
+        })
+    }
+
+    /// Whether anybody has to say who they are.
+    pub(super) fn asks(&self) -> bool {
+        !self.people.is_empty()
+    }
+
+    /// What somebody may do whom the configuration names.
+    fn role_of(&self, user: &str) -> Option<Role> {
+        self.people.role_of(user)
+    }
+
+    /// The name that may be told of somebody who was not let in. What was typed may be anything, also a password.
+    fn name_to_tell<'t>(&self, typed: &'t str) -> &'t str {
+        if self.role_of(typed).is_some() { typed } else { "(unknown)" }
+    }
+
+    /// What somebody may do who has this session; nothing if it was opened with another password than they have now.
+    fn role_in(&self, session: &str, user: &str, key: Option<&RelayKey>) -> Option<Role> {
+        if key.is_some_and(|key| self.people.opened(user, session, key)) { self.people.role_of(user) } else { None }
+    }
+
+    /// The secret of a new session of somebody whom the configuration names.
+    fn new_session(&self, user: &str, key: &RelayKey) -> Option<String> {
+        self.people.new_session(user, key)
+    }
+
+    /// What somebody may do, if they know their password.
+    async fn check(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
+        let checked = self.role_by(user, password, client).await;
+        checked.inspect_err(|denied| {
+            metrics::signed_in(denied.as_str());
+            self.log_refusal(self.name_to_tell(user), client, denied.as_str());
+        })
+    }
+
+    /// Says in the log who was not let in, but not each time: programs try again.
+    fn log_refusal(&self, who: &str, client: &Client, why: &str) {
+        let caller = format!("{who} from {client}");
+        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(times) = refused.note(&caller, why, self.started.elapsed()) {
+            tracing::warn!(%who, from = %client, why, times, "somebody was not let in");
+        }
+    }
+
+    async fn role_by(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
+        let network = client.network();
+        // Whoever is kept out does not wait for a turn: how long that takes would tell whether the password is right.
+        self.attempts().allow(user, network, self.started.elapsed()).map_err(Denied::until)?;
+        let known = self.people.role_by_earlier_check(user, password);
+        let _turn = if known.is_none() { Some(self.turn().await?) } else { None };
+        // Not sooner: many right ones at once would count as wrong while they wait.
+        let now = self.started.elapsed();
+        self.attempts().begin(user, network, now).map_err(Denied::until)?;
+        // Another one may have shown meanwhile that it is right.
+        let role = match known.or_else(|| self.people.role_by_earlier_check(user, password)) {
+            Some(role) => role,
+            None => self.role_by_password(user, password).await?,
+        };
+        self.attempts().succeeded(user, network, now);
+        Ok(role)
+    }
+
+    /// Waits until a password may be checked.
+    async fn turn(&self) -> Result<SemaphorePermit<'_>, Denied> {
+        match timeout(limits::WEB_HOLD, self.turns.acquire()).await {
+            Ok(Ok(turn)) => Ok(turn),
+            Ok(Err(_)) | Err(_) => Err(Denied::Busy),
+        }
+    }
+
+    async fn role_by_password(&self, user: &str, password: &str) -> Result<Role, Denied> {
+        let (people, name, given) = (Arc::clone(&self.people), user.to_owned(), password.to_owned());
+        let checked = actix_web::web::block(move || people.role_by_password(&name, &given)).await;
+        let role = checked.map_err(|_| Denied::Busy)?.ok_or(Denied::Wrong)?;
+        // Programs that send their password with each request have signed in once.
+        metrics::signed_in("ok");
+        Ok(role)
+    }
+
+    fn attempts(&self) -> std::sync::MutexGuard<'_, Attempts> {
+        self.attempts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Denied {
+    fn until(wait: Duration) -> Self {
+        // Rounded up, so that who waits so long is not too early.
+        Self::TooMany { seconds: wait.as_secs() + 1 }
+    }
+
+    /// The word for it in metrics.
+    fn as_str(&self) -> &'static str {
+        match self {
+            Self::Wrong => "wrong",
+            Self::TooMany { .. } => "too_many",
+            Self::Busy => "busy",
+        }
+    }
+}
+
+impl From<Denied> for Failure {
+    fn from(denied: Denied) -> Self {
+        match denied {
+            Denied::Wrong => Self::not_let_in("the name or the password is wrong"),
+            Denied::TooMany { seconds } => Self::too_many_attempts(seconds),
+            Denied::Busy => Self::busy("too many others are signing in"),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! The rules of access: which role each request needs.
+
+use actix_web::http::Method;
+use akrida_api::paths;
+use akrida_state::access::Role;
+
+/// What a request needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Need {
+    /// Nothing: whoever asks is answered.
+    Nothing,
+    /// Somebody who may do this.
+    Somebody(Role),
+}
+
+/// Paths that change something also with GET, for scripts that know them so.
+const CHANGED_BY_GET: [&str; 2] = ["/stop", "/stats/reset"];
+
+/// What may be looked at by whoever comes: health, for balancers, and what a browser needs to show the form to sign in.
+const OPEN: [&str; 9] = [
+    "/health",
+    "/health/live",
+    "/ready",
+    "/health/ready",
+    "/leader",
+    "/health/leader",
+    "/icon.svg",
+    "/login",
+    "/favicon.ico",
+];
+
+/// The folder of the files of the pages.
+const FILES: &str = "/assets/";
+
+/// What shows secrets, or who did what, or takes a master the time to write all of its state.
+const LOOKED_AT_BY_OPERATORS: [&str; 5] =
+    [paths::CLUSTER_SNAPSHOT, paths::CLUSTER_DIGEST, paths::TOKENS, paths::SESSIONS, paths::AUDIT];
+
+/// Whether a request changes something. The path is decoded, as the router sees it.
+pub(crate) fn changes(method: &Method, path: &str) -> bool {
+    !method.is_safe() || changes_by_get(method, path)
+}
+
+/// Whether a request changes something although its method says that it does not.
+pub(crate) fn changes_by_get(method: &Method, path: &str) -> bool {
+    method.is_safe() && CHANGED_BY_GET.contains(&path)
+}
+
+/// What a request needs. What is not known here needs somebody: a new path is closed until it is named.
+pub(super) fn need(method: &Method, path: &str) -> Need {
+    let looks = !changes(method, path);
+    if looks && (OPEN.contains(&path) || path.starts_with(FILES)) || (method == Method::POST && path == paths::LOGIN) {
+        return Need::Nothing;
+    }
+    let is_own = method == Method::POST && path == paths::LOGOUT;
+    Need::Somebody(if looks && !LOOKED_AT_BY_OPERATORS.contains(&path) || is_own {
+        Role::Viewer
+    } else {
+        Role::Operator
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_not_named_is_closed() {
+        let need = |method: Method, path: &str| need(&method, path);
+        let (viewer, operator) = (Need::Somebody(Role::Viewer), Need::Somebody(Role::Operator));
+        for path in ["/health", "/ready", "/assets/x.js", "/login"] {
+            assert_eq!(need(Method::GET, path), Need::Nothing, "{path}");
+            assert_eq!(need(Method::POST, path), operator, "{path}");
+        }
+        for path in ["/", "", "/new", "/health/", "/healthy", "//health", "/assets", "/api/v1/login"] {
+            assert_eq!(need(Method::GET, path), viewer, "{path}");
+        }
+        for path in ["/stop", "/stats/reset", "/api/v1/cluster/snapshot", "/api/v1/cluster/digest", "/api/v1/audit"] {
+            assert_eq!(need(Method::GET, path), operator, "{path}");
+            assert_eq!(need(Method::HEAD, path), operator, "{path}");
+        }
+        assert_eq!(need(Method::POST, "/api/v1/login"), Need::Nothing);
+        assert_eq!(need(Method::POST, "/api/v1/logout"), viewer);
+        assert_eq!(need(Method::DELETE, "/api/v1/runs"), operator);
+    }
+}

@@ -1,0 +1,101 @@
+//! Makes, lists and ends API tokens, which programs sign in with, and lists sessions.
+
+use actix_web::web::{Data, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed};
+use akrida_config::credentials::user_name;
+use akrida_model::limits;
+use akrida_state::access::AccessChange;
+use akrida_state::request::RequestKey;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::credential::{hash_of, new_token};
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::site::Site;
+use crate::to_leader::Local;
+
+type Answer = Result<HttpResponse, Failure>;
+
+const DAY_MS: u64 = 24 * 3_600 * 1_000;
+
+/// Lists the tokens; what they are nobody can tell any more.
+pub(crate) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
+    site.listed(&request, |site| {
+        let access = site.cluster().access();
+        access.tokens().iter().map(|(name, token)| TokenListed::of(name, token)).collect::<Vec<_>>()
+    })
+    .await
+}
+
+/// Lists who is signed in.
+pub(crate) async fn sessions(request: HttpRequest, site: Data<Site>) -> Answer {
+    site.listed(&request, |site| site.cluster().access().sessions().map(SessionListed::of).collect::<Vec<_>>()).await
+}
+
+/// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when
+/// nobody has heard the first answer.
+pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let relayed = Relayed { key: None, ..relayed };
+    let wanted: MakeToken = relayed.parsed()?;
+    user_name(&wanted.name).map_err(Failure::bad_request)?;
+    if wanted.days == Some(0) {
+        return Err(Failure::bad_request("a token lives for at least a day"));
+    }
+    site.at_leader(&relayed, limits::WEB_HOLD, async || site.token_made(&relayed, &wanted).await).await
+}
+
+/// Ends a token.
+pub(crate) async fn revoke(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let change = |token: NamedToken| AccessChange::RevokeToken { name: token.name.into() };
+    site.access_changed(&request, payload, "revoke token", change).await
+}
+
+/// Signs somebody out everywhere.
+pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+    let change = |user: NamedUser| AccessChange::CloseSessionsOf { user: user.user.into() };
+    site.access_changed(&request, payload, "end sessions", change).await
+}
+
+impl Site {
+    async fn listed<T: Serialize>(&self, request: &HttpRequest, list: impl Fn(&Self) -> T) -> Answer {
+        let relayed = Relayed::reading(request);
+        let local = async || {
+            self.cluster().read_barrier().await?;
+            Ok(HttpResponse::Ok().json(list(self)))
+        };
+        self.at_leader(&relayed, limits::WEB_HOLD, local).await
+    }
+
+    async fn token_made(&self, relayed: &Relayed, wanted: &MakeToken) -> Local {
+        let token = new_token();
+        let change = AccessChange::MakeToken {
+            name: wanted.name.as_str().into(),
+            role: wanted.role,
+            hash: hash_of(&token),
+            lives_ms: wanted.days.map(|days| u64::from(days) * DAY_MS),
+        };
+        self.cluster().change_access(change, relayed.caller.author("make token"), None).await?;
+        Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token }))
+    }
+
+    async fn access_changed<T: DeserializeOwned>(
+        &self,
+        request: &HttpRequest,
+        payload: Payload,
+        what: &str,
+        change: impl FnOnce(T) -> AccessChange,
+    ) -> Answer {
+        let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+        let change = change(relayed.parsed()?);
+        let local = async || {
+            let author = relayed.caller.author(what);
+            let key = relayed.request_key().map(|key| RequestKey { author: Some(Box::new(author.clone())), ..key });
+            self.cluster().change_access(change.clone(), author, key).await?;
+            Ok(HttpResponse::Ok().json(Done { done: true }))
+        };
+        self.at_leader(&relayed, limits::WEB_HOLD, local).await
+    }
+}

@@ -1,0 +1,115 @@
+//! Locust's statistics, computed once for all requests that come at about the same time.
+//!
+//! With many endpoints they take long to make, and whoever watches asks for them again and again: what was told last is told
+//! again while newer ones are being made, on another thread.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use actix_web::web::{self, Data};
+use akrida_model::limits;
+use akrida_state::view::{RunView, Status};
+use bytes::Bytes;
+use tokio::time::Instant;
+
+use crate::cluster_handle::ControlError;
+use crate::front_end;
+use crate::site::Site;
+
+/// What was told last, by all threads.
+#[derive(Debug, Default)]
+pub(super) struct Statistics(Mutex<Option<Told>>);
+
+/// Statistics of a run that goes on.
+#[derive(Debug)]
+struct Told {
+    view: Arc<RunView>,
+    at: Instant,
+    body: Bytes,
+    is_being_replaced: bool,
+}
+
+/// What is told again.
+struct Again {
+    body: Bytes,
+    /// Whether newer ones should be made now.
+    is_due: bool,
+}
+
+impl Statistics {
+    /// The same again, if nothing has happened to the run since but more requests, and not for long.
+    fn again(&self, view: &Arc<RunView>) -> Option<Again> {
+        let mut told = self.told();
+        let known = told.as_mut()?;
+        let age = known.at.elapsed();
+        if !has_only_grown(&known.view, view) || age >= limits::WEB_STATISTICS_AGE_MAX {
+            return None;
+        }
+        // Workers are in it, too, of which no view tells.
+        let is_old = !Arc::ptr_eq(&known.view, view) || age > limits::WEB_STATISTICS_AGE_MAX / 2;
+        let is_due = is_old && !known.is_being_replaced;
+        known.is_being_replaced |= is_due;
+        Some(Again { body: known.body.clone(), is_due })
+    }
+
+    fn keep(&self, told: Option<Told>) {
+        *self.told() = told;
+    }
+
+    fn told(&self) -> MutexGuard<'_, Option<Told>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether nothing has happened to a run since but more requests. After a reset there may soon be more than before it.
+fn has_only_grown(known: &RunView, view: &RunView) -> bool {
+    let stands = |view: &RunView| (view.run.id, view.status, view.run.statistics_since_unix_ms);
+    stands(known) == stands(view)
+}
+
+/// The statistics of a run as this master has applied it.
+pub(super) async fn of(view: Option<Arc<RunView>>, site: &Data<Site>) -> Result<Bytes, ControlError> {
+    match view.as_ref().and_then(|view| site.statistics.again(view)) {
+        Some(Again { body, is_due }) => {
+            if is_due {
+                let (view, site) = (view, site.clone());
+                // If it fails, those that there are grow too old, and whoever asks hears why.
+                actix_rt::spawn(async move { made(view, &site).await.map(drop) });
+            }
+            Ok(body)
+        }
+        None => made(view, site).await,
+    }
+}
+
+async fn made(view: Option<Arc<RunView>>, site: &Site) -> Result<Bytes, ControlError> {
+    let (status, make) = (site.cluster().status().await?, site.setup.renderers.stats_requests);
+    let (at, shown, has_front_end) = (Instant::now(), view.clone(), site.setup.front_end.is_some());
+    let made = web::block(move || {
+        let statistics = make(shown.as_deref(), &status);
+        let told = if has_front_end { front_end::until_its_end(statistics) } else { statistics };
+        Bytes::from(told.to_string())
+    });
+    let body = made.await.map_err(|_| ControlError::Unavailable)?;
+    let told = view.filter(|view| matches!(view.status, Status::Spawning | Status::Running));
+    site.statistics.keep(told.map(|view| Told { view, at, body: body.clone(), is_being_replaced: false }));
+    Ok(body)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn view(status: Status, since_unix_ms: u64, requests: u64) -> RunView {
+        let mut view = RunView::before_the_first();
+        (view.status, view.run.statistics_since_unix_ms, view.total.requests) = (status, since_unix_ms, requests);
+        view
+    }
+
+    #[test]
+    fn what_was_told_before_a_reset_or_the_end_is_not_told_again() {
+        let known = view(Status::Running, 1, 10);
+        assert!(has_only_grown(&known, &view(Status::Running, 1, 20)));
+        assert!(!has_only_grown(&known, &view(Status::Running, 2, 20)), "after a reset");
+        assert!(!has_only_grown(&known, &view(Status::Stopping, 1, 20)));
+    }
+}

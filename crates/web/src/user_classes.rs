@@ -1,0 +1,52 @@
+//! Changes of user classes by Locust's pages (`--class-picker`): they hold for the runs that are started from then on.
+
+use std::sync::Arc;
+
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::ClassConfig;
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::class_change::ClassChange;
+use akrida_model::limits;
+use akrida_state::view::Status;
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+use crate::relayed::Relayed;
+use crate::site::Site;
+use crate::to_leader::Local;
+
+/// Changes a class in the masters' scenario.
+pub(super) async fn change(request: HttpRequest, payload: Payload, site: Data<Site>) -> Result<HttpResponse, Failure> {
+    if !site.setup.has_class_picker {
+        let reason = "user classes can be changed when masters are started with --class-picker";
+        return Err(Failure::new(StatusCode::NOT_IMPLEMENTED, "not_supported", reason));
+    }
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let settings: ClassConfig =
+        serde_json::from_slice(&relayed.body).map_err(|error| Failure::bad_request(error.to_string()))?;
+    let change = settings.change().map_err(Failure::bad_request)?;
+    let change = ClassChange { host_was_shown: change.host.is_some(), ..change };
+    site.at_leader(&relayed, limits::WEB_HOLD, async || site.change_class(&relayed, change.clone()).await).await
+}
+
+impl Site {
+    async fn change_class(&self, relayed: &Relayed, change: ClassChange) -> Local {
+        let _turn = self.scenario_turn().await?;
+        let bundle = self.cluster().scenario().await?;
+        let bundle = bundle.ok_or_else(|| Failure::bad_request("the masters were given no scenario"))?;
+        let mut changed = Bundle::clone(&bundle);
+        changed.selection.change(change);
+        let changed = Arc::new(changed);
+        if let Value::String(problem) = &self.outline(Arc::clone(&changed)).await?["problem"] {
+            return Err(Failure::bad_request(problem).into());
+        }
+        self.cluster().order(Order::SetScenario(changed), relayed.request_key()).await?;
+        let is_active = self.cluster().views().borrow().as_ref().is_some_and(|view| view.status != Status::Stopped);
+        // Locust says nothing, and some of what is changed reaches the users that it has.
+        let message = "the run that goes on keeps its user classes as they are: the change holds from the next one on";
+        Ok(HttpResponse::Created().json(if is_active { json!({"message": message}) } else { json!({}) }))
+    }
+}

@@ -1,0 +1,39 @@
+//! `akrida check`: checks scenario files, and reports all of their problems at once.
+
+use std::path::{Path, PathBuf};
+
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::exit::Exit;
+use akrida_run::{locustfile, scenario_file};
+use akrida_scenario::threshold_names::unknown_names;
+
+/// Checks files: a line for each good one on standard output, a line for each problem on standard error.
+pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<Exit> {
+    let mut exit = Exit::Passed;
+    for file in files {
+        if locustfile::is_one(file) {
+            match locustfile::checked(file, python) {
+                Ok(good) => print_all(format!("{}: {good}\n", file.display()))?,
+                Err(error) => {
+                    print_to_stderr(&format!("{error:#}\n"));
+                    exit = Exit::Usage;
+                }
+            }
+            continue;
+        }
+        match scenario_file::read(file) {
+            Ok(scenario) => {
+                let names: Vec<_> = scenario.classes.iter().map(|class| &*class.name).collect();
+                print_all(format!("{}: good, user classes {}\n", file.display(), names.join(", ")))?;
+                for unknown in unknown_names(&scenario.thresholds, &scenario) {
+                    print_to_stderr(&format!("{}: warning: {unknown}\n", file.display()));
+                }
+            }
+            Err(error) => {
+                print_to_stderr(&format!("{error}\n"));
+                exit = Exit::Usage;
+            }
+        }
+    }
+    Ok(exit)
+}

@@ -1,0 +1,72 @@
+//! `akrida cluster`: shows a cluster, changes its masters, and lets workers in again.
+
+use akrida_api::{AddMember, MasterUrl};
+use akrida_client::{ClusterClient, Patience, status_text};
+use akrida_model::limits;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::exit::Exit;
+use akrida_state::ClusterState;
+use akrida_storage::store::backup;
+
+use super::{ask, restore};
+use crate::cli::ClusterCommand;
+
+/// What is said of a state that names large data files.
+pub(super) const WITHOUT_FILES: &str =
+    "a backup does not hold large data files: they have to be sent again after it is restored";
+
+/// Does what was asked of a cluster.
+pub(super) fn carry_out(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
+    let patience = match command {
+        ClusterCommand::Status { .. } => Patience { total: limits::CLIENT_STATUS_PATIENCE, ..Patience::default() },
+        _ => Patience::default(),
+    };
+    ask(masters, patience, async |client| done(client, command).await)
+}
+
+async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result<Exit> {
+    match command {
+        ClusterCommand::Status { json } => {
+            let status = client.status().await?;
+            let text =
+                if json { format!("{:#}\n", serde_json::to_value(&status)?) } else { status_text::status(&status) };
+            print_all(text)?;
+        }
+        ClusterCommand::Transfer { to } => {
+            client.transfer(&to).await?;
+            say(&format!("{to} leads"))
+        }
+        ClusterCommand::Add { name, host, port, web_port, priority } => {
+            client.add(&AddMember { name: name.clone(), host, port, web_port, priority }).await?;
+            say(&format!("{name} is a master"))
+        }
+        ClusterCommand::Remove { name } => {
+            client.remove(&name).await?;
+            say(&format!("{name} is no master any more"))
+        }
+        ClusterCommand::Replace { name } => {
+            client.replace(&name).await?;
+            say(&format!("{name} is let in with its new data folder"))
+        }
+        ClusterCommand::Readmit { name } => {
+            client.readmit(&name).await?;
+            say(&format!("{name} may come back; start it if it does not run"))
+        }
+        ClusterCommand::Snapshot { file } => {
+            let bytes = client.snapshot().await?;
+            let (snapshot, origin) = backup::of_bytes(&file, bytes.clone())?;
+            backup::write(&file, &snapshot, &origin)?;
+            let (index, master) = (snapshot.index, origin.master);
+            say(&format!("{} holds {} bytes: entry {index}, as {master} has it", file.display(), bytes.len()));
+            if ClusterState::from_bytes(&snapshot.data).is_ok_and(|state| !state.chunks().is_empty()) {
+                say(WITHOUT_FILES);
+            }
+        }
+        ClusterCommand::Restore(arguments) => restore::restore(&arguments)?,
+    }
+    Ok(Exit::Passed)
+}
+
+fn say(done: &str) {
+    print_to_stderr(&format!("{done}\n"));
+}

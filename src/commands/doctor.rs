@@ -1,0 +1,151 @@
+//! `akrida doctor`: checks a host and a cluster.
+
+use std::path::Path;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use akrida_api::MasterUrl;
+use akrida_api::masters::Trust;
+use akrida_client::{ClusterClient, Patience};
+use akrida_config::monitoring::MonitoringConfig;
+use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
+use akrida_os::preflight;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::exit::Exit;
+use akrida_tls::master_client;
+
+use crate::cli::{CliError, DoctorArgs, Environment, roles};
+use crate::doctor::cluster::{self, Heard};
+use crate::doctor::{Finding, certificate, disk, host, listing, network};
+
+/// Users that a worker without a limit of its own is checked for.
+const USERS: u64 = 1_000;
+
+/// What a node is configured to be.
+enum Node {
+    Master(Box<MasterConfig>),
+    Worker(Box<WorkerConfig>),
+}
+
+/// Checks what can be checked with what was named, and shows it. The exit code is 1 if something fails.
+pub(super) fn examine(arguments: &DoctorArgs) -> anyhow::Result<Exit> {
+    let environment = Environment::of_process();
+    let node = match arguments.config.as_deref().map(|file| node(file, arguments, &environment)) {
+        Some(Err(problems)) => {
+            print_to_stderr(CliError::of_problems(&problems).text());
+            return Ok(Exit::Usage);
+        }
+        Some(Ok(node)) => Some(node),
+        None => None,
+    };
+    let masters = masters(arguments, node.as_ref());
+    let heard =
+        actix_rt::System::new().block_on(async { ClusterClient::new(masters, Patience::default()).each().await });
+    let heard: Vec<Heard> = heard.into_iter().map(|(address, said)| Heard { address, said }).collect();
+    let mut findings = match &node {
+        Some(Node::Master(config)) => of_master(config, &heard),
+        Some(Node::Worker(config)) => of_worker(config, &heard),
+        None => of_host(USERS),
+    };
+    findings.extend(cluster::check(&heard));
+    let shown = if arguments.json { format!("{:#}\n", listing::json(&findings)) } else { listing::text(&findings) };
+    print_all(shown)?;
+    Ok(if listing::is_fit(&findings) { Exit::Passed } else { Exit::Failed { code: 1 } })
+}
+
+fn node(
+    file: &Path,
+    arguments: &DoctorArgs,
+    environment: &Environment,
+) -> Result<Node, Vec<akrida_run::option_problem::Problem>> {
+    let written = roles::read_file(file, "config", environment)?;
+    let wrong = |message: String| vec![akrida_run::option_problem::Problem::on_command_line(message)];
+    environment.with_surroundings(|surroundings| match written {
+        ConfigFile::Master(written) => {
+            let (node, data_dir) = (arguments.node.clone(), arguments.data_dir.clone());
+            let overrides = MasterOverrides { node, data_dir, ..MasterOverrides::default() };
+            let config = written.resolve(overrides, surroundings).map_err(|error| wrong(error.to_string()))?;
+            Ok(Node::Master(Box::new(config)))
+        }
+        ConfigFile::Worker(written) => {
+            let config = written.resolve(WorkerOverrides::default(), surroundings);
+            Ok(Node::Worker(Box::new(config.map_err(|error| wrong(error.to_string()))?)))
+        }
+    })
+}
+
+/// Those that were named, or those that the configuration of a master lists.
+fn masters(arguments: &DoctorArgs, node: Option<&Node>) -> Vec<MasterUrl> {
+    match (&arguments.masters, node) {
+        (Some(named), _) => named.clone(),
+        (None, Some(Node::Master(config))) => {
+            let address = |host: &str, port: u16| {
+                let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+                format!("{host}:{port}").parse::<MasterUrl>().ok()
+            };
+            let listed = config.nodes.iter().filter_map(|node| address(&node.host, node.web_port));
+            let listed = listed.map(|master| master.or_with(arguments.authorization.as_ref()));
+            match trust(config) {
+                Some(trust) => listed.map(|master| master.with_trust(trust.clone())).collect(),
+                None => listed.collect(),
+            }
+        }
+        (None, _) => Vec::new(),
+    }
+}
+
+/// What masters believe each other by if they speak HTTPS: the authority of the cluster and their own certificate. Who cannot
+/// be believed is silent, and the files are looked at, too.
+fn trust(config: &MasterConfig) -> Option<Trust> {
+    let own = config.web.tls.as_ref()?.certificate.as_path();
+    let authority = config.tls.as_ref().map(|tls| tls.ca.as_path());
+    let believed: Vec<&Path> = authority.into_iter().chain([own]).collect();
+    master_client::of_client(&believed).ok().map(Trust)
+}
+
+fn of_host(users: u64) -> Vec<Finding> {
+    // What a process does at its start, so that what holds then is what is shown.
+    let files = preflight::raise_descriptor_limit().unwrap_or(0);
+    vec![host::open_files(users, files), host::local_ports(users, preflight::local_ports())]
+}
+
+fn of_master(config: &MasterConfig, heard: &[Heard]) -> Vec<Finding> {
+    let files = preflight::raise_descriptor_limit().unwrap_or(0);
+    let mut findings = vec![host::open_files(config.resources.max_connections.into(), files)];
+    let runs = heard.iter().any(|one| one.said.as_ref().is_ok_and(|(status, _)| status.name == config.node.name));
+    findings.push(network::free_port("masters and workers", &config.bind.host, config.bind.port, runs));
+    findings.push(network::free_port("the web UI", &config.web.host, config.web.port, runs));
+    findings.extend(observed(&config.monitoring, runs));
+    findings.extend(disk::check(&config.data_dir, config.election.timeout, runs));
+    if let Some(tls) = &config.tls {
+        findings.extend([&tls.ca, &tls.certificate].map(|file| certificate::check(file, now_unix_s())));
+    }
+    findings.extend(config.web.tls.iter().map(|tls| certificate::check(&tls.certificate, now_unix_s())));
+    let others = config.nodes.iter().filter(|node| node.name != config.node.name);
+    findings.extend(others.flat_map(|node| network::reachable(&node.name, &node.host, node.port)));
+    findings
+}
+
+/// Whether this host could serve metrics and health checks; `runs` tells whether the node that is checked does so.
+fn observed(monitoring: &MonitoringConfig, runs: bool) -> Vec<Finding> {
+    let metrics = monitoring.metrics_enabled.then_some(("metrics", monitoring.metrics_port));
+    let ports = metrics.into_iter().chain(monitoring.health_check_port.map(|port| ("health checks", port)));
+    ports.map(|(what, port)| network::free_port(what, "0.0.0.0", port, runs)).collect()
+}
+
+fn of_worker(config: &WorkerConfig, heard: &[Heard]) -> Vec<Finding> {
+    let mut findings = of_host(config.max_users.unwrap_or(USERS));
+    let mut workers = heard.iter().filter_map(|one| one.said.as_ref().ok()).flat_map(|(status, _)| &status.workers);
+    let runs = workers.any(|worker| worker.name == config.node_id && worker.is_present());
+    findings.extend(observed(&config.monitoring, runs));
+    if let Some(tls) = &config.tls {
+        findings.extend([&tls.ca, &tls.certificate].map(|file| certificate::check(file, now_unix_s())));
+    }
+    findings.extend(config.masters.iter().flat_map(|master| network::reachable("a master", &master.host, master.port)));
+    let calls = config.masters.iter();
+    findings.extend(calls.filter_map(|master| cluster::web_port_called(heard, &master.host, master.port)));
+    findings
+}
+
+fn now_unix_s() -> i64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs().cast_signed())
+}

@@ -1,0 +1,247 @@
+//! One drill: a control window, the fault, and the time until the cluster is whole again.
+
+use std::rc::Rc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
+use akrida_client::{ClusterClient, Patience};
+use akrida_model::ids::RunId;
+use akrida_state::view::RunView;
+use anyhow::{Context, bail};
+use tokio::time::{Instant, sleep};
+
+use super::listener::Listener;
+use super::lookout::{Lookout, Workers};
+use crate::drill::verdict::ATTACHED_WITHIN;
+use crate::drill::{Counted, Load, Outcome};
+
+/// How long the cluster is looked at before.
+const CONTROL: Duration = Duration::from_secs(5);
+
+/// How long it is looked at from the beginning of a fault on, at least.
+const WINDOW: Duration = Duration::from_secs(6);
+
+/// How long a leader stands still or is cut off: longer than it takes to elect another one.
+const ABSENCE: Duration = Duration::from_secs(4);
+
+/// How long the cluster may take to be whole, before and after.
+const WHOLE_WAIT: Duration = Duration::from_secs(60);
+
+/// What workers have measured is in the run after so long.
+const SETTLED: Duration = Duration::from_millis(2_500);
+
+/// Between two looks at the whole cluster.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// Entries that a master may lack and count as caught up.
+const BEHIND_MAX: u64 = 50;
+
+/// Faults are ordered once: whoever does not answer may have done what it was told.
+const ONCE: Patience = Patience { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
+
+/// Where drills are done.
+pub(super) struct Course {
+    client: Rc<ClusterClient>,
+    orders: ClusterClient,
+    masters: Vec<MasterUrl>,
+}
+
+/// Those whom a drill takes away, one after the other, and how.
+struct Plan {
+    nodes: Vec<String>,
+    kind: Option<FaultKind>,
+}
+
+/// When the faults of a drill began.
+struct Began {
+    first: Instant,
+    /// The same by the clock of whoever it was done to.
+    first_unix_ms: u64,
+    /// Workers are waited for from then on: masters that start again one after the other may take minutes.
+    last: Instant,
+}
+
+impl Course {
+    pub(super) fn new(client: Rc<ClusterClient>, masters: Vec<MasterUrl>) -> Self {
+        Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters }
+    }
+
+    /// The run that goes on.
+    pub(super) async fn active_run(&self) -> anyhow::Result<Option<RunId>> {
+        let run = self.client.status().await?.run.filter(|run| run.ended_unix_ms.is_none());
+        Ok(run.and_then(|run| run_id(&run.id)))
+    }
+
+    /// Does a drill and measures it; `run` is what goes on meanwhile.
+    pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Outcome> {
+        let status = self.await_whole().await?;
+        let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
+        let plan = Plan::of(drill, &status, &leader)?;
+        self.ask_first(&plan).await?;
+        let lookout = Lookout::start(&self.masters);
+        let listener = Listener::start(&self.masters, self.place_of(&plan.nodes[0], &status).unwrap_or(0));
+        let start = self.view(run).await?;
+        let control = Instant::now();
+        sleep(CONTROL).await;
+        let begin = self.view(run).await?;
+        let began = self.carry_out(&plan, &lookout, &status).await?;
+        let since = began.first;
+        sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
+        let mut workers = Workers::of(&status);
+        workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
+        let deposes = !matches!(drill, Drill::KillFollower | Drill::KillWorker);
+        let attached = || lookout.attached_since(began.last, workers, status.term.saturating_add(deposes.into()));
+        // A cluster is whole without a worker that it knows to be dead.
+        while attached().is_none() && began.last.elapsed() < ATTACHED_WITHIN {
+            sleep(LOOK_EVERY).await;
+        }
+        self.await_whole().await?;
+        // The last look that counts was before this one.
+        sleep(SETTLED).await;
+        let end = self.view(run).await?;
+        let load = match (&start, &begin, &end) {
+            (Some(start), Some(begin), Some(end)) => Load::of([start, begin, end]),
+            _ => None,
+        };
+        let audit = end.map(|end| end.incidents.audit).unwrap_or_default();
+        Ok(Outcome {
+            drill,
+            round,
+            node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
+            began_unix_ms: began.first_unix_ms,
+            leaders: [leader, lookout.leader().unwrap_or_default()],
+            leaderless: lookout.leaderless_since(since),
+            attached: attached(),
+            load,
+            feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
+            counted: Counted { lost: audit.lost(), doubled: audit.doubled(), received: None },
+        })
+    }
+
+    async fn view(&self, run: Option<RunId>) -> anyhow::Result<Option<RunView>> {
+        let Some(run) = run else { return Ok(None) };
+        Ok(Some(self.client.view(run).await?))
+    }
+
+    /// Whoever would refuse says so before anything is measured.
+    async fn ask_first(&self, plan: &Plan) -> anyhow::Result<()> {
+        let Some(kind) = plan.kind else { return Ok(()) };
+        for node in &plan.nodes {
+            self.orders.order_fault(&Fault { node: node.clone(), kind, lasts_ms: 0, is_question: true }).await?;
+        }
+        Ok(())
+    }
+
+    /// Does to each node what is planned.
+    async fn carry_out(&self, plan: &Plan, lookout: &Lookout, status: &ClusterStatus) -> anyhow::Result<Began> {
+        let Some(kind) = plan.kind else {
+            let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
+            self.client.transfer(&plan.nodes[0]).await?;
+            return Ok(Began { first: since, first_unix_ms: unix.as_millis() as u64, last: since });
+        };
+        let mut began = None;
+        for node in &plan.nodes {
+            let fault = Fault { node: node.clone(), kind, lasts_ms: ABSENCE.as_millis() as u64, is_question: false };
+            let begins = self.orders.order_fault(&fault).await?;
+            let since = Instant::now() + Duration::from_millis(begins.in_ms);
+            began.get_or_insert(Began { first: since, first_unix_ms: begins.at_unix_ms, last: since }).last = since;
+            sleep(since.saturating_duration_since(Instant::now())).await;
+            let lasts = if matches!(kind, FaultKind::Freeze | FaultKind::CutOff) { ABSENCE } else { Duration::ZERO };
+            sleep(lasts).await;
+            if kind == FaultKind::Restart {
+                self.await_back(node, since, lookout, status).await?;
+            }
+        }
+        began.context("there is nobody to do it to")
+    }
+
+    /// Waits until a master has ended, is there again and has caught up.
+    async fn await_back(
+        &self,
+        node: &str,
+        since: Instant,
+        lookout: &Lookout,
+        status: &ClusterStatus,
+    ) -> anyhow::Result<()> {
+        let place = self.place_of(node, status).with_context(|| format!("--masters does not name {node}"))?;
+        while !lookout.is_back_since(since, place) {
+            if since.elapsed() > WHOLE_WAIT {
+                bail!("{node} was to start again, and did not within {} s", WHOLE_WAIT.as_secs());
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        self.await_whole().await.map(drop)
+    }
+
+    /// Waits until a leader has all masters and workers: a drill on a cluster that is not whole shows nothing.
+    async fn await_whole(&self) -> anyhow::Result<ClusterStatus> {
+        let since = Instant::now();
+        loop {
+            let status = self.client.status().await?;
+            let missing = missing(&status);
+            if missing.is_empty() {
+                return Ok(status);
+            }
+            if since.elapsed() > WHOLE_WAIT {
+                bail!("the cluster is not whole, and a drill would take more away: {}", missing.join(", "));
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Where a master stands in the list that was given; it may be named there in another way than in the cluster.
+    fn place_of(&self, node: &str, status: &ClusterStatus) -> Option<usize> {
+        let member = status.members.iter().find(|member| member.name == node)?;
+        let own = format!("{}:{}", member.host, member.web_port);
+        let by_address = self.masters.iter().position(|master| master.to_string() == own);
+        let port = format!(":{}", member.web_port);
+        let same_port = |master: &&MasterUrl| master.to_string().ends_with(&port);
+        by_address.or_else(|| {
+            let only_one = self.masters.iter().filter(same_port).count() == 1;
+            self.masters.iter().position(|master| only_one && same_port(&master))
+        })
+    }
+}
+
+impl Plan {
+    fn of(drill: Drill, status: &ClusterStatus, leader: &str) -> anyhow::Result<Self> {
+        let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
+        followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
+        let follower =
+            || followers.first().map(|member| member.name.clone()).context("the cluster has one master only");
+        let (nodes, kind) = match drill {
+            Drill::Transfer => (vec![follower()?], None),
+            Drill::KillLeader => (vec![leader.to_owned()], Some(FaultKind::Die)),
+            Drill::PauseLeader => (vec![leader.to_owned()], Some(FaultKind::Freeze)),
+            Drill::PartitionLeader => (vec![leader.to_owned()], Some(FaultKind::CutOff)),
+            Drill::KillFollower => (vec![follower()?], Some(FaultKind::Die)),
+            Drill::KillWorker => {
+                let mut present = status.workers.iter().filter(|worker| worker.is_present());
+                (vec![present.next().context("there is no worker")?.name.clone()], Some(FaultKind::Die))
+            }
+            Drill::RollingRestart => {
+                let others = followers.iter().rev().map(|member| member.name.clone());
+                (others.chain([leader.to_owned()]).collect(), Some(FaultKind::Restart))
+            }
+        };
+        if drill != Drill::KillWorker {
+            follower()?;
+        }
+        Ok(Self { nodes, kind })
+    }
+}
+
+/// What a cluster lacks.
+fn missing(status: &ClusterStatus) -> Vec<String> {
+    if status.role != MasterRole::Leader {
+        return vec!["no leader answers".to_owned()];
+    }
+    let is_there = |member: &MemberStatus| {
+        member.role == MasterRole::Leader
+            || member.is_reachable == Some(true) && member.lag.is_some_and(|lag| lag <= BEHIND_MAX)
+    };
+    let masters = status.members.iter().filter(|member| !is_there(member)).map(|member| member.name.clone());
+    let is_silent = |worker: &&WorkerStatus| worker.is_present() && worker.heard_ms_ago.is_none();
+    let workers = status.workers.iter().filter(is_silent).map(|worker| worker.name.clone());
+    masters.chain(workers).collect()
+}

@@ -1,0 +1,92 @@
+//! Follows the live feed as a web page does, and measures how long it hears no news.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use akrida_api::{MasterUrl, paths};
+use akrida_client::http_client;
+use akrida_model::limits;
+use awc::ws::{Frame, Message};
+use bytes::Bytes;
+use futures_util::{SinkExt, StreamExt};
+use serde_json::Value;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+/// A page looks for another master after this silence.
+const SILENCE: Duration = Duration::from_secs(4);
+
+/// Between two attempts.
+const RETRY: Duration = Duration::from_millis(100);
+
+/// Follows the live feed until it is dropped.
+pub(super) struct Listener {
+    /// When there was news.
+    heard: Rc<RefCell<Vec<Instant>>>,
+    listening: JoinHandle<()>,
+}
+
+impl Listener {
+    /// Listens to these masters, first to the one at this place.
+    pub(super) fn start(masters: &[MasterUrl], first: usize) -> Self {
+        let heard = Rc::new(RefCell::new(Vec::new()));
+        let mut masters = masters.to_vec();
+        masters.rotate_left(first);
+        let listening = actix_rt::spawn(listen(masters, Rc::clone(&heard)));
+        Self { heard, listening }
+    }
+
+    /// The longest time without news from one instant to another.
+    pub(super) fn longest_gap(&self, from: Instant, to: Instant) -> Duration {
+        let heard = self.heard.borrow();
+        // What was heard last before counts, too: silence may have begun with it.
+        let before = heard.iter().rev().find(|at| **at <= from).copied().unwrap_or(from);
+        let within = heard.iter().copied().filter(|at| *at > from && *at < to);
+        let instants: Vec<_> = [before].into_iter().chain(within).chain([to]).collect();
+        instants.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        self.listening.abort();
+    }
+}
+
+async fn listen(masters: Vec<MasterUrl>, heard: Rc<RefCell<Vec<Instant>>>) {
+    let mut after = None;
+    for master in masters.iter().cycle() {
+        // Why it ended is no matter: another master is asked.
+        let _ = follow(master, &mut after, &heard).await;
+        sleep(RETRY).await;
+    }
+}
+
+/// Follows one master until it ends the connection, or falls silent.
+async fn follow(master: &MasterUrl, after: &mut Option<u64>, heard: &RefCell<Vec<Instant>>) -> Option<()> {
+    let place = after.map(|after| format!("?after={after}")).unwrap_or_default();
+    let client = http_client(master.trust(), master.authorization(), Some(limits::CLIENT_CONNECT_WAIT));
+    let url = master.url(&format!("{}{place}", paths::FEED));
+    let opening = client.ws(url).max_frame_size(limits::WEB_ANSWER_BYTES_MAX);
+    let (_, mut connection) = timeout(SILENCE, opening.connect()).await.ok()?.ok()?;
+    loop {
+        match timeout(SILENCE, connection.next()).await.ok()??.ok()? {
+            Frame::Text(text) => {
+                if let Some(index) = news(&text) {
+                    *after = Some(index);
+                    heard.borrow_mut().push(Instant::now());
+                }
+            }
+            Frame::Ping(payload) => connection.send(Message::Pong(payload)).await.ok()?,
+            Frame::Close(_) => return None,
+            Frame::Binary(_) | Frame::Continuation(_) | Frame::Pong(_) => {}
+        }
+    }
+}
+
+/// The entry of the log that an event takes in; `None` of one that says only that the master is there.
+fn news(text: &Bytes) -> Option<u64> {
+    let event: Value = serde_json::from_slice(text).ok()?;
+    (event["kind"] == "state").then(|| event["index"].as_u64())?
+}

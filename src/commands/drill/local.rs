@@ -1,0 +1,106 @@
+//! Drills on a cluster of its own: masters, workers and a target that counts, as processes and threads of this machine.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_api::StartRun;
+use akrida_client::{ClusterClient, Patience};
+use akrida_model::ids::RunId;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_state::view::{RunView, Status};
+use akrida_target_server::{Target, TargetOptions, start};
+use anyhow::{Context, bail};
+use tokio::time::{Instant, sleep};
+
+use super::course::Course;
+use super::turns;
+use crate::cli::DrillCommand;
+use crate::drill::{Counted, Goals, Outcome, table};
+use crate::local_cluster::{Layout, LocalCluster, scenario_for};
+
+/// An even load, so that every request that is missing shows.
+const SCENARIO: &str = include_str!("scenario.yml");
+
+/// Time that the target takes to answer.
+const LATENCY: &str = "normal 10ms 2ms";
+
+/// Workers fail here again and again, and none of them is to be left out for it.
+const LAYOUT: Layout = Layout {
+    workers: 4,
+    master: "  drills: { enabled: true, supervised: true }\n  fault_tolerance: { max_retries: 1000000 }\n  workers: { \
+             heartbeat_interval: 500ms, heartbeat_liveness: 4 }\n",
+    worker: "  drills: { supervised: true }\n",
+};
+
+/// How long a run may take to begin or to end.
+const RUN_WAIT: Duration = Duration::from_secs(60);
+
+/// Between two looks at it.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// Does the drills, each with a run of its own, whose result is held against the count of the target.
+pub(super) async fn drill(command: &DrillCommand, goals: &Goals) -> anyhow::Result<Vec<Outcome>> {
+    let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
+    print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
+    let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
+    cluster.supervise();
+    let client = Rc::new(ClusterClient::new(cluster.masters(), Patience::default()));
+    let course = Course::new(Rc::clone(&client), cluster.masters());
+    let site = Site { client, course, target };
+    let mut outcomes = Vec::new();
+    print_all(table::head())?;
+    for (round, drill) in turns(command) {
+        let done = site.drill(drill, round, goals).await;
+        let outcome = done.with_context(|| format!("{drill}, round {round}\n{}", cluster.last_words()))?;
+        print_all(table::row(&outcome, goals))?;
+        outcomes.push(outcome);
+    }
+    Ok(outcomes)
+}
+
+struct Site {
+    client: Rc<ClusterClient>,
+    course: Course,
+    target: Target,
+}
+
+impl Site {
+    async fn drill(&self, drill: akrida_api::Drill, round: u32, goals: &Goals) -> anyhow::Result<Outcome> {
+        let received_before = (self.target.counter())();
+        let bundle = scenario_for("drill.yml", SCENARIO, &self.target.url());
+        let start = StartRun { bundle: Some(Arc::new(bundle)), ..StartRun::default() };
+        let run = self.client.start(&start).await?;
+        self.await_view(run, |view| view.status == Status::Running && view.total.requests > 0).await?;
+        let mut outcome = self.course.drill(drill, round, Some(run)).await?;
+        self.client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await?;
+        self.client.stop(run).await?;
+        let view = self.await_view(run, |view| view.status == Status::Stopped).await?;
+        let received = (self.target.counter())() - received_before;
+        outcome.counted = counted(&view, received);
+        Ok(outcome)
+    }
+
+    async fn await_view(&self, run: RunId, is_so: impl Fn(&RunView) -> bool) -> anyhow::Result<RunView> {
+        let since = Instant::now();
+        while since.elapsed() < RUN_WAIT {
+            let view = self.client.view(run).await?;
+            if is_so(&view) {
+                return Ok(view);
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        bail!("run {run} did not get on within {} s", RUN_WAIT.as_secs())
+    }
+}
+
+/// The result against what the target has received. Requests that were cut off at the end may or may not have come.
+fn counted(view: &RunView, received: u64) -> Counted {
+    let audit = view.incidents.audit;
+    let (least, most) = (view.http_exchanges, view.http_exchanges + view.interrupted);
+    Counted {
+        lost: received.saturating_sub(most).max(audit.lost()),
+        doubled: least.saturating_sub(received).max(audit.doubled()),
+        received: Some(received),
+    }
+}

@@ -1,0 +1,131 @@
+//! `akrida import`: makes a scenario from a file of another tool.
+
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use akrida_actors::user::functions;
+use akrida_import::{Imported, Tool, Wishes, decoded, import, locust};
+use akrida_locust::python::interpreter::Places;
+use akrida_model::limits::IMPORT_BYTES_MAX;
+use akrida_os::file::read_up_to;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::exit::Exit;
+use akrida_scenario::{Format, Source, load};
+use anyhow::{Context, anyhow, bail, ensure};
+
+use crate::cli::{ImportArgs, ImportFrom};
+use crate::init;
+
+/// Writes the scenario, and says on standard error what is not in it.
+pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
+    let name = arguments.file.display().to_string();
+    if let Some(reason) = refusal(&arguments.file).filter(|_| arguments.from.is_none()) {
+        bail!("{name}: {reason}");
+    }
+    let bytes = read_up_to(&arguments.file, IMPORT_BYTES_MAX).with_context(|| format!("{name} cannot be read"))?;
+    let (tool, text) = match tool(arguments) {
+        Some(Tool::Locust) => (Some(Tool::Locust), parsed_by_python(arguments.python.clone(), &bytes)?),
+        tool => (tool, decoded(bytes).map_err(|line| anyhow!("{name}:{line}: not UTF-8 text"))?),
+    };
+    let wishes = Wishes {
+        secrets: arguments.with_secrets,
+        static_files: arguments.with_static,
+        hosts: arguments.include_host.clone(),
+    };
+    let imported = match import(&name, &text, tool, &wishes) {
+        Ok(imported) => imported,
+        Err(error) => {
+            print_to_stderr(&format!("{error}\n"));
+            return Ok(Exit::Usage);
+        }
+    };
+    match &arguments.output {
+        Some(output) => init::write_new(output, &imported.scenario)?,
+        None => print_all(&imported.scenario)?,
+    }
+    say(&name, &imported);
+    Ok(check(arguments.output.as_deref(), &imported))
+}
+
+/// What is meant, or what the name says: only a locustfile is no document that tells by itself.
+fn tool(arguments: &ImportArgs) -> Option<Tool> {
+    match arguments.from {
+        Some(ImportFrom::Har) => Some(Tool::Har),
+        Some(ImportFrom::OpenApi) => Some(Tool::OpenApi),
+        Some(ImportFrom::Postman) => Some(Tool::Postman),
+        Some(ImportFrom::Locust) => Some(Tool::Locust),
+        None => {
+            arguments.file.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("py")).then_some(Tool::Locust)
+        }
+    }
+}
+
+/// Why a file is not read that is no document by its name, but the script of another tool.
+fn refusal(file: &Path) -> Option<String> {
+    let tool = match file.extension()?.to_str()? {
+        "js" | "ts" => "k6",
+        "scala" | "java" | "kt" => "Gatling",
+        "jmx" => "JMeter",
+        _ => return None,
+    };
+    Some(format!(
+        "scripts of {tool} cannot be imported; record what they do as a HAR, or write it as the manual shows under \
+         'Moving from other tools'"
+    ))
+}
+
+/// The syntax tree of a locustfile, by Python's own parser. Nothing of the file is run, and no site packages are loaded.
+fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<String> {
+    let python = Places::of_process(asked).python();
+    let python = python.context("a locustfile is read by Python 3, and there is none here (--python names one)")?;
+    let program = python.display();
+    let mut command = Command::new(&python);
+    command.args(["-I", "-S", "-c", locust::PARSER]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut child = command.spawn().with_context(|| {
+        format!("a locustfile is read by Python 3, and {program:?} cannot be started (--python names another)")
+    })?;
+    if let Some(mut stdin) = child.stdin.take() {
+        // It reads all before it answers. If it ends before, its exit status says more than a broken pipe.
+        if let Err(error) = stdin.write_all(source).map_err(|error| error.kind()) {
+            ensure!(error == ErrorKind::BrokenPipe, "{program} does not read the locustfile: {error}");
+        }
+    }
+    let output = child.wait_with_output().with_context(|| format!("{program} gives no answer"))?;
+    if !output.status.success() {
+        bail!("{program} failed with {}; Python 3.8 or later is needed", output.status);
+    }
+    String::from_utf8(output.stdout).with_context(|| format!("{program} answers with what is no text"))
+}
+
+fn say(name: &str, imported: &Imported) {
+    let notes =
+        imported.notes.iter().map(|note| format!("{name}:{}:{}: {}\n", note.at.line, note.at.column, note.message));
+    print_to_stderr(&notes.collect::<String>());
+}
+
+/// Holds the scenario by what `akrida check` says. What a source says may be nothing that a scenario can: then people mend it.
+fn check(output: Option<&Path>, imported: &Imported) -> Exit {
+    let name = output.map_or_else(|| "the scenario".to_owned(), |path| path.display().to_string());
+    let source = Source { name: &name, text: &imported.scenario, format: Format::Yaml };
+    match load(&source, functions::register) {
+        Ok(_) => Exit::Passed,
+        Err(problems) => {
+            let lines: String = problems.iter().map(|problem| format!("{problem}\n")).collect();
+            print_to_stderr(&format!("the scenario needs to be mended before it runs:\n{lines}"));
+            Exit::Usage
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_is_not_called_broken_yaml() {
+        let reason = refusal(Path::new("load/test.js")).expect("a script");
+        assert!(reason.starts_with("scripts of k6 cannot be imported"), "{reason}");
+        assert_eq!(refusal(Path::new("openapi.json")), None);
+    }
+}

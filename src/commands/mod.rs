@@ -1,0 +1,88 @@
+//! Carries out what the command line asks for, with a file for each subcommand.
+
+mod check;
+mod cluster;
+mod config;
+mod debug;
+mod demo;
+mod doctor;
+mod drill;
+mod import;
+mod listings;
+mod password;
+mod restore;
+mod run;
+mod runs;
+mod target;
+
+use akrida_api::MasterUrl;
+use akrida_client::{ClientError, ClusterClient, Patience};
+use akrida_node::{master, worker};
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::exit::Exit;
+use akrida_run::options::Log;
+use akrida_run::runnable::Origin;
+use akrida_run::{local_run, logging};
+use anyhow::Context;
+
+use self::run::exit_of;
+use crate::cli::{self, Invocation};
+use crate::debug_user::DebugPrinter;
+use crate::init;
+
+/// Does what the arguments of the program ask for.
+pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Result<Exit> {
+    match invocation {
+        Invocation::Run(options) => return local_run::run(origin, &options),
+        Invocation::Master(role) => return master::run(origin, &role),
+        Invocation::Worker(role) => return worker::run(origin, &role),
+        Invocation::DebugUser { secrets, body_bytes, options } => {
+            return debug::debug(origin, &options, DebugPrinter::new(secrets, body_bytes));
+        }
+        Invocation::List(options) => print_all(listings::list(&origin.all(&options)?.scenario))?,
+        Invocation::TaskRatio { json, options } => {
+            print_all(listings::task_ratio(&origin.selected(&options)?.0.scenario, options.users, json))?;
+        }
+        Invocation::RunOnCluster { cluster, options } => return run::run(origin, &cluster, &options),
+        Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),
+        Invocation::Cluster { masters, command } => return cluster::carry_out(masters, command),
+        Invocation::Demo => return demo::run(),
+        Invocation::Doctor(arguments) => return doctor::examine(&arguments),
+        Invocation::Drill(command) => return drill::run(command),
+        Invocation::Init { file } => {
+            init::write(&file).with_context(|| format!("{} was not written", file.display()))?;
+            print_all(format!("{} is written; run it with 'akrida -f {0}'\n", file.display()))?;
+        }
+        Invocation::Import(arguments) => return import::translate(&arguments),
+        Invocation::Check { files, python } => return check::check(&files, python.as_deref()),
+        Invocation::CheckConfig { files, node } => return config::check(&files, node.as_deref()),
+        Invocation::HashPassword => password::print_hash()?,
+        Invocation::Schema => print_all(akrida_scenario::schema::SCHEMA)?,
+        Invocation::Target(arguments) => target::serve(&arguments)?,
+        Invocation::Completions(shell) => print_all(cli::generate::completions(shell))?,
+        Invocation::Man => print_all(cli::generate::man_page()?)?,
+    }
+    Ok(Exit::Passed)
+}
+
+/// Asks something of a cluster. A refusal is printed to standard error and decides the exit code.
+fn ask(
+    masters: Vec<MasterUrl>,
+    patience: Patience,
+    asked: impl AsyncFnOnce(&ClusterClient) -> anyhow::Result<Exit>,
+) -> anyhow::Result<Exit> {
+    logging::start(&Log::default(), std::io::stderr())?;
+    actix_rt::System::new().block_on(async {
+        let client = ClusterClient::new(masters, patience);
+        match asked(&client).await {
+            Err(error) => match error.downcast_ref::<ClientError>() {
+                Some(refused) => {
+                    print_to_stderr(&format!("akrida: {refused}\n"));
+                    Ok(exit_of(refused))
+                }
+                None => Err(error),
+            },
+            done => done,
+        }
+    })
+}

@@ -1,0 +1,253 @@
+//! A run on a cluster, followed from here: the same outputs and exit codes as of a run on this machine.
+
+mod turn;
+mod upload;
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_api::{StartRun, WorkerStatus};
+use akrida_client::{ClientError, ClusterClient, Patience, follow};
+use akrida_cluster::coordinator::Order;
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::RunId;
+use akrida_model::limits;
+use akrida_os::shutdown::Signals;
+use akrida_os::stdio::print_to_stderr;
+use akrida_report::live::LogLines;
+use akrida_run::bundle_file::{LargeFile, Packed};
+use akrida_run::exit::Exit;
+use akrida_run::follow::follow as follow_to_the_end;
+use akrida_run::local_run::{conclude, display};
+use akrida_run::options::{ExpectedWorkers, RunOptions};
+use akrida_run::outputs::Outputs;
+use akrida_run::runnable::Origin;
+use akrida_run::{awaited_workers, hangup, locustfile, logging, run_spec};
+use akrida_scenario::model::Scenario;
+use akrida_state::view::RunView;
+use anyhow::{Context, anyhow};
+use tokio::time::{Instant, sleep};
+
+use crate::cli::ClusterRun;
+
+/// Runs what the options ask for on a cluster.
+pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
+    let packed = origin.packed(options)?.context("no scenario is named")?;
+    let Packed { bundle, scenario, large } = packed;
+    let mut warnings = locustfile::advice::of_sent(&bundle, &scenario, false)?;
+    logging::start(&options.log, LogLines)?;
+    warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
+    warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
+    let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), Patience::default()));
+    if cluster.keeps_scenario {
+        return Ok(actix_rt::System::new().block_on(async { keep(&client(), &bundle, &large).await }));
+    }
+    let start = StartRun {
+        select_tags: cluster.select_workers.clone(),
+        on_loss: cluster.on_loss.map(Into::into),
+        ..start_run(options, bundle)
+    };
+    let turn = cluster.wait_for_turn;
+    let ended = actix_rt::System::new().block_on(run_scenario(client(), &start, &large, turn, &scenario, options))?;
+    Ok(ended.exit)
+}
+
+/// Has the masters keep a scenario for runs that bring none.
+async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[LargeFile]) -> Exit {
+    match upload::keep(client, bundle, files).await {
+        Ok(()) => {
+            print_to_stderr(&format!("the masters keep {}\n", bundle.name));
+            Exit::Passed
+        }
+        Err(error) => {
+            print_to_stderr(&format!("akrida: the masters did not take {}: {error}\n", bundle.name));
+            exit_of(&error)
+        }
+    }
+}
+
+/// The run that the options ask for.
+pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
+    StartRun {
+        bundle: Some(bundle),
+        users: options.users,
+        spawn_rate_per_s: options.spawn_rate_per_s,
+        run_time_ms: options.run_time.map(|time| time.as_millis() as u64),
+        stop_timeout_ms: options.stop_timeout.as_millis() as u64,
+        reset_stats: options.reset_stats,
+        profile: options.profile.clone(),
+        thresholds: options.thresholds.iter().map(ToString::to_string).collect(),
+        ..StartRun::default()
+    }
+}
+
+/// How a run on a cluster ended.
+#[derive(Debug)]
+pub(super) struct Ended {
+    /// What it means for the exit code.
+    pub(super) exit: Exit,
+    /// Its figures; `None` if it was not followed to its end.
+    pub(super) view: Option<Arc<RunView>>,
+    /// Whether whoever followed it has stopped it.
+    pub(super) is_stopped_from_here: bool,
+}
+
+impl Ended {
+    fn without_result(exit: Exit) -> Self {
+        Self { exit, view: None, is_stopped_from_here: false }
+    }
+}
+
+/// Starts a run after these data files were sent, waiting so long for the end of another one, and follows it to its end,
+/// prints and writes the result. Needs a running actix system.
+pub(super) async fn run_scenario(
+    client: Rc<ClusterClient>,
+    start: &StartRun,
+    files: &[LargeFile],
+    max_wait: Duration,
+    scenario: &Scenario,
+    options: &RunOptions,
+) -> anyhow::Result<Ended> {
+    let mut outputs = Outputs::open(options)?;
+    let mut signals = Signals::listen()?;
+    if let Some(exit) = without_workers(&client, start, options, &mut signals).await {
+        return Ok(Ended::without_result(exit));
+    }
+    let started = match started(&client, start, files, max_wait, &mut signals).await {
+        Ok(Some(started)) => started,
+        Ok(None) => {
+            print_to_stderr("akrida: left without knowing whether the run was started; 'akrida runs list' tells\n");
+            return Ok(Ended::without_result(Exit::Failed { code: 1 }));
+        }
+        Err(error) => {
+            print_to_stderr(&format!("akrida: the run was not started: {error}\n"));
+            return Ok(Ended::without_result(exit_of(&error)));
+        }
+    };
+    let run = started.run;
+    tracing::info!(%run, "started on the cluster");
+    let followed = follow(client, run);
+    if started.is_unwanted {
+        followed.order(Order::Stop).map_err(|error| anyhow!(error))?;
+    }
+    let shape = start.bundle.as_deref().and_then(locustfile::shapes::followed);
+    let display = display(options, followed.views(), shape)?;
+    hangup::listen_in_run(&display)?;
+    match follow_to_the_end(&followed, signals, &mut outputs, display).await {
+        Ok(Some(view)) => {
+            let said = locustfile::verdict::of_sent(None, start.bundle.as_ref(), options, &view).await;
+            let is_stopped_from_here = followed.is_stopped_from_here();
+            let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
+            Ok(Ended { exit, view: Some(view), is_stopped_from_here })
+        }
+        Ok(None) => {
+            print_to_stderr(&format!("akrida: left; 'akrida runs stop {run}' stops the run if it still goes on\n"));
+            Ok(Ended::without_result(Exit::Failed { code: 1 }))
+        }
+        Err(error) => {
+            // The run is lost to us, or something is wrong on this side.
+            let Some(reason) = followed.lost() else { return Err(error) };
+            print_to_stderr(&format!("akrida: run {run} could not be followed to its end: {reason}\n"));
+            Ok(Ended::without_result(Exit::Failed { code: 1 }))
+        }
+    }
+}
+
+/// Waits for as many workers as the options want; how the program ends if they do not come.
+async fn without_workers(
+    client: &ClusterClient,
+    start: &StartRun,
+    options: &RunOptions,
+    signals: &mut Signals,
+) -> Option<Exit> {
+    let left = tokio::select! {
+        left = await_workers(client, &start.select_tags, options.workers) => left,
+        () = signals.next() => Err("left before the run was started".to_owned()),
+    };
+    let reason = left.err()?;
+    print_to_stderr(&format!("akrida: the run was not started: {reason}\n"));
+    Some(Exit::Failed { code: 1 })
+}
+
+/// Waits until so many workers with these tags are there. Without a word about it in the options, nobody waits.
+async fn await_workers(client: &ClusterClient, tags: &[String], wanted: ExpectedWorkers) -> Result<(), String> {
+    if wanted == ExpectedWorkers::default() {
+        return Ok(());
+    }
+    let (since, mut told) = (Instant::now(), None);
+    let max_wait = wanted.max_wait.filter(|wait| !wait.is_zero());
+    loop {
+        let status = client.status().await.map_err(|error| error.to_string())?;
+        let expected = wanted.count.unwrap_or(status.expected_workers);
+        let is_ready =
+            |worker: &&WorkerStatus| worker.is_attached() && tags.iter().all(|tag| worker.tags.contains(tag));
+        let there = status.workers.iter().filter(is_ready).count() as u64;
+        if there >= expected {
+            return Ok(());
+        }
+        if told.replace(there) != Some(there) {
+            tracing::info!("{}", awaited_workers::waiting(there, expected, tags));
+        }
+        if max_wait.is_some_and(|most| since.elapsed() >= most) {
+            return Err(awaited_workers::given_up(there, expected, tags));
+        }
+        sleep(limits::CLIENT_VIEW_EVERY).await;
+    }
+}
+
+/// A run that was started.
+struct StartedRun {
+    run: RunId,
+    /// Whether the operator has wished it to stop meanwhile.
+    is_unwanted: bool,
+}
+
+/// Starts a run. Once that is under way nobody knows whether it was done, so a first signal is remembered until it is
+/// known; a second one leaves at once (`None`).
+async fn started(
+    client: &ClusterClient,
+    start: &StartRun,
+    files: &[LargeFile],
+    max_wait: Duration,
+    signals: &mut Signals,
+) -> Result<Option<StartedRun>, ClientError> {
+    let is_unwanted = Cell::new(false);
+    let mut starting = std::pin::pin!(turn::start(client, start, files, max_wait, &is_unwanted));
+    loop {
+        tokio::select! {
+            run = &mut starting => return Ok(Some(StartedRun { run: run?, is_unwanted: is_unwanted.get() })),
+            () = signals.next() => {
+                if is_unwanted.replace(true) {
+                    return Ok(None);
+                }
+                tracing::info!("stopping the run as soon as it is known; once more leaves at once");
+            }
+        }
+    }
+}
+
+/// How the program ends when the cluster does not do what it was asked.
+pub(super) fn exit_of(error: &ClientError) -> Exit {
+    match error {
+        ClientError::Refused { status: 400, .. } | ClientError::File(_) => Exit::Usage,
+        _ => Exit::Failed { code: 1 },
+    }
+}
+
+/// Options that are the workers' own.
+fn no_effect(options: &RunOptions) -> Vec<String> {
+    let given = [
+        ("--insecure", options.tls.insecure),
+        ("--cacert", options.tls.ca.is_some()),
+        ("--client-cert", options.tls.client.is_some()),
+        ("--allow-host", !options.allowed_hosts.is_empty()),
+        ("--otel", options.otel),
+    ];
+    let given = given.into_iter().filter(|(_, given)| *given);
+    let of_workers =
+        given.map(|(flag, _)| format!("no effect of {flag}: it is an option of each worker of the cluster"));
+    let dns = "no effect of --dns: give the scenario `connection: { dns: ... }`, or each worker this option";
+    of_workers.chain(options.dns.map(|_| dns.to_owned())).collect()
+}

@@ -1,0 +1,40 @@
+//! `akrida target`: starts the built-in server to run load against.
+
+use std::net::SocketAddr;
+use std::str::FromStr;
+
+use akrida_os::stdio::print_all;
+use akrida_os::{preflight, shutdown};
+use akrida_run::logging;
+use akrida_run::options::Log;
+use akrida_target_server::{Latency, Stall, TargetOptions, start};
+use anyhow::Context;
+
+use crate::cli::TargetArgs;
+
+/// Serves until it is told to stop, then prints what was counted.
+pub(super) fn serve(arguments: &TargetArgs) -> anyhow::Result<()> {
+    let options = options(arguments)?;
+    logging::start(&Log::default(), std::io::stderr())?;
+    preflight::allow_many_descriptors();
+    actix_rt::System::new().block_on(async {
+        let target = start(options).context("the target does not start (--port names another port)")?;
+        print_all(format!("target listens on {}\n", target.url()))?;
+        shutdown::Signals::listen()?.next().await;
+        let counts = target.stop().await;
+        print_all(format!("{}\n", serde_json::to_string(&counts)?))
+    })
+}
+
+fn options(arguments: &TargetArgs) -> anyhow::Result<TargetOptions> {
+    let latency = arguments.latency.as_deref().map(Latency::from_str).transpose().context("--latency")?;
+    let stall = arguments.stall.as_deref().map(Stall::from_str).transpose().context("--stall")?;
+    Ok(TargetOptions {
+        address: SocketAddr::new(arguments.host, arguments.port),
+        latency: latency.unwrap_or_default(),
+        stall,
+        error_rate: arguments.error_rate,
+        workers: arguments.workers.get(),
+        access_log: arguments.access_log.clone(),
+    })
+}

@@ -1,0 +1,43 @@
+//! The beginning and the end of the process.
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+use akrida_os::not_now::NotNow;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::runnable::Origin;
+
+use crate::cli::{self, CliError, Environment, Exit, Invocation};
+use crate::commands;
+
+/// Runs the program: parses its arguments, does what they ask for, and says how it ended.
+pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    match cli::parse(arguments, &Environment::of_process()) {
+        Ok(invocation) => concluded_by(invocation, &Origin::File),
+        Err(error) => refused(&error),
+    }
+}
+
+pub(crate) fn concluded_by(invocation: Invocation, origin: &Origin) -> ExitCode {
+    akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
+    let exit = commands::carry_out(invocation, origin);
+    akrida_telemetry::logging::finish();
+    concluded(exit)
+}
+
+pub(crate) fn refused(error: &CliError) -> ExitCode {
+    if error.exit() == Exit::Passed {
+        let printed = print_all(error.text()).map(|()| Exit::Passed);
+        return concluded(printed);
+    }
+    print_to_stderr(error.text());
+    error.exit().into()
+}
+
+fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {
+    let exit = exit.unwrap_or_else(|error| {
+        print_to_stderr(&format!("akrida: {error:#}\n"));
+        if error.is::<NotNow>() { Exit::Failed { code: 1 } } else { Exit::Usage }
+    });
+    exit.into()
+}
