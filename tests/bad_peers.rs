@@ -11,7 +11,7 @@ use akrida_cluster::wire::handshake::initiator::Initiator;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{Hello, ProtocolRange, Role, WorkerHello};
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_model::limits;
+use akrida_state::limits;
 use bytes::BytesMut;
 
 use crate::support::akrida::program;

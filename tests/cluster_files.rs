@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use std::fs;
 
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_model::limits::{BUNDLE_BYTES_MAX, CHUNK_BYTES};
+use akrida_model::limits::CHUNK_BYTES;
+use akrida_web::limits::BUNDLE_BYTES_MAX;
 use serde_json::json;
 
 use crate::support::cluster::Cluster;

@@ -11,5 +11,6 @@
 pub mod clock;
 pub mod coordinator;
 pub mod engine;
+pub mod limits;
 pub mod user;
 pub mod worker;

@@ -1,6 +1,6 @@
 //! What counts as a request, a failure and an exchange, against servers that behave in every way.
 
-use akrida_model::limits;
+use akrida_http::limits;
 use akrida_model::stats::endpoint::EndpointKey;
 
 use crate::support::{Reply, Served, counts, failures, header, requests, response, run_steps};

@@ -2,11 +2,11 @@
 
 use std::fmt::Debug;
 
+use akrida_cluster::limits;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::{Decoder, Frame, FrameError};
 use akrida_cluster::wire::handshake::{Grant, Hello};
 use akrida_cluster::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
-use akrida_model::limits;
 use akrida_scenario::{Format, Source, load};
 use akrida_state::ClusterState;
 use akrida_state::record::Record;

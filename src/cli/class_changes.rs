@@ -1,8 +1,8 @@
 //! `--config-users`: user classes otherwise than their scenario says, as JSON or in files of it.
 
 use akrida_api::ClassConfig;
+use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_model::class_change::ClassChange;
-use akrida_model::limits::CONFIG_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use serde_json::Value;
 

@@ -6,7 +6,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use akrida_config::Surroundings;
-use akrida_model::limits::CONFIG_BYTES_MAX;
+use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use nix::unistd::{AccessFlags, access};
 

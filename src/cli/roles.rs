@@ -2,17 +2,18 @@
 
 use std::path::Path;
 
+use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_config::logging::LoggingConfig;
 use akrida_config::master::defaults;
 use akrida_config::master::resolve::MasterError;
 use akrida_config::monitoring::ObservedPorts;
 use akrida_config::written::{MasterFile, WorkerFile, WrittenCluster};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
-use akrida_model::limits::{CONFIG_BYTES_MAX, LOST_AFTER};
 use akrida_node::role::{MasterRole, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
 use akrida_run::options::{Log, RunOptions, StartMode};
+use akrida_state::limits::LOST_AFTER;
 
 use super::flags::Flags;
 use super::flags::cluster::ClusterFlags;

@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
+use akrida_config::limits::EXPECTED_WORKERS_MAX;
 use akrida_model::limits;
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
@@ -102,7 +103,7 @@ pub(crate) fn remote_port(text: &str) -> Result<u16, String> {
 
 /// A number of workers to wait for.
 pub(crate) fn expected_workers(text: &str) -> Result<u64, String> {
-    whole_number(text, 1, limits::EXPECTED_WORKERS_MAX)
+    whole_number(text, 1, EXPECTED_WORKERS_MAX)
 }
 
 /// How long to stay after the run.

@@ -1,8 +1,7 @@
 //! `akrida cluster`: shows a cluster, changes its masters, and lets workers in again.
 
 use akrida_api::{AddMember, MasterUrl};
-use akrida_client::{ClusterClient, Patience, status_text};
-use akrida_model::limits;
+use akrida_client::{ClusterClient, Patience, limits, status_text};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
 use akrida_state::ClusterState;

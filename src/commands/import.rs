@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use akrida_actors::user::functions;
+use akrida_import::limits::IMPORT_BYTES_MAX;
 use akrida_import::{Imported, Tool, Wishes, decoded, import, locust};
 use akrida_locust::python::interpreter::Places;
-use akrida_model::limits::IMPORT_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;

@@ -8,7 +8,7 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use akrida_model::limits;
+use akrida_transport::limits;
 use nix::sys::statvfs::statvfs;
 
 use super::Finding;

@@ -7,7 +7,8 @@ use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use akrida_model::limits;
+use akrida_config::limits;
+use akrida_web::limits::WEB_NEWS_WAIT_MAX;
 
 use super::stand_in::{Answer, Front};
 use crate::support::balancer::{Kind, program, text_of};
@@ -86,7 +87,7 @@ fn balancers_wait_longer_than_masters_hold_requests() {
         let text = kind.shipped();
         let waits = text.lines().filter_map(|line| line.trim().strip_prefix(key)?.trim().split('s').next());
         let least = waits.map(|seconds| Duration::from_secs(seconds.parse().unwrap())).min().unwrap();
-        assert!(least > limits::WEB_HOLD.max(limits::WEB_NEWS_WAIT_MAX), "{kind:?}: {least:?}");
+        assert!(least > limits::WEB_HOLD.max(WEB_NEWS_WAIT_MAX), "{kind:?}: {least:?}");
     }
 }
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use akrida::api::run_id;
 use akrida::client::{ClusterClient, Patience};
-use akrida_model::limits::INCIDENTS_KEPT_MAX;
 use akrida_state::drill::DrillNote;
+use akrida_state::limits::INCIDENTS_KEPT_MAX;
 
 use crate::support::cluster::Cluster;
 

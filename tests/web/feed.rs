@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::limits;
+use akrida_web::limits;
 use serde_json::Value;
 
 use super::fake_master::Master;

@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use akrida::web::ControlError;
-use akrida_model::limits;
+use akrida_config::limits;
 use socket2::{Domain, Socket, Type};
 
 use super::fake_master::Master;

@@ -5,9 +5,9 @@ use std::thread;
 
 use akrida::config::credentials::{Proof, WebUser};
 use akrida::config::secret::Secret;
-use akrida_model::limits;
 use akrida_state::access::{AccessChange, Role, SecretHash};
 use akrida_state::audit::Author;
+use akrida_web::limits;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sha2::{Digest, Sha256};

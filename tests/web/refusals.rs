@@ -5,9 +5,10 @@ use std::time::Instant;
 
 use akrida::api::StartRun;
 use akrida::web::{ControlError, MemberChange};
+use akrida_config::limits::WEB_HEAD_WAIT;
 use akrida_model::bundle::Bundle;
-use akrida_model::limits;
 use akrida_state::command::Refusal;
+use akrida_web::limits;
 
 use super::fake_master::{Master, bundle};
 use crate::support::raw_http::{connect, get, send};
@@ -211,7 +212,7 @@ fn whoever_sends_too_slowly_is_cut_off_and_holds_nobody_up() {
     let mut slow: Vec<_> = (0..50).map(|_| connect(&leader.url).unwrap()).collect();
     slow.iter_mut().for_each(|stream| stream.write_all(b"POST /stop HTTP/1.1\r\nhost: a\r\nx-slow: ").unwrap());
     assert_eq!(get(&leader.url, "/api/v1/runs").status, 200);
-    assert!(began.elapsed() < limits::WEB_HEAD_WAIT, "others are served meanwhile");
+    assert!(began.elapsed() < WEB_HEAD_WAIT, "others are served meanwhile");
     for mut stream in slow {
         // With an answer or without, but before the test itself is tired of waiting.
         let ended = stream.read_to_end(&mut Vec::new()).map_err(|error| error.kind());

@@ -11,7 +11,6 @@ use akrida_cluster::master::{Deed, Done, Master, Outcome};
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_cluster::wire::{Leadership, MasterPlace, ToWorker};
 use akrida_model::ids::{RaftId, WorkerId};
-use akrida_model::limits;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::cluster_version;
 use akrida_state::command::Command;
@@ -23,6 +22,7 @@ use super::published::{Published, Publisher};
 use super::sessions::Sessions;
 use super::worker_logs::WorkerLogs;
 use super::{changes, counters};
+use crate::limits;
 
 /// Opens a log that tells its events to this recipient.
 pub type OpenLog = Box<dyn FnOnce(Recipient<Told>) -> Box<dyn ReplicatedLog> + Send>;

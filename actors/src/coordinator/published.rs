@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{LogIndex, RunId};
-use akrida_model::limits;
 use akrida_state::ClusterState;
 use akrida_state::access::Access;
 use akrida_state::member::Member;
@@ -15,6 +14,7 @@ use tokio::sync::watch;
 use tokio::sync::watch::error::RecvError;
 
 use super::view_maker::ViewMaker;
+use crate::limits;
 
 /// Receives the latest view of the run; `None` before the first run.
 pub type ViewReceiver = watch::Receiver<Option<Arc<RunView>>>;

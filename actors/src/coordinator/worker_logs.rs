@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
+
+use crate::limits;
 
 /// The last lines of the log of each worker, oldest first. They are for people who look on, and are not replicated: a new
 /// leader is told anew.

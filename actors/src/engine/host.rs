@@ -6,10 +6,10 @@ use std::rc::Rc;
 use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::ids::UserIndex;
-use akrida_model::limits;
 
 use super::alarm::Alarm;
 use super::waiting::Waiting;
+use crate::limits;
 use crate::user::actor::{Stop, UserActor, UserEnded, start_user};
 use crate::user::context::{SharedContext, StopMode, UserSpec};
 use crate::user::program::Program;

@@ -5,11 +5,12 @@ use std::time::Instant;
 
 use actix::fut::{ActorFutureExt, WrapFuture};
 use actix::{AsyncContext, Context};
+use akrida_cluster::limits::CLASS_LAG_MAX;
 use akrida_cluster::worker::open_load::OpenLoad;
-use akrida_model::limits;
 use akrida_model::plan::arrivals::{Arrival, LatePolicy};
 
 use super::host::UserHost;
+use crate::limits;
 use crate::user::context::UserSpec;
 use crate::user::desk::ArrivalDesk;
 
@@ -22,7 +23,7 @@ impl UserHost {
         let Some(load) = self.load.as_ref().filter(|_| !self.is_suspended) else { return };
         // Without a further arrival, too, they are to be dropped in time, or to get a user that has become idle.
         let has_waiting = self.context.desk.as_ref().is_some_and(ArrivalDesk::has_waiting);
-        let look_us = has_waiting.then(|| self.context.clock.now_us() + limits::CLASS_LAG_MAX.as_micros() as u64);
+        let look_us = has_waiting.then(|| self.context.clock.now_us() + CLASS_LAG_MAX.as_micros() as u64);
         if let Some(next_us) = load.next_due_us().into_iter().chain(look_us).min() {
             // Those that come soon after another are handed out together.
             let due = self.context.clock.instant_of(next_us).max(Instant::now() + limits::ARRIVAL_TURN);

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use actix::{Context, Handler, Message, ResponseFuture};
 use akrida_model::ids::UserIndex;
-use akrida_model::limits;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 
 use super::host::UserHost;
 use crate::clock::PlanClock;
+use crate::limits;
 use crate::user::context::{StopMode, UserSpec};
 
 /// Starts the clock, and in an open model the arrivals.

@@ -11,13 +11,13 @@ use actix::{
     Actor, ActorContext as _, ActorFutureExt as _, Addr, AsyncContext as _, Context, Handler, Message, Recipient,
 };
 use akrida_model::ids::UserIndex;
-use akrida_model::limits;
 use futures_util::FutureExt as _;
 
 use super::context::{SharedContext, StopMode, UserSpec};
 use super::program::Program;
 use super::runner::Runner;
 use super::stop::{Phase, StopSignal};
+use crate::limits;
 
 /// Tells a user to stop. A second order may hasten its end, never delay it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]

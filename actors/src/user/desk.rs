@@ -235,7 +235,7 @@ impl Drop for Sitting<'_> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::limits;
+    use akrida_cluster::limits;
     use futures_util::FutureExt;
 
     use super::*;

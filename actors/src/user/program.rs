@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use akrida_http::connect::Network;
 use akrida_http::target::Target;
-use akrida_model::limits;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::{EndpointId, Recorder};
 use akrida_scenario::connection::ConnectionRules;
+use akrida_scenario::limits;
 use akrida_scenario::model::{
     Iterations, RequestDefaults, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };

@@ -9,12 +9,12 @@ use akrida_http::meter::Meter;
 use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_http::websocket::WebSocket;
-use akrida_model::limits;
 use akrida_model::stats::recorder::{EndpointId, Phases, Sample};
 
 use super::context::SharedContext;
 use super::runner::{Flow, Runner};
 use super::stop::{Phase, StopSignal};
+use crate::limits;
 
 /// What the statistics say of a group whose steps failed.
 const GROUP_FAILURE: &str = "a step in the group failed";

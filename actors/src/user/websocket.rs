@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 use akrida_http::error::HttpError;
 use akrida_http::observe::Event;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
-use akrida_model::limits;
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::render::Renderer;
@@ -21,6 +20,7 @@ use super::recording::{Exchanged, InFlight};
 use super::runner::{Flow, Runner};
 use super::steps::LOOP_INDEX;
 use super::websocket_program::{ExpectProgram, Said, SocketAction, WebSocketProgram};
+use crate::limits;
 
 /// A conversation under way.
 struct Conversation {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
+use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::wire::{Assignment, FromWorker};
 use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::limits;
 use akrida_os::memory;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use tokio::sync::{oneshot, watch};
@@ -19,6 +19,7 @@ use super::measured::Measured;
 use super::orders::WorkerEnd;
 use super::sight::WorkerSight;
 use crate::engine::{Engine, EngineOptions, RunLinks};
+use crate::limits;
 use crate::user::permit::SendPermit;
 
 /// Runs users for a leader, whichever of the masters that is.
@@ -201,7 +202,7 @@ impl WorkerActor {
         if self.put_off.as_ref() == Some(&reason) {
             tracing::debug!(%reason, "this worker is not taken yet");
         } else {
-            tracing::warn!("this worker is not taken: {reason}; it asks again every {:?}", limits::NOT_NOW_RETRY);
+            tracing::warn!("this worker is not taken: {reason}; it asks again every {:?}", NOT_NOW_RETRY);
             self.put_off = Some(reason);
         }
     }

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 use akrida_cluster::worker::open_load::{handover_us, served_from_us};
 use akrida_cluster::worker::{Sealed, UserStart};
 use akrida_model::ids::{RunId, UserIndex};
-use akrida_model::limits;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use futures_util::future::LocalBoxFuture;
 
 use crate::clock::PlanClock;
 use crate::engine::fleet::Fleet;
+use crate::limits;
 use crate::user::context::{StopMode, UserSpec};
 
 /// A run that is ready, or runs.

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use akrida_cluster::wire::FromWorker;
-use akrida_model::limits;
+
+use crate::limits;
 
 /// Gives the last lines of the log of this process, oldest first.
 pub type ReadLog = fn() -> Vec<String>;

@@ -11,6 +11,7 @@ mod class_config;
 pub mod cluster;
 pub mod drills;
 pub mod error;
+pub mod limits;
 pub mod masters;
 pub mod openapi;
 pub mod paths;

@@ -4,12 +4,11 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use akrida_model::limits;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use rustls::ClientConfig;
 
-use crate::WEB_PORT;
+use crate::{WEB_PORT, limits};
 
 /// The URL of a master's web port, with the certificates to trust and the login to use there.
 #[derive(Clone, Debug, PartialEq, Eq)]

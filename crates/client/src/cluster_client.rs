@@ -6,14 +6,15 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use akrida_api::cluster::HEARS_NO_LEADER;
+use akrida_api::limits::WEB_ANSWER_BYTES_MAX;
 use akrida_api::{
     AddMember, ApiError, BYTES, Chunks, ClusterStatus, Done, EditRun, Fault, FaultBegins, JSON, KeepScenario, MSGPACK,
     MasterUrl, NamedMember, NamedWorker, RunListed, StartRun, Started, StateDigest, Transfer, paths, run_id,
 };
+use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_state::drill::DrillNote;
 use akrida_state::view::RunView;
 use awc::http::Method;
@@ -25,6 +26,7 @@ use serde_json::Value;
 
 use crate::error::ClientError;
 use crate::exchange::{Answer, Masters, NO_ANSWER, Request};
+use crate::limits;
 use crate::retry::Patience;
 
 /// A client of a cluster. It stays on the thread of an actix system.
@@ -58,7 +60,7 @@ impl ClusterClient {
                 path: paths::RUNS.to_owned(),
                 body: Some((MSGPACK, body.into())),
                 answer_wait: limits::CLIENT_LONG_ANSWER_WAIT,
-                answer_bytes_max: limits::WEB_ANSWER_BYTES_MAX,
+                answer_bytes_max: WEB_ANSWER_BYTES_MAX,
             })
             .await?;
         let started: Started = parsed(&answer)?;
@@ -280,7 +282,7 @@ impl ClusterClient {
         }
         let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
         // As large as what masters send each other.
-        let answer_bytes_max = limits::PEER_MESSAGE_BYTES_MAX;
+        let answer_bytes_max = PEER_MESSAGE_BYTES_MAX;
         Ok(self.masters.send(&Request { answer_wait, answer_bytes_max, ..get(paths::CLUSTER_SNAPSHOT) }).await?.body)
     }
 
@@ -319,7 +321,7 @@ fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
 }
 
 fn get(path: &str) -> Request {
-    let (answer_wait, answer_bytes_max) = (limits::CLIENT_ANSWER_WAIT, limits::WEB_ANSWER_BYTES_MAX);
+    let (answer_wait, answer_bytes_max) = (limits::CLIENT_ANSWER_WAIT, WEB_ANSWER_BYTES_MAX);
     Request { method: Method::GET, path: path.to_owned(), body: None, answer_wait, answer_bytes_max }
 }
 

@@ -7,13 +7,13 @@ use std::sync::Arc;
 use akrida_api::EditRun;
 use akrida_cluster::coordinator::Order;
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_state::view::{RunView, Status};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use crate::cluster_client::ClusterClient;
 use crate::error::ClientError;
+use crate::limits;
 
 /// A run that is followed. Following ends when this is dropped; the run does not.
 #[derive(Debug)]

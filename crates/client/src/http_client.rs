@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use akrida_api::limits;
 use akrida_api::masters::{Authorization, Trust};
-use akrida_model::limits;
 use awc::http::header::AUTHORIZATION;
 
 /// An HTTP client that follows no redirects. `trust` is needed for masters that speak HTTPS; each request signs in with

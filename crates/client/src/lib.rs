@@ -11,6 +11,7 @@ mod exchange;
 mod fault;
 mod follow;
 mod http_client;
+pub mod limits;
 mod retry;
 pub mod runs_text;
 pub mod status_text;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::limits;
+use crate::limits;
 
 /// How patient a client is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,6 +10,7 @@
 //! - [`wire`]: the messages between masters and workers
 
 pub mod coordinator;
+pub mod limits;
 pub mod master;
 pub mod wire;
 pub mod worker;

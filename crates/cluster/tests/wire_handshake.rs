@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::limits::HANDSHAKE_FRAME_BYTES_MAX;
 use akrida_cluster::wire::frame::{Frame, FrameKind};
 use akrida_cluster::wire::handshake::acceptor::{self, Acceptor, Policy};
 use akrida_cluster::wire::handshake::initiator::{self, Initiator};
@@ -252,10 +253,10 @@ fn the_largest_handshake_fits_its_bound() {
         command: Some(u64::MAX),
     };
     let first = Initiator::new(Hello { nonce: [255; 32], ..hello(Role::Peer(largest.clone())) }, None).hello();
-    assert!(first.body.len() < limits::HANDSHAKE_FRAME_BYTES_MAX);
+    assert!(first.body.len() < HANDSHAKE_FRAME_BYTES_MAX);
     let mut master = Acceptor::new(Policy { master: largest, ..policy(Secrets::default()) }, [255; 32]);
     master.step(&Initiator::new(hello(worker(None)), None).hello()).unwrap();
-    assert!(master.accept().unwrap().0.body.len() < limits::HANDSHAKE_FRAME_BYTES_MAX);
+    assert!(master.accept().unwrap().0.body.len() < HANDSHAKE_FRAME_BYTES_MAX);
 }
 
 #[test]

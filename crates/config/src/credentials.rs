@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use akrida_model::limits;
 use akrida_model::line_break::without_line_break;
 use akrida_state::access::Role;
 
+use crate::limits;
 use crate::secret::Secret;
 
 /// The password that the reference configuration shows, and that everybody can therefore know.

@@ -10,6 +10,7 @@ pub mod base_path;
 pub mod credentials;
 mod expand;
 pub mod keys;
+pub mod limits;
 pub mod logging;
 pub mod master;
 pub mod monitoring;
@@ -26,8 +27,8 @@ use std::path::Path;
 
 use akrida_model::document::problem::{Position, Problem, Problems};
 use akrida_model::document::{self, Format, Source};
-use akrida_model::limits::CONFIG_BYTES_MAX;
 
+use crate::limits::CONFIG_BYTES_MAX;
 pub use master::resolve::MasterOverrides;
 pub use master::{MasterConfig, NodeConfig};
 pub use worker::{WorkerConfig, WorkerOverrides};

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use akrida_model::document::problem::shown;
-use akrida_model::limits::HOST_NAME_CHARS_MAX;
+
+use crate::limits::HOST_NAME_CHARS_MAX;
 
 /// Where to listen.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,9 +12,9 @@ use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, TransportKind, USER_AGENT};
 use akrida_model::ids::UserIndex;
-use akrida_model::limits;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::{Recorder, Sample};
+use akrida_scenario::limits;
 use akrida_tls::client::{self, TlsOptions};
 
 fn main() {

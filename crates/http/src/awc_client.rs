@@ -13,7 +13,6 @@ use actix_http::encoding::Decoder;
 use actix_http::error::{ParseError, PayloadError};
 use actix_http::header::{CONNECTION, CONTENT_ENCODING, CONTENT_LENGTH, COOKIE, HOST, HeaderMap, TRANSFER_ENCODING};
 use actix_http::uri::Authority;
-use akrida_model::limits;
 use awc::error::{ConnectError, SendRequestError};
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _};
@@ -24,7 +23,7 @@ use crate::meter::Meter;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderValue, Method};
+use crate::{HeaderValue, Method, limits};
 
 /// One user's awc client.
 pub(super) struct AwcTransport {

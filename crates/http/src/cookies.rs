@@ -5,13 +5,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use actix_http::header::HOST;
-use akrida_model::limits;
 use cookie_store::{Cookie, CookieStore};
 use url::Url;
 
-use crate::HeaderValue;
 use crate::response::ResponseHeaders;
 use crate::transport::Exchange;
+use crate::{HeaderValue, limits};
 
 /// The cookies of one user.
 #[derive(Debug, Default)]

@@ -9,7 +9,6 @@ use std::io;
 use actix_http::header::{CONTENT_LENGTH, COOKIE, HOST, HeaderMap, TRANSFER_ENCODING};
 use actix_http::uri::Authority;
 use actix_rt::task::JoinHandle;
-use akrida_model::limits;
 use bytes::Bytes;
 use h2::client::{Builder, SendRequest};
 use h2::{Reason, RecvStream, SendStream};
@@ -25,7 +24,7 @@ use crate::response::{Response, ResponseHeaders};
 use crate::stream::Stream;
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderName, HeaderValue, counts};
+use crate::{HeaderName, HeaderValue, counts, limits};
 
 /// One user's connections.
 pub(super) struct Http2Transport {

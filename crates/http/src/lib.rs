@@ -46,6 +46,7 @@ pub mod dns;
 pub mod error;
 pub mod http2;
 pub mod lean;
+pub mod limits;
 pub mod meter;
 pub mod observe;
 pub mod open_connections;
@@ -63,7 +64,6 @@ use std::sync::Arc;
 
 pub use actix_http::Method;
 pub use actix_http::header::{HeaderName, HeaderValue};
-use akrida_model::limits;
 use akrida_scenario::dns::DnsPolicy;
 
 use allowed_hosts::AllowedHost;

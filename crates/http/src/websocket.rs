@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 use std::time::Instant;
 
 use actix_http::ws::{CloseCode, OpCode, Parser, ProtocolError, hash_key};
-use akrida_model::limits;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::{Bytes, BytesMut};
@@ -14,6 +13,7 @@ use crate::connect::UserConnector;
 use crate::error::HttpError;
 use crate::lean::header_block::HeaderBlock;
 use crate::lean::{head, request_bytes, wire};
+use crate::limits;
 use crate::observe::{Event, Sent, Took};
 use crate::response::ResponseHeaders;
 use crate::stream::Stream;

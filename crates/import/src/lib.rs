@@ -10,6 +10,7 @@
 mod draft;
 mod har;
 mod json;
+pub mod limits;
 pub mod locust;
 mod node;
 mod note;
@@ -23,8 +24,9 @@ mod yaml;
 
 use akrida_model::document::problem::{Position, Problem, Problems};
 use akrida_model::document::{Format, Source, read_up_to};
-use akrida_model::limits::{IMPORT_BYTES_MAX, SCENARIO_BYTES_MAX};
+use akrida_model::limits::SCENARIO_BYTES_MAX;
 
+use crate::limits::IMPORT_BYTES_MAX;
 pub use note::Note;
 use note::Notes;
 pub use text::decoded;

@@ -7,6 +7,7 @@
 //! - [`web_parts`]: what the web port of a master needs from other crates
 
 mod hangup;
+pub mod limits;
 mod link_security;
 pub mod master;
 mod monitoring;

@@ -1,9 +1,9 @@
 //! The settings of a replica.
 
 use akrida_model::ids::RaftId;
-use akrida_model::limits;
 
 use crate::fail_back::FailBackRule;
+use crate::limits;
 
 /// How a replica behaves. Times are counted in ticks.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,11 +3,11 @@
 //! A leader that has applied a removal forgets the member, whose last message from it says at best that the entry exists,
 //! not that it is committed. It would go on asking for votes for ever. So the leader tells it a few times more.
 
-use akrida_model::limits;
 use raft::eraftpb::{Message, MessageType};
 use raft::{GetEntriesContext, Storage};
 
 use crate::inputs::Replica;
+use crate::limits;
 use crate::members::ids;
 
 /// How often the leader tells it.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
-use akrida_model::limits;
 use bytes::Bytes;
 use protobuf::Message as _;
 use raft::eraftpb::{Message, MessageType};
@@ -21,10 +20,10 @@ use crate::mirror::Mirror;
 use crate::output::{Output, Write};
 use crate::ready::Writes;
 use crate::screen::{Refused, screen};
-use crate::snapshots;
 use crate::stored::{Stored, StoredSnapshot};
 use crate::timeouts::Timeouts;
 use crate::window::Window;
+use crate::{limits, snapshots};
 
 /// A master's part in the group. After each call, [`take`](Self::take) tells what follows from it.
 pub struct Replica {

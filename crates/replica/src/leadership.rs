@@ -1,13 +1,13 @@
 //! Keeps track of the lead: who has it, what the shell was told of it, and who should get it.
 
 use akrida_model::ids::RaftId;
-use akrida_model::limits;
 use raft::eraftpb::{Message, MessageType};
 use raft::{ProgressState, SnapshotStatus};
 
 use crate::event::LogEvent;
 use crate::fail_back::Candidate;
 use crate::inputs::Replica;
+use crate::limits;
 use crate::log_growth::LogGrowth;
 use crate::output::Output;
 

@@ -24,6 +24,7 @@ mod farewell;
 pub mod formation;
 mod inputs;
 mod leadership;
+pub mod limits;
 mod log_growth;
 mod members;
 mod mirror;

@@ -1,7 +1,7 @@
 //! When the log has grown enough for a snapshot. A master holds it in memory and applies it again at each start, so it
 //! should be short; but each snapshot costs as much as the state is large.
 
-use akrida_model::limits;
+use crate::limits;
 
 /// What was applied since the latest snapshot.
 #[derive(Clone, Copy, Debug)]

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use akrida_model::limits::{RAFT_UNAPPLIED_BYTES_MAX, RAFT_UNAPPLIED_ENTRIES_MAX};
+use crate::limits::{RAFT_UNAPPLIED_BYTES_MAX, RAFT_UNAPPLIED_ENTRIES_MAX};
 
 /// Entries that were handed out.
 #[derive(Debug, Default)]

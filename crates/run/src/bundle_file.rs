@@ -13,6 +13,7 @@ use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_model::limits;
 use akrida_scenario::model::Scenario;
 
+use crate::limits::INLINE_FILES_BYTES_MAX;
 use crate::options::RunOptions;
 use crate::runnable::selection;
 use crate::{locustfile, run_spec, scenario_file};
@@ -110,7 +111,7 @@ impl Files {
         let path = scenario_file::in_folder_of(scenario, name);
         let content = scenario_file::read_data(&path)?;
         let inline_bytes = self.inline_bytes.get() + content.len();
-        if inline_bytes <= limits::INLINE_FILES_BYTES_MAX {
+        if inline_bytes <= INLINE_FILES_BYTES_MAX {
             self.inline_bytes.set(inline_bytes);
             self.inline.borrow_mut().insert(name.into(), FileContent(content.clone().into()));
         } else {

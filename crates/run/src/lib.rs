@@ -15,6 +15,7 @@ pub mod exit;
 pub mod follow;
 pub mod hangup;
 pub mod http_setup;
+pub mod limits;
 pub mod local_run;
 pub mod locustfile;
 pub mod logging;

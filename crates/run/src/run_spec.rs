@@ -15,6 +15,7 @@ use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
+use akrida_scenario::limits::THRESHOLDS_MAX;
 use akrida_scenario::model::{LoadModel, Scenario};
 use akrida_scenario::select::select;
 use akrida_scenario::threshold_names::unknown_names;
@@ -59,7 +60,7 @@ pub fn asked_for(options: &RunOptions) -> anyhow::Result<Asked> {
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
 pub fn of(scenario: &Scenario, asked: &Asked) -> anyhow::Result<RunSpec> {
     let thresholds = [&scenario.thresholds[..], &asked.thresholds[..]].concat();
-    ensure!(thresholds.len() <= limits::THRESHOLDS_MAX, "a run has at most {} thresholds", limits::THRESHOLDS_MAX);
+    ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
     let shares = shares(scenario);
     let users = ClassSequence::new(&shares).users_max().map_or(asked.users, |most| most.min(asked.users));
     let run_time = [asked.run_time, scenario.load.length()].into_iter().flatten().min();

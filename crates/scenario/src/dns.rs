@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use akrida_model::document::duration_of;
 use akrida_model::document::problem::shown;
-use akrida_model::limits::CONNECTION_AGE_MAX;
+
+use crate::limits::CONNECTION_AGE_MAX;
 
 /// When users look up the name that they connect to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

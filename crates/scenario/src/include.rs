@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use akrida_model::document::cursor::Cursor;
 use akrida_model::document::node::{Entry, Node, NodeValue};
 use akrida_model::document::{Format, Source, read};
-use akrida_model::limits::{INCLUDED_FILES_MAX, SCENARIO_BYTES_MAX};
+use akrida_model::limits::SCENARIO_BYTES_MAX;
 
 use crate::ReadFile;
+use crate::limits::INCLUDED_FILES_MAX;
 use crate::problem::{Position, Problems, shown};
 
 /// The keys of an included file. Their entries have names, so that each is one more.

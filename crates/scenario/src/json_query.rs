@@ -3,11 +3,11 @@
 use std::str::Chars;
 use std::sync::Arc;
 
-use akrida_model::limits::{JSONPATH_BRACKETS_MAX, JSONPATH_FILTERS_MAX};
 use serde_json::Value;
 use serde_json_path::JsonPath;
 
 use crate::json_outline::Step;
+use crate::limits::{JSONPATH_BRACKETS_MAX, JSONPATH_FILTERS_MAX};
 
 /// A JSONPath query (RFC 9535).
 #[derive(Clone, Debug)]

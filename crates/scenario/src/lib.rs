@@ -20,6 +20,7 @@ pub mod hosts;
 mod include;
 mod json_outline;
 pub mod json_query;
+pub mod limits;
 pub mod model;
 pub mod native;
 pub mod plain_function;

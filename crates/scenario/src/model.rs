@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::bundle::FileContent;
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::rate::SpawnRate;
@@ -17,6 +16,7 @@ use crate::check::Check;
 use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::extract::Extract;
+use crate::limits;
 use crate::template::{Condition, Template, Templates};
 use crate::websocket::WebSocket;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use akrida_model::class_change::weight_milli;
 use akrida_model::document;
 use akrida_model::document::problem::{Problem, Problems};
-use akrida_model::limits::{TAGS_MAX, USER_RATE_MAX_PER_S, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
+use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,7 @@ use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::decode::class::tagged;
 use crate::decode::scalars::{check_address, check_name};
+use crate::limits::USER_RATE_MAX_PER_S;
 use crate::model::{
     Iterations, Load, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
 };

@@ -6,14 +6,13 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_model::limits;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{Environment, ErrorKind, UndefinedBehavior, Value};
 
 use crate::plain_function::{PlainFunction, Write};
 use crate::plain_template::PlainTemplate;
-use crate::signature;
 use crate::template_size::{check_expression, check_text, filters_of};
+use crate::{limits, signature};
 
 /// Adds functions that templates may call (`random_int`, `uuid`, …). They need a clock or randomness, so the caller
 /// brings them.

@@ -4,7 +4,7 @@
 //! follows with one stack frame or more a link: a long one would overflow the stack and end the process. The measure
 //! follows the engine's own tokens, so that no text can look shorter than it is.
 
-use akrida_model::limits::TEMPLATE_CODE_BYTES_MAX;
+use crate::limits::TEMPLATE_CODE_BYTES_MAX;
 
 /// Checks a text with `{{ … }}` and `{% … %}` in it.
 ///

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use akrida_cluster::limits;
 use akrida_cluster::wire::{FromWorker, Leadership, ToWorker};
 use akrida_model::ids::Incarnation;
-use akrida_model::limits;
 
 use crate::clock::SECOND;
 use crate::event::{Event, MasterEvent, Node, WorkerEvent};

@@ -4,8 +4,8 @@ use std::fmt;
 use std::time::Duration;
 
 use akrida_cluster::coordinator::Settings;
+use akrida_cluster::limits;
 use akrida_model::ids::RaftId;
-use akrida_model::limits;
 use akrida_replica::fail_back::FailBackRule;
 use akrida_replica::stored::{NamedMember, Stored};
 use akrida_state::worker::WorkerProfile;

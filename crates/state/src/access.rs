@@ -6,12 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_model::limits;
 use serde::{Deserialize, Serialize};
 
-use crate::ClusterState;
 use crate::audit::Author;
 use crate::command::Refusal;
+use crate::{ClusterState, limits};
 
 /// What somebody may do. The greater may do all that the lesser may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -4,12 +4,11 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use akrida_model::limits;
 use serde::{Deserialize, Serialize};
 
 use crate::access::AccessChange;
 use crate::command::{Command, Refusal};
-use crate::{ClusterState, Entry};
+use crate::{ClusterState, Entry, limits};
 
 /// Who asks for something.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,13 +1,12 @@
 //! Balances the slots of a run between its workers: at its start, when workers join, and when loads differ.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
 
 use crate::command::{LossPolicy, Refusal, Strategy};
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
 use crate::slots::{Adopts, Moves, Share};
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 /// CPU use of all workers together, in thousandths, below which nobody counts as busier than the others.
 const IDLE_PERMILLE: u64 = 200;

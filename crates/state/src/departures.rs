@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::limits;
+use akrida_model::limits::INTERVAL;
 
 use crate::command::{LossPolicy, Refusal, StopReason};
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::run::{Run, RunPhase};
 use crate::worker::LossReason;
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
     pub(super) fn lose_worker(
@@ -154,7 +154,7 @@ impl Run {
 
     /// Up to where a worker's own figures are in the statistics, in plan time.
     fn reported_until_us(&self, worker: &WorkerId) -> u64 {
-        let second_us = limits::INTERVAL.as_micros() as u64;
+        let second_us = INTERVAL.as_micros() as u64;
         self.stats.workers.get(worker).map_or(0, |stats| stats.until_s.saturating_mul(second_us))
     }
 }

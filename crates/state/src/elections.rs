@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use akrida_model::limits;
 use serde::{Deserialize, Serialize};
 
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 /// A master that took the lead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -18,6 +18,7 @@ pub mod drill;
 pub mod elections;
 pub mod format;
 pub mod intended;
+pub mod limits;
 mod measured_span;
 pub mod member;
 pub mod packed_size;

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
-use akrida_model::limits;
 
 use crate::command::Refusal;
 use crate::participant::{Participant, ParticipantState};
 use crate::worker::{LossReason, Worker, WorkerProfile};
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
     /// A worker is there. A new life of it proves that the one before is dead.

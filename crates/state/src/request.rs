@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::Author;
 use crate::command::Refusal;
+use crate::limits;
 
 /// What makes a request the same as an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

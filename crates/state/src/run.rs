@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::run::RunStats;
@@ -13,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{RunSpec, StopReason};
 use crate::drill::DrillNote;
+use crate::limits;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::rows::FeederRows;
 use crate::slots::Slots;

@@ -1,18 +1,17 @@
 //! The course of a run, from its launch to its end: what entries of the log change in it.
 
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::threshold::evaluate::ThresholdWatch;
 
-use crate::Effect;
 use crate::command::{Refusal, StopReason};
 use crate::drill::DrillNote;
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
 use crate::slots::Slots;
+use crate::{Effect, limits};
 
 impl Run {
     pub(super) fn launch(&mut self, time_ms: u64) -> Result<Vec<Effect>, Refusal> {

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
 use akrida_model::rows::ranges::RowRange;
 
 use crate::command::{Refusal, RunSpec, RunWords};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
     /// The active run, or the last one.

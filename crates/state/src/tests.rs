@@ -16,7 +16,6 @@ mod validity;
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, ProposalId};
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::{SLOTS_U64, SlotSet};

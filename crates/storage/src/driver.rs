@@ -7,11 +7,13 @@ use std::sync::mpsc::{RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
 use akrida_actors::coordinator::log::{LogEvent, Told};
+use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
-use akrida_model::limits;
+use akrida_model::limits::MASTERS_MAX;
 use akrida_replica::change::MemberChange;
 use akrida_replica::formation::{FormationMessage, answer};
+use akrida_replica::limits::RAFT_DISK_PATIENCE;
 use akrida_replica::output::{Send, Write};
 use akrida_replica::screen::Refused;
 use akrida_replica::stored::NamedMember;
@@ -19,13 +21,13 @@ use akrida_replica::ticks::TickClock;
 use akrida_replica::{Output, Replica};
 use bytes::Bytes;
 
-use crate::counters;
 use crate::handle::ReplaceRefused;
 use crate::inbox::Inbox;
 use crate::joiners::Joiners;
 use crate::peers::PeerFrame;
 use crate::status::{MemberStatus, Phase, Role};
 use crate::thread::Life;
+use crate::{counters, limits};
 
 /// How long the thread waits for the disk when too much is to be written.
 const DISK_PAUSE: Duration = Duration::from_millis(1);
@@ -145,7 +147,7 @@ impl Driver {
     fn note_disk(&mut self) {
         let waits = self.life.options.tick * self.replica.waits_for_disk() as u32;
         self.life.shared.note_disk(waits);
-        let is_stuck = waits >= limits::RAFT_DISK_PATIENCE;
+        let is_stuck = waits >= RAFT_DISK_PATIENCE;
         if is_stuck && !self.is_disk_stuck {
             let leads = self.replica.leads();
             tracing::warn!(leads, "the disk does not answer; a master that leads gives the lead to another one");
@@ -203,7 +205,7 @@ impl Driver {
             self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
         }
         if self.replica.name_of(id).is_none() {
-            if self.learned.len() >= limits::MASTERS_MAX {
+            if self.learned.len() >= MASTERS_MAX {
                 self.learned.clear();
             }
             self.learned.insert(id, from);
@@ -314,8 +316,8 @@ impl Driver {
 
     fn send(&mut self, send: Send) {
         let Send { to, message, is_snapshot } = send;
-        if message.len() > limits::PEER_MESSAGE_BYTES_MAX {
-            let (bytes, most) = (message.len(), limits::PEER_MESSAGE_BYTES_MAX);
+        if message.len() > PEER_MESSAGE_BYTES_MAX {
+            let (bytes, most) = (message.len(), PEER_MESSAGE_BYTES_MAX);
             tracing::error!(
                 bytes,
                 most,

@@ -7,12 +7,12 @@ use std::time::Instant;
 use actix::Recipient;
 use akrida_actors::coordinator::log::{LogEvent, Told};
 use akrida_model::ids::{ClusterId, RaftId};
-use akrida_model::limits;
 use akrida_replica::change::ChangeRefused;
 use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput};
 use akrida_replica::stored::Stored;
 
 use crate::inbox::{Inbox, Shared};
+use crate::limits;
 use crate::peers::{PeerFrame, PeerSender};
 use crate::status::Phase;
 use crate::store::{Identity, LogStore, StoreError};

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use akrida_model::ids::RaftId;
-use akrida_model::limits;
+use akrida_model::limits::MASTERS_MAX;
 use akrida_replica::stored::NamedMember;
+
+use crate::limits;
 
 /// Who asked lately, by name.
 #[derive(Debug, Default)]
@@ -15,7 +17,7 @@ pub(super) struct Joiners(BTreeMap<Arc<str>, (RaftId, Instant)>);
 impl Joiners {
     pub(super) fn asks(&mut self, name: Arc<str>, id: RaftId, now: Instant) {
         self.forget_silent(now);
-        if self.0.len() < limits::MASTERS_MAX || self.0.contains_key(&name) {
+        if self.0.len() < MASTERS_MAX || self.0.contains_key(&name) {
             self.0.insert(name, (id, now));
         }
     }

@@ -14,6 +14,7 @@ mod forming;
 mod handle;
 mod inbox;
 mod joiners;
+pub mod limits;
 mod own_snapshot;
 pub mod peers;
 mod process_end;

@@ -8,12 +8,11 @@ use std::time::Duration;
 use actix::Recipient;
 use akrida_actors::coordinator::log::Told;
 use akrida_model::ids::ClusterId;
-use akrida_model::limits;
 use akrida_replica::fail_back::FailBackRule;
+use akrida_replica::limits::RAFT_DISK_PATIENCE;
 use akrida_replica::{Replica, ReplicaConfig};
 use tokio::sync::watch;
 
-use crate::counters;
 use crate::driver::Driver;
 use crate::forming::{Forming, identify};
 use crate::handle::RaftHandle;
@@ -23,6 +22,7 @@ use crate::process_end::{end_process, or_end_process};
 use crate::status::{Phase, RaftStatus};
 use crate::store::{Identity, LogStore, StoreError};
 use crate::writer::write_all;
+use crate::{counters, limits};
 
 /// How a master takes part.
 #[derive(Clone, Debug)]
@@ -89,7 +89,7 @@ impl RaftOptions {
         config.fail_back = self
             .fail_back
             .map(|after| FailBackRule { steady_ticks: self.ticks(after.steady), rest_ticks: self.ticks(after.rest) });
-        config.disk_patience_ticks = Some(self.ticks(limits::RAFT_DISK_PATIENCE));
+        config.disk_patience_ticks = Some(self.ticks(RAFT_DISK_PATIENCE));
         config
     }
 }

@@ -5,14 +5,13 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender};
 use std::time::Instant;
 
-use akrida_model::limits;
 use akrida_replica::output::Write;
 
-use crate::counters;
 use crate::inbox::{Inbox, Shared, offer};
 use crate::own_snapshot::OwnSnapshot;
 use crate::process_end::end_process;
 use crate::store::{HardState, LogStore, StoreError, StoredEntry, StoredSnapshot};
+use crate::{counters, limits};
 
 /// Writes until nobody has anything to write any more.
 pub(super) fn write_all(

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_cluster::wire::frame::FrameKind;
-use akrida_model::limits;
 use serde_bytes::ByteBuf;
 use tokio::sync::Semaphore;
 
 use crate::chunks::store::ChunkStore;
 use crate::error::LinkError;
+use crate::limits;
 use crate::queue::FrameSender;
 
 /// Answers one worker.

@@ -8,13 +8,12 @@ use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::chunks::ChunkContent;
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_model::chunks::ChunkHash;
-use akrida_model::limits;
 use tokio::time::{Instant, sleep};
 
-use crate::LinkId;
 use crate::chunks::questions::Questions;
 use crate::error::LinkError;
 use crate::queue::FrameSender;
+use crate::{LinkId, limits};
 
 /// The links of a worker that are up, to fetch chunks on.
 #[derive(Clone, Debug, Default)]

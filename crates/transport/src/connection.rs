@@ -4,14 +4,16 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::time::Duration;
 
+use akrida_cluster::limits::{HANDSHAKE_FRAME_BYTES_MAX, PEER_MESSAGE_BYTES_MAX};
 use akrida_cluster::wire::frame::{Checksum, Decoder, Frame, FrameError, FrameKind};
-use akrida_model::limits;
+use akrida_state::limits::FRAME_BYTES_MAX;
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::error::LinkError;
+use crate::limits;
 use crate::queue::{FrameQueue, Queued};
 use crate::stream::Io;
 
@@ -26,7 +28,7 @@ pub(super) struct Connection {
 
 impl Connection {
     pub(super) fn new(io: Box<dyn Io>) -> Self {
-        Self { io, decoder: Decoder::new(limits::HANDSHAKE_FRAME_BYTES_MAX) }
+        Self { io, decoder: Decoder::new(HANDSHAKE_FRAME_BYTES_MAX) }
     }
 
     pub(super) async fn read(&mut self) -> Result<Frame, LinkError> {
@@ -61,7 +63,7 @@ impl Connection {
 
     /// Ends the turns: from now on frames of all sizes go both ways, of the version that was agreed on.
     pub(super) fn open(mut self, version: u8, idle: Duration) -> (FrameReader, FrameWriter) {
-        self.decoder.allow(limits::FRAME_BYTES_MAX);
+        self.decoder.allow(FRAME_BYTES_MAX);
         let (read, write) = tokio::io::split(self.io);
         // One pong that waits is enough: it answers all pings.
         let (answer, answers) = mpsc::channel(1);
@@ -123,7 +125,7 @@ impl FrameReader {
 
     fn keep(&mut self, part: &[u8]) -> Result<(), LinkError> {
         let parts = self.parts.as_mut().ok_or(LinkError::NotAllowed(FrameKind::Part))?;
-        let (bytes, bytes_max) = (parts.len() + part.len(), limits::PEER_MESSAGE_BYTES_MAX);
+        let (bytes, bytes_max) = (parts.len() + part.len(), PEER_MESSAGE_BYTES_MAX);
         if bytes > bytes_max {
             return Err(FrameError::TooLong { bytes: bytes as u64, bytes_max }.into());
         }

@@ -25,6 +25,7 @@ mod counters;
 mod error;
 mod handshake;
 mod handshake_turns;
+pub mod limits;
 pub mod master_link;
 pub mod masters;
 pub mod peers;

@@ -12,7 +12,6 @@ use akrida_cluster::wire::body::unpack;
 use akrida_cluster::wire::frame::{Frame, FrameKind};
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{Grant, HandshakeError, Role, WorkerHello};
-use akrida_model::limits;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
@@ -24,7 +23,7 @@ use crate::error::LinkError;
 use crate::masters::Group;
 use crate::queue::{FrameQueue, queue};
 use crate::uplinker::{Flush, Uplinker};
-use crate::{Downlink, Heard, LinkEvent, LinkId, counters, handshake, stream};
+use crate::{Downlink, Heard, LinkEvent, LinkId, counters, handshake, limits, stream};
 
 /// Keeps the link to one master.
 #[derive(Debug)]
@@ -350,6 +349,8 @@ fn pause(shortest: Duration, longest: Duration, attempt: u32, chance_permille: u
 
 #[cfg(test)]
 mod tests {
+    use akrida_state::limits::LAST_DELTAS_WAIT;
+
     use super::*;
 
     #[test]
@@ -370,7 +371,7 @@ mod tests {
             let interval = Duration::from_millis(interval_ms);
             let longest = pause(interval, longest_pause(interval), 1_000, 1_000);
             // The attempt before it may have begun just before the master could be reached again.
-            assert!(longest + limits::LINK_CONNECT_TIMEOUT < limits::LAST_DELTAS_WAIT, "{interval:?}: {longest:?}");
+            assert!(longest + limits::LINK_CONNECT_TIMEOUT < LAST_DELTAS_WAIT, "{interval:?}: {longest:?}");
         }
         let minute = Duration::from_secs(60);
         assert_eq!(pause(minute, longest_pause(minute), 1_000, 1_000), minute, "as it is configured");

@@ -8,7 +8,7 @@ use actix::{Actor, Addr, Recipient};
 use akrida_cluster::wire::MasterPlace;
 use akrida_cluster::wire::handshake::secret::Secret;
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_model::limits;
+use akrida_model::limits::MASTER_ADDRESSES_MAX;
 use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -18,7 +18,7 @@ use crate::attempts::Attempts;
 use crate::chunk_lines::ChunkLines;
 use crate::master_link::{CloseLink, MasterLink};
 use crate::tls::LinkTls;
-use crate::{Heard, LinkId, counters};
+use crate::{Heard, LinkId, counters, limits};
 
 /// What the links of a worker need to know.
 #[derive(Clone, Debug)]
@@ -96,7 +96,7 @@ impl Group {
         for MasterPlace { name, host, port } in masters {
             let address = MasterAddress { host, port };
             let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-            let has_room = known.links.len() < limits::MASTER_ADDRESSES_MAX;
+            let has_room = known.links.len() < MASTER_ADDRESSES_MAX;
             if !has_room || self.claims.has_master(&name) || !known.addresses.insert(address.clone()) {
                 continue;
             }

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::limits::LINK_QUEUE_FRAMES_MAX;
 use akrida_cluster::wire::frame::{FrameKind, HEADER_BYTES};
-use akrida_model::limits;
 use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+
+use crate::limits;
 
 /// Puts frames into a queue.
 #[derive(Clone, Debug)]
@@ -37,7 +39,7 @@ pub(super) enum NotQueued {
 
 /// An empty queue of the usual bounds.
 pub(super) fn queue() -> (FrameSender, FrameQueue) {
-    let (sender, receiver) = mpsc::channel(limits::LINK_QUEUE_FRAMES_MAX);
+    let (sender, receiver) = mpsc::channel(LINK_QUEUE_FRAMES_MAX);
     let bytes = Arc::new(Semaphore::new(limits::LINK_QUEUE_BYTES_MAX));
     (FrameSender { frames: sender, bytes }, FrameQueue(receiver))
 }
@@ -91,12 +93,14 @@ fn cost(body: &Bytes) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use akrida_state::limits::FRAME_BYTES_MAX;
+
     use super::*;
 
     #[test]
     fn frames_are_bounded_in_number_and_in_bytes() {
         let (sender, mut waiting) = queue();
-        for _ in 0..limits::LINK_QUEUE_FRAMES_MAX {
+        for _ in 0..LINK_QUEUE_FRAMES_MAX {
             assert_eq!(sender.try_push(FrameKind::Raft, Bytes::new()), Ok(()));
         }
         assert_eq!(sender.try_push(FrameKind::Raft, Bytes::new()), Err(NotQueued::Full));
@@ -116,7 +120,7 @@ mod tests {
     #[test]
     fn the_largest_frame_fits() {
         let (sender, _waiting) = queue();
-        let largest = Bytes::from(vec![0; limits::FRAME_BYTES_MAX]);
+        let largest = Bytes::from(vec![0; FRAME_BYTES_MAX]);
         assert_eq!(sender.try_push(FrameKind::Raft, largest), Ok(()));
     }
 }

@@ -10,7 +10,6 @@ use akrida_cluster::wire::handshake::acceptor::{Acceptor, Policy};
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::Secrets;
 use akrida_cluster::wire::handshake::{PROTOCOL, PeerHello, Role, WorkerHello};
-use akrida_model::limits;
 use rustls::pki_types::CertificateDer;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -28,7 +27,7 @@ use crate::runtime::LinkRuntime;
 use crate::session::{Attachments, Line, Session};
 use crate::strangers::{Caller, Strangers};
 use crate::tls::LinkTls;
-use crate::{counters, handshake, stream};
+use crate::{counters, handshake, limits, stream};
 
 /// What a server needs to know.
 #[derive(Clone, Debug)]

@@ -4,12 +4,12 @@ use std::future::pending;
 use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Recipient, WrapFuture};
+use akrida_cluster::limits;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{HandshakeError, PeerHello, WorkerHello};
 use akrida_cluster::wire::{FromWorker, Leadership};
-use akrida_model::limits;
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
 

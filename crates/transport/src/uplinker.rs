@@ -3,10 +3,9 @@
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AtomicResponse, Context, Handler, Message, WrapFuture};
 use akrida_cluster::wire::body::pack;
 use akrida_cluster::wire::frame::FrameKind;
-use akrida_model::limits;
 
-use crate::Says;
 use crate::queue::FrameSender;
+use crate::{Says, limits};
 
 /// Takes what the worker says on one connection. A message for a connection that has ended goes nowhere: what matters is
 /// said again on the next.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_cluster::wire::frame::FrameKind;
-use akrida_model::limits;
+use akrida_state::limits;
 use akrida_transport::peers::{PeerAddress, PeerFrameKind, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::ServerOptions;

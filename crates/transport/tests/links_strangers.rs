@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_cluster::limits::HANDSHAKE_FRAME_BYTES_MAX;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::Secrets;
 use akrida_cluster::wire::handshake::{Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello};
-use akrida_model::limits;
+use akrida_transport::limits;
 use akrida_transport::peers::{PeerAddress, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::ServerOptions;
@@ -30,7 +31,7 @@ async fn assert_still_open(master: &mut Master) {
 async fn garbage_is_turned_away_at_once() {
     let mut master = Master::start(local("a"));
     let four_gigabytes = [0xff; 4];
-    let just_too_long = (limits::HANDSHAKE_FRAME_BYTES_MAX as u32 + 1).to_be_bytes();
+    let just_too_long = (HANDSHAKE_FRAME_BYTES_MAX as u32 + 1).to_be_bytes();
     for garbage in [&b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"[..], &four_gigabytes, &just_too_long, &[0; 4_000]] {
         let mut raw = Raw::connect(master.address()).await;
         within(raw.tcp.write_all(garbage)).await.unwrap();

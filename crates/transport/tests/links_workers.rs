@@ -3,13 +3,14 @@
 use std::thread;
 use std::time::Duration;
 
+use akrida_cluster::limits;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{HandshakeError, PeerHello};
 use akrida_cluster::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
+use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_state::worker::WorkerProfile;
 use akrida_transport::addresses::MasterAddress;
@@ -286,7 +287,7 @@ async fn a_worker_that_says_more_than_one_may_loses_its_link() {
 async fn a_name_that_no_master_takes_is_given_up() {
     let master = Master::start(local("a"));
     let mut options = worker_options(&[master.address()]);
-    options.worker = WorkerId("w".repeat(limits::NODE_NAME_BYTES_MAX + 1).into());
+    options.worker = WorkerId("w".repeat(NODE_NAME_BYTES_MAX + 1).into());
     let mut worker = Worker::start(options).await;
     assert!(matches!(worker.heard().await, LinkEvent::GivenUp { reason } if reason.contains("longer than 255 bytes")));
     assert_eq!(*worker.links.cycles().borrow(), u32::MAX);

@@ -3,7 +3,7 @@
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::AuditListed;
-use akrida_model::limits;
+use akrida_config::limits;
 
 use crate::failure::Failure;
 use crate::relayed::Relayed;

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{Chunks, Done};
 use akrida_model::chunks::ChunkHash;
-use akrida_model::limits;
+use akrida_model::limits::CHUNK_BYTES;
 use tokio::time::timeout;
 
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
+use crate::limits;
 use crate::relayed::{Relayed, body};
 use crate::site::Site;
 
@@ -23,8 +25,8 @@ pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<Site>)
     // Before it is read, so that there is memory for all that are.
     let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
     let _turn = turn.map_err(|_| Failure::busy("too many chunks of files are being taken in at once"))?;
-    let content = body(payload, limits::CHUNK_BYTES).await?;
-    let kept = timeout(limits::WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
+    let content = body(payload, CHUNK_BYTES).await?;
+    let kept = timeout(WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
     kept.unwrap_or(Err(ControlError::TimedOut))?;
     Ok(HttpResponse::Ok().json(Done { done: true }))
 }

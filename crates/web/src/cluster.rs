@@ -2,21 +2,21 @@
 
 use actix_web::web::{Data, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{AddMember, Done, NamedMember, NamedWorker, Transfer};
 use akrida_cluster::coordinator::Order;
 use akrida_config::network::host_name;
 use akrida_config::written::master_name;
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout_at};
 
 use crate::cluster_handle::{MemberChange, Role};
 use crate::failure::Failure;
-use crate::forward;
 use crate::relayed::Relayed;
 use crate::site::Site;
+use crate::{forward, limits};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -95,7 +95,7 @@ async fn change<T: DeserializeOwned>(
         site.cluster().change_members(change.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, limits::WEB_START_WAIT, local).await
+    site.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
 /// What this master has applied, in short: an operator sees at a glance that all masters agree.

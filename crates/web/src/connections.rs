@@ -11,7 +11,8 @@ use actix_web::body::MessageBody;
 use actix_web::dev::{Extensions, ServiceRequest, ServiceResponse};
 use actix_web::http::{ConnectionType, StatusCode};
 use actix_web::middleware::Next;
-use akrida_model::limits;
+
+use crate::limits;
 
 /// How many connections a port has. Clones count together.
 #[derive(Clone, Debug, Default)]

@@ -3,15 +3,16 @@
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, Fault, run_id};
-use akrida_model::limits;
+use akrida_config::limits::WEB_HOLD;
+use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_state::drill::DrillNote;
 
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
-use crate::forward;
 use crate::relayed::Relayed;
 use crate::site::Site;
 use crate::to_leader::Local;
+use crate::{forward, limits};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -24,7 +25,7 @@ pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<Si
     if relayed.was_forwarded && !leads && fault.node == *site.setup.name {
         return Ok(HttpResponse::Ok().json(site.cluster().suffer(fault).await?));
     }
-    site.at_leader(&relayed, limits::WEB_HOLD, async || site.order_fault(&relayed, fault.clone()).await).await
+    site.at_leader(&relayed, WEB_HOLD, async || site.order_fault(&relayed, fault.clone()).await).await
 }
 
 impl Site {
@@ -45,12 +46,12 @@ pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let drill: DrillNote = relayed.parsed()?;
-    if drill.name.len().max(drill.node.len()) > limits::NODE_NAME_BYTES_MAX {
+    if drill.name.len().max(drill.node.len()) > NODE_NAME_BYTES_MAX {
         return Err(Failure::bad_request("the name of a drill or of a node is too long"));
     }
     let local = async || {
         site.cluster().note_drill(run, drill.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }

@@ -6,11 +6,12 @@ use std::time::Instant;
 use actix_web::HttpResponse;
 use actix_web::http::StatusCode;
 use actix_web::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use akrida_api::limits::WEB_ANSWER_BYTES_MAX;
 use akrida_api::{FORWARDED_BY, IDEMPOTENCY_KEY, NOT_LEADER};
-use akrida_model::limits;
 use awc::error::SendRequestError;
 
 use crate::cluster_handle::WebAddress;
+use crate::limits;
 use crate::relayed::Relayed;
 use crate::site::Site;
 
@@ -49,7 +50,7 @@ pub(super) async fn send(site: &Site, leader: &WebAddress, relayed: &Relayed) ->
     if answer.headers().contains_key(NOT_LEADER) {
         return Err(Unanswered::NotLeader);
     }
-    let body = answer.body().limit(limits::WEB_ANSWER_BYTES_MAX).await;
+    let body = answer.body().limit(WEB_ANSWER_BYTES_MAX).await;
     let body = body.map_err(|error| Unanswered::Lost(format!("the answer was cut off: {error}")))?;
     let status = StatusCode::from_u16(answer.status().as_u16()).map_err(|error| Unanswered::Lost(error.to_string()))?;
     let mut passed_on = HttpResponse::build(status);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_model::limits;
+use akrida_api::limits;
 use akrida_state::request::RequestKey;
 use sha2::{Digest, Sha256};
 

@@ -26,6 +26,7 @@ mod health;
 mod https;
 mod idempotency;
 mod latencies;
+pub mod limits;
 mod locust;
 mod methods;
 mod metrics;

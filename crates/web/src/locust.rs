@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{ClassWish, JSON, StartRun};
 use akrida_cluster::coordinator::Order;
+use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
-use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
 use akrida_state::command::Refusal;
@@ -25,9 +26,9 @@ use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::runs::goes_on;
 use crate::site::Site;
-use crate::statistics;
 use crate::swarm_form::{Fields, NO_LOAD, SwarmForm};
 use crate::to_leader::{Local, NotDone};
+use crate::{limits, statistics};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -51,7 +52,7 @@ pub(super) async fn stats_requests(request: HttpRequest, site: Data<Site>) -> An
         let body = statistics::of(view, &site).await?;
         Ok(HttpResponse::Ok().content_type(JSON).body(body))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Stops the active run. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
@@ -65,7 +66,7 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<Site
         }
         Err(error) => Err(error.into()),
     };
-    site.at_leader(&relayed, limits::WEB_HOLD + site.setup.end_wait, local).await
+    site.at_leader(&relayed, WEB_HOLD + site.setup.end_wait, local).await
 }
 
 /// Forgets the statistics so far. Those of a run that is over are its result, and stay.
@@ -81,13 +82,13 @@ pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<Sit
         };
         Ok(HttpResponse::Ok().content_type("text/html").body(said))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Starts a run, or changes the users of the active one.
 pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.swarm(&relayed).await).await
+    site.at_leader(&relayed, WEB_START_WAIT, async || site.swarm(&relayed).await).await
 }
 
 impl Site {

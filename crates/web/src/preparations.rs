@@ -6,10 +6,11 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use akrida_model::limits;
 use akrida_state::request::RequestKey;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 use tokio::task::spawn_blocking;
+
+use crate::limits;
 
 /// What came of the making; `None` if its thread did not live to say it.
 type Made<T> = Option<Result<Arc<T>, String>>;

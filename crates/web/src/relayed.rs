@@ -6,16 +6,16 @@ use actix_web::http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap};
 use actix_web::http::uri::PathAndQuery;
 use actix_web::http::{Method, StatusCode};
 use actix_web::{HttpRequest, web};
+use akrida_api::limits::IDEMPOTENCY_KEY_CHARS_MAX;
 use akrida_api::{FORWARDED_BY, IDEMPOTENCY_KEY, JSON, MSGPACK};
-use akrida_model::limits;
 use akrida_state::request::RequestKey;
 use bytes::{Bytes, BytesMut};
 use futures_util::StreamExt;
 use serde::de::DeserializeOwned;
 
 use crate::failure::Failure;
-use crate::idempotency;
 use crate::security::Caller;
+use crate::{idempotency, limits};
 
 /// A request in full.
 #[derive(Clone, Debug)]
@@ -74,7 +74,7 @@ impl Relayed {
         let key = match text_of(request.headers(), IDEMPOTENCY_KEY) {
             None => idempotency::drawn(),
             Some(given) => given.and_then(idempotency::checked).ok_or_else(|| {
-                let most = limits::IDEMPOTENCY_KEY_CHARS_MAX;
+                let most = IDEMPOTENCY_KEY_CHARS_MAX;
                 Failure::bad_request(format!("an idempotency key has 1 to {most} visible ASCII characters"))
             })?,
         };

@@ -6,11 +6,13 @@ use std::time::Duration;
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{DescribeRun, Done, EditRun, MSGPACK, StartRun, Started, run_id};
 use akrida_cluster::coordinator::Order;
+use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::ids::RunId;
-use akrida_model::limits;
+use akrida_model::limits::{ENDPOINT_NAME_CHARS_MAX, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{Refusal, RunSpec, RunWords};
 use akrida_state::request::Reply;
@@ -20,6 +22,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
+use crate::limits;
 use crate::relayed::{Relayed, announced_bytes};
 use crate::site::Site;
 use crate::to_leader::{Local, NotDone};
@@ -32,7 +35,7 @@ const TOLERANCE: f64 = 0.1;
 /// Starts a run.
 pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
-    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
+    site.at_leader(&relayed, WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
 }
 
 impl Site {
@@ -96,7 +99,7 @@ pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
         site.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(site.cluster().runs().await?))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// The summary of a run.
@@ -118,7 +121,7 @@ async fn show(request: HttpRequest, id: &str, site: &Site, render: impl Fn(&RunV
         let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
         Ok(render(&view)?)
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// What a run is held against.
@@ -148,7 +151,7 @@ pub(super) async fn compare(
         let new = site.cluster().run_view(new).await?.ok_or_else(Failure::no_such_run)?;
         Ok(HttpResponse::Ok().json((site.setup.renderers.comparison)(&base, &new, tolerance)))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 fn packed(view: &RunView) -> Answer {
@@ -196,7 +199,7 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String
         };
         if ends_anyway { Ok(HttpResponse::Ok().json(Done { done: true })) } else { stopped }
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Forgets the statistics of a run so far.
@@ -224,7 +227,7 @@ pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String
         }
         site.order_done(&relayed, &order).await
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Changes what people say of a run.
@@ -232,7 +235,7 @@ pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<St
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let said: DescribeRun = relayed.parsed()?;
-    let label = trimmed("a label", said.label.as_deref(), limits::ENDPOINT_NAME_CHARS_MAX)?;
+    let label = trimmed("a label", said.label.as_deref(), ENDPOINT_NAME_CHARS_MAX)?;
     let notes = trimmed("notes", said.notes.as_deref(), limits::RUN_NOTES_CHARS_MAX)?;
     site.ordered(&relayed, Order::Describe(run, RunWords { label, notes })).await
 }
@@ -250,7 +253,7 @@ fn trimmed(what: &str, text: Option<&str>, chars_max: usize) -> Result<Option<Ar
 impl Site {
     /// Gives an order to the leader, and says that it is done.
     pub(super) async fn ordered(&self, relayed: &Relayed, order: Order) -> Answer {
-        self.at_leader(relayed, limits::WEB_HOLD, async || self.order_done(relayed, &order).await).await
+        self.at_leader(relayed, WEB_HOLD, async || self.order_done(relayed, &order).await).await
     }
 
     async fn order_done(&self, relayed: &Relayed, order: &Order) -> Local {
@@ -273,8 +276,8 @@ pub(super) fn goes_on(status: Status) -> bool {
 
 /// The order that an edit comes to.
 fn edit_order(edit: EditRun) -> Result<Order, Failure> {
-    if edit.users > limits::USERS_MAX {
-        return Err(Failure::bad_request(format!("a run has at most {} users", limits::USERS_MAX)));
+    if edit.users > USERS_MAX {
+        return Err(Failure::bad_request(format!("a run has at most {} users", USERS_MAX)));
     }
     let rate = SpawnRate::per_second(edit.spawn_rate_per_s);
     let rate = rate.ok_or_else(|| Failure::bad_request(SpawnRate::out_of_range()))?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{Done, KeepScenario, ScenarioText, StartRun};
 use akrida_cluster::coordinator::Order;
 use akrida_model::bundle::Bundle;
@@ -51,7 +52,7 @@ pub(super) async fn check(request: HttpRequest, payload: Payload, site: Data<Sit
 /// Keeps a scenario for runs that bring none, if it is one.
 pub(super) async fn keep(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
-    site.at_leader(&relayed, limits::WEB_START_WAIT, async || site.keep(&relayed).await).await
+    site.at_leader(&relayed, WEB_START_WAIT, async || site.keep(&relayed).await).await
 }
 
 impl Site {

@@ -9,14 +9,14 @@ use actix_web::dev::{Server, ServerHandle};
 use actix_web::middleware::from_fn;
 use actix_web::web::Data;
 use actix_web::{App, HttpServer};
-use akrida_model::limits;
+use akrida_config::limits::WEB_HEAD_WAIT;
 use socket2::SockRef;
 
 use crate::connections::{self, Connections};
 use crate::feed::{self, Board};
 use crate::security::{Security, guard};
 use crate::site::{Site, Turns, WebSetup};
-use crate::{base_path, gate, https, methods, metrics, routes};
+use crate::{base_path, gate, https, limits, methods, metrics, routes};
 
 /// An open web port. It closes when it is dropped, without waiting for requests in flight.
 #[derive(Debug)]
@@ -90,7 +90,7 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
         .workers(limits::WEB_THREADS)
         .max_connections(limits::WEB_CONNECTIONS_MAX)
         .keep_alive(limits::WEB_KEEP_ALIVE)
-        .client_request_timeout(limits::WEB_HEAD_WAIT)
+        .client_request_timeout(WEB_HEAD_WAIT)
         .shutdown_timeout(limits::WEB_STOP_GRACE.as_secs())
         .disable_signals()
         .listen(listener)?;

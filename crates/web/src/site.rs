@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix_web::web;
+use akrida_api::limits::CLIENT_CONNECT_WAIT;
 use akrida_api::{ClusterStatus, OfferedLoad, StartRun};
 use akrida_config::credentials::WebUser;
 use akrida_config::network::TrustedProxy;
 use akrida_model::bundle::Bundle;
-use akrida_model::limits;
 use akrida_state::command::RunSpec;
 use akrida_state::view::{HistoryPoint, RunView};
 use serde_json::Value;
@@ -22,6 +22,7 @@ use crate::cluster_handle::{ClusterHandle, ControlError};
 use crate::failure::Failure;
 use crate::feed::Board;
 use crate::https::Https;
+use crate::limits;
 use crate::preparations::Preparations;
 use crate::security::Security;
 use crate::statistics::Statistics;
@@ -244,7 +245,7 @@ impl Site {
         security: Arc<Security>,
         statistics: Arc<Statistics>,
     ) -> Self {
-        let mut connector = awc::Connector::new().timeout(limits::CLIENT_CONNECT_WAIT);
+        let mut connector = awc::Connector::new().timeout(CLIENT_CONNECT_WAIT);
         if let Some(https) = &setup.https {
             connector = connector.rustls_0_23(Arc::clone(&https.to_masters));
         }

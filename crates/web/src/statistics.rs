@@ -6,14 +6,13 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use actix_web::web::{self, Data};
-use akrida_model::limits;
 use akrida_state::view::{RunView, Status};
 use bytes::Bytes;
 use tokio::time::Instant;
 
 use crate::cluster_handle::ControlError;
-use crate::front_end;
 use crate::site::Site;
+use crate::{front_end, limits};
 
 /// What was told last, by all threads.
 #[derive(Debug, Default)]

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use actix_web::HttpResponse;
-use akrida_model::limits;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
 use crate::forward::{self, Unanswered};
+use crate::limits;
 use crate::metrics::{self, Counted};
 use crate::relayed::Relayed;
 use crate::site::Site;

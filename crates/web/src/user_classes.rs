@@ -7,13 +7,14 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::ClassConfig;
 use akrida_cluster::coordinator::Order;
+use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
 use akrida_model::class_change::ClassChange;
-use akrida_model::limits;
 use akrida_state::view::Status;
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
+use crate::limits;
 use crate::relayed::Relayed;
 use crate::site::Site;
 use crate::to_leader::Local;
@@ -29,7 +30,7 @@ pub(super) async fn change(request: HttpRequest, payload: Payload, site: Data<Si
         serde_json::from_slice(&relayed.body).map_err(|error| Failure::bad_request(error.to_string()))?;
     let change = settings.change().map_err(Failure::bad_request)?;
     let change = ClassChange { host_was_shown: change.host.is_some(), ..change };
-    site.at_leader(&relayed, limits::WEB_HOLD, async || site.change_class(&relayed, change.clone()).await).await
+    site.at_leader(&relayed, WEB_HOLD, async || site.change_class(&relayed, change.clone()).await).await
 }
 
 impl Site {

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use akrida_model::limits::CONFIG_BYTES_MAX;
+use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
 

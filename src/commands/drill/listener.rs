@@ -4,9 +4,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use akrida_api::{MasterUrl, paths};
+use akrida_api::{MasterUrl, limits, paths};
 use akrida_client::http_client;
-use akrida_model::limits;
 use awc::ws::{Frame, Message};
 use bytes::Bytes;
 use futures_util::{SinkExt, StreamExt};

@@ -9,11 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::{StartRun, WorkerStatus};
-use akrida_client::{ClientError, ClusterClient, Patience, follow};
+use akrida_client::{ClientError, ClusterClient, Patience, follow, limits};
 use akrida_cluster::coordinator::Order;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;

@@ -4,9 +4,8 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use akrida_api::StartRun;
-use akrida_client::{ClientError, ClusterClient};
+use akrida_client::{ClientError, ClusterClient, limits};
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_run::bundle_file::LargeFile;
 use akrida_state::view::Status;
 use tokio::time::{Instant, sleep};

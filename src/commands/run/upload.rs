@@ -8,8 +8,8 @@ use akrida_client::{ClientError, ClusterClient};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_run::bundle_file::LargeFile;
+use akrida_transport::limits;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 
 /// How often files are sent again that the cluster has lost since.

@@ -17,6 +17,7 @@ use tokio::sync::Notify;
 
 use super::source::{Demand, RowSource};
 use super::{Draw, ExhaustedNotice};
+use crate::limits::{ROW_LEASE_MIN, ROW_LEASE_SPAN};
 
 /// The rows of a `unique` feeder.
 #[derive(Debug)]
@@ -197,10 +198,10 @@ impl Stock {
     fn want(&self) -> u64 {
         let least = match self.per {
             Per::User => return self.waiting.clamp(1, limits::ROW_LEASE_MAX),
-            Per::Iteration => limits::ROW_LEASE_MIN.max(self.waiting),
+            Per::Iteration => ROW_LEASE_MIN.max(self.waiting),
         };
         let elapsed_us = self.granted_at.elapsed().as_micros().max(1);
-        let demand = u128::from(self.granted) * limits::ROW_LEASE_SPAN.as_micros() / elapsed_us;
+        let demand = u128::from(self.granted) * ROW_LEASE_SPAN.as_micros() / elapsed_us;
         u64::try_from(demand).unwrap_or(u64::MAX).max(least).min(limits::ROW_LEASE_MAX)
     }
 

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_http::observe::Event;
-use akrida_model::limits;
 
 use super::super::program::ClassProgram;
 use super::super::runner::{Flow, Runner};
 use super::super::stop::Phase;
 use super::error::{Reason, TaskError};
+use crate::limits;
 
 impl Runner {
     /// Starts the user; if it is code that fails, again and again until it succeeds.

@@ -1,9 +1,10 @@
 //! OpenAPI schemas of types that belong to the core, which knows nothing of HTTP. Words are taken from how they are
 //! written.
 
-use akrida_model::limits;
 use akrida_state::access::Role;
 use utoipa::openapi::schema::{AdditionalProperties, ArrayBuilder, Object, ObjectBuilder, Schema, SchemaType, Type};
+
+use crate::limits;
 
 /// What somebody may do.
 pub(crate) fn role() -> Object {

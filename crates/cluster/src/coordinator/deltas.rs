@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
-use akrida_model::limits;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::packed_size::packed_size;
 
 use super::pace::Pace;
+use crate::limits;
 
 /// Deltas of one run that came and are not applied. They are proposed one batch at a time: the next one gathers while one
 /// is under way. A batch takes whole deltas, in the order in which they came, up to `limits::BATCH_BYTES_MAX`; how soon

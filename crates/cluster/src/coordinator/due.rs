@@ -4,14 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::ids::{RunId, WorkerId};
-use akrida_model::limits;
 use akrida_state::command::{Command, StopReason};
+use akrida_state::limits::{LAST_DELTAS_WAIT, WORKERS_MAX};
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 
 use super::plan_clock::Known;
 use super::{At, Coordinator, Output};
+use crate::limits;
 use crate::wire::PlanTime;
 
 impl Coordinator {
@@ -50,7 +51,7 @@ impl Coordinator {
     /// Forgets workers that have gone and that the state has forgotten. Where each worker has a new name, there are ever more
     /// of them.
     fn forget_strangers(&mut self, at: At<'_>) {
-        if self.sessions.len() > 2 * limits::WORKERS_MAX {
+        if self.sessions.len() > 2 * WORKERS_MAX {
             self.sessions.retain(|worker, session| session.is_linked || at.state.worker(worker).is_some());
         }
     }
@@ -124,7 +125,7 @@ impl Coordinator {
         let due = match run.phase() {
             RunPhase::Active => due_while_active(run, now_us),
             // Workers must have had the time to find a leader that has only just taken the lead.
-            RunPhase::Stopping if !is_over(self.led_us, limits::LAST_DELTAS_WAIT, at) => None,
+            RunPhase::Stopping if !is_over(self.led_us, LAST_DELTAS_WAIT, at) => None,
             RunPhase::Stopping if self.is_any_on_its_way(run, at) => None,
             RunPhase::Stopping => due_while_stopping(run, now_us),
             RunPhase::Preparing | RunPhase::Ended => None,
@@ -135,7 +136,7 @@ impl Coordinator {
     /// Whether deltas still come of a worker that has not ended: it is behind, but gets there.
     fn is_any_on_its_way(&self, run: &Run, at: At<'_>) -> bool {
         let sessions = run.live().filter_map(|(_, participant)| self.sessions.get(&participant.worker));
-        sessions.filter_map(|session| session.delta_us).any(|last_us| !is_over(last_us, limits::LAST_DELTAS_WAIT, at))
+        sessions.filter_map(|session| session.delta_us).any(|last_us| !is_over(last_us, LAST_DELTAS_WAIT, at))
     }
 
     /// Plan time, 0 before the first user; `None` as long as it is not known.
@@ -232,7 +233,7 @@ fn due_while_active(run: &Run, now_us: u64) -> Option<Command> {
 }
 
 fn due_while_stopping(run: &Run, now_us: u64) -> Option<Command> {
-    let wait_us = run.spec().stop_timeout_ms * 1_000 + limits::LAST_DELTAS_WAIT.as_micros() as u64;
+    let wait_us = run.spec().stop_timeout_ms * 1_000 + LAST_DELTAS_WAIT.as_micros() as u64;
     let ended_us = run.plan().ends_at_us().unwrap_or(0);
     let missing = run.live().map(|(_, participant)| participant.worker.clone());
     (now_us > ended_us.saturating_add(wait_us)).then(|| Command::EndRun { run: run.id(), missing: missing.collect() })

@@ -1,12 +1,12 @@
 //! Ends a run that has nothing left to do. Workers say again and again that they have not, so a new leader learns it as well.
 
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
 use akrida_state::command::{Command, LossPolicy, StopReason};
 use akrida_state::run::{Run, RunPhase};
 
 use super::due::is_over;
 use super::{At, Coordinator, Output};
+use crate::limits;
 
 impl Coordinator {
     /// The users of a worker have nothing left to do since this plan time.

@@ -1,7 +1,6 @@
 //! Handles messages from workers, except their greeting.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
 use akrida_model::one_line::one_line;
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::Command;
@@ -12,6 +11,7 @@ use akrida_state::worker::{LossReason, Vitals};
 use super::deltas::Receipt;
 use super::greet::belongs;
 use super::{At, Coordinator, Intent, Output, Session, to};
+use crate::limits;
 use crate::wire::{FromWorker, Running, ToWorker};
 
 impl Coordinator {

@@ -25,14 +25,15 @@ use std::time::Duration;
 
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{Command, RunSpec, RunWords};
+use akrida_state::limits::{LOST_AFTER, REBALANCE_EVERY};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_state::{Applied, ClusterState};
 
+use crate::limits;
 use crate::wire::{FromWorker, ToWorker};
 use deltas::Deltas;
 use intent::Intent;
@@ -89,10 +90,10 @@ pub struct Settings {
 impl Default for Settings {
     fn default() -> Self {
         Self {
-            rebalance_every: limits::REBALANCE_EVERY,
+            rebalance_every: REBALANCE_EVERY,
             heartbeat: limits::HEARTBEAT,
             lease: None,
-            lost_after: limits::LOST_AFTER,
+            lost_after: LOST_AFTER,
             losses_max: 3,
             ready_wait: limits::READY_WAIT,
             sync_interval: limits::SYNC_INTERVAL,

@@ -1,11 +1,11 @@
 //! Turns the orders of operators into commands.
 
-use akrida_model::limits;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, Refusal, RunSpec, StopReason};
 use akrida_state::run::{Run, RunPhase};
 
 use super::{At, Coordinator, Now, Order};
+use crate::limits;
 
 impl Coordinator {
     /// The command that an operator's order comes to.

@@ -1,6 +1,6 @@
 //! Limits how soon one entry of statistics follows another in the log.
 
-use akrida_model::limits;
+use crate::limits;
 
 /// What was proposed recently, as a debt that is paid off at `limits::MERGE_BYTES_PER_S_MAX`. Up to what a second pays off,
 /// entries follow each other at once; beyond that the interval between them widens, so that more deltas are merged into

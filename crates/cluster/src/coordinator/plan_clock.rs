@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::{RunId, WorkerId};
-use akrida_model::limits;
+use akrida_state::limits::LAUNCH_AHEAD;
 
 use super::Now;
+use crate::limits;
 
 /// Plan time of a run.
 #[derive(Debug, Default)]
@@ -93,7 +94,7 @@ impl PlanClock {
 }
 
 fn ahead(now: Now) -> Anchor {
-    let zero_us = now.mono_us.saturating_add(limits::LAUNCH_AHEAD.as_micros() as u64) as i64;
+    let zero_us = now.mono_us.saturating_add(LAUNCH_AHEAD.as_micros() as u64) as i64;
     Anchor { zero_us, is_guess: false }
 }
 

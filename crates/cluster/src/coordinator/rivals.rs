@@ -1,9 +1,9 @@
 //! Processes with the same name: the one that is there keeps it.
 
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_model::limits;
 
 use super::{At, Coordinator, Now, Output};
+use crate::limits;
 use crate::wire::ToWorker;
 
 /// A process that was turned away because another one has its name.

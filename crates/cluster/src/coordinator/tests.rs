@@ -22,6 +22,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::Entry;
 use akrida_state::command::{Refusal, StopReason};
+use akrida_state::limits::LAUNCH_AHEAD;
 use akrida_state::participant::ParticipantState;
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
@@ -74,7 +75,7 @@ impl Leader {
         let mut leader = Self::preparing(names, settings, spec(plan));
         names.iter().for_each(|name| leader.say(name, FromWorker::Ready { run: RUN }));
         leader.commit_all();
-        leader.advance(limits::LAUNCH_AHEAD);
+        leader.advance(LAUNCH_AHEAD);
         names.iter().for_each(|name| leader.confirm_slots(name));
         leader.sent.clear();
         leader

@@ -13,7 +13,6 @@ mod tests;
 mod unproved;
 
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, WorkerId};
-use akrida_model::limits;
 use akrida_replica::event::Committed;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::format::FormatError;
@@ -23,6 +22,7 @@ use akrida_state::{Applied, ClusterState, Entry};
 use bytes::Bytes;
 
 use crate::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
+use crate::limits;
 use crate::wire::{FromWorker, Leadership, ToWorker};
 use proposals::{Proposals, Waiting};
 use reads::{Reader, Reads};

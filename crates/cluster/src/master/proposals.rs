@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::ProposalId;
-use akrida_model::limits;
 use akrida_state::command::Command;
+
+use crate::limits;
 
 /// Proposals of this life of a master, oldest first.
 #[derive(Debug)]

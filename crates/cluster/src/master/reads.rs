@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::LogIndex;
-use akrida_model::limits;
+
+use crate::limits;
 
 /// What waits, by number.
 #[derive(Debug)]

@@ -7,6 +7,7 @@ use akrida_state::command::RunSpec;
 use akrida_state::worker::{Vitals, WorkerProfile};
 
 use super::*;
+use crate::limits::{PROPOSAL_WAIT, READY_WAIT};
 
 const SECOND_US: u64 = 1_000_000;
 
@@ -57,7 +58,7 @@ impl Group {
             _ => None,
         };
         let records: Vec<Bytes> = self.master.take().into_iter().filter_map(record_of).collect();
-        self.now.mono_us += limits::PROPOSAL_WAIT.as_micros() as u64 + 1;
+        self.now.mono_us += PROPOSAL_WAIT.as_micros() as u64 + 1;
         self.master.tick(self.now);
         records.into_iter().for_each(|record| self.commit(record));
         self.settle()
@@ -150,7 +151,7 @@ fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
     drop(group.master.take());
     group.master.prove("never proved", group.now);
     drop(group.master.take());
-    group.now.mono_us += limits::PROPOSAL_WAIT.as_micros() as u64 + 1;
+    group.now.mono_us += PROPOSAL_WAIT.as_micros() as u64 + 1;
     group.master.tick(group.now);
     let unknown = |deed: &Deed<_>| matches!(deed, Deed::Answer(_, Err(OrderError::Unknown)));
     let deeds = group.settle();
@@ -179,7 +180,7 @@ fn what_some_master_may_not_know_is_not_written() {
 fn a_run_whose_entries_were_given_up_for_lost_and_are_applied_after_all_begins() {
     let mut group = Group::led();
     // The leader has led for long when the run is started.
-    for _ in 10..limits::READY_WAIT.as_secs() {
+    for _ in 10..READY_WAIT.as_secs() {
         group.now.mono_us += SECOND_US;
         group.master.tick(group.now);
     }

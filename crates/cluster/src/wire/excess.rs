@@ -11,6 +11,7 @@ use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
 
 use super::FromWorker;
+use crate::limits::{USER_CLASSES_TOLD_MAX, WORKER_PROFILE_BYTES_MAX};
 
 /// What is longer than any worker makes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,14 +34,13 @@ impl FromWorker {
 
 fn is_short(profile: &WorkerProfile) -> bool {
     let is_visible = |text: &Arc<str>| !text.chars().any(char::is_control);
-    packed_size(profile) <= limits::WORKER_PROFILE_BYTES_MAX
-        && profile.tags.iter().chain([&profile.version]).all(is_visible)
+    packed_size(profile) <= WORKER_PROFILE_BYTES_MAX && profile.tags.iter().chain([&profile.version]).all(is_visible)
 }
 
 fn check_interval(interval: &Interval) -> Result<(), Excess> {
     let Measurements { endpoints, errors, exceptions, generator_errors, .. } = &interval.measurements;
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
-    holds(interval.users.len() <= limits::USER_CLASSES_TOLD_MAX, "the users of its classes")?;
+    holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
     holds(endpoints.keys().all(is_short_name), "the name of a request")?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.
@@ -150,7 +150,7 @@ mod tests {
         ] {
             assert!(told(Vec::new(), measured.clone()).is_err(), "{measured:?}");
         }
-        assert!(told(vec![0; limits::USER_CLASSES_TOLD_MAX + 1], Measurements::default()).is_err());
+        assert!(told(vec![0; USER_CLASSES_TOLD_MAX + 1], Measurements::default()).is_err());
         assert!(hello(&long, "0.1.0").is_err() && hello("a", &long).is_err());
         assert!(hello("a\u{1b}[2J", "0.1.0").is_err() && hello("a", "1\n2").is_err(), "they go to terminals and logs");
     }

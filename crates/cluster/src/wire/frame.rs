@@ -7,7 +7,7 @@
 //! The body is msgpack ([`super::body`]), except that of [`FrameKind::Raft`] and [`FrameKind::Formation`], which is
 //! whatever the sender says, and that of a ping and a pong, which is empty.
 
-use akrida_model::limits;
+use akrida_state::limits;
 use bytes::{Buf, Bytes, BytesMut};
 
 /// Bytes before a body.

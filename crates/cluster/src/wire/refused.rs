@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::limits;
+use crate::limits;
 
 /// Callers that were refused, by who they are and why. Of further ones than [`limits::REFUSED_KINDS_MAX`] it is only told
 /// that there are some.

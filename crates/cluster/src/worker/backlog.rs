@@ -5,8 +5,9 @@
 
 use std::collections::VecDeque;
 
-use akrida_model::limits;
 use akrida_model::plan::arrivals::Arrival;
+
+use crate::limits;
 
 const LAG_MAX_US: u64 = limits::CLASS_LAG_MAX.as_micros() as u64;
 

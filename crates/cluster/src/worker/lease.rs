@@ -1,6 +1,6 @@
 //! The lease of a worker: how long its users may go on without word from a leader.
 
-use akrida_model::limits;
+use crate::limits;
 
 /// Stands for "without end".
 const FOREVER: u64 = u64::MAX;

@@ -27,9 +27,9 @@ mod users;
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
 use akrida_state::worker::WorkerProfile;
 
+use crate::limits;
 use crate::wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
 use lease::Lease;

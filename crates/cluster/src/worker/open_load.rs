@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 
 use akrida_model::ids::UserIndex;
-use akrida_model::limits;
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy};
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
+use akrida_state::limits;
 use fastrand::Rng;
 
 use crate::wire::Assignment;

@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 
 use akrida_model::ids::Seq;
-use akrida_model::limits;
 use akrida_model::stats::delta::Delta;
+
+use crate::limits;
 
 /// Sealed deltas, oldest first. They never change; they leave when a majority of masters has them.
 #[derive(Debug, Default)]

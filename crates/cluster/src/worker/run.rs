@@ -7,11 +7,11 @@ mod saying;
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::slots::SlotSet;
 use akrida_state::command::StopReason;
+use akrida_state::limits::HANDOVER_AHEAD;
 
 use super::lease::Lease;
 use super::outbox::Outbox;
@@ -19,6 +19,7 @@ use super::rows::RowRequests;
 use super::sealing::{Pressure, Sealing};
 use super::users::Users;
 use super::{Output, Sealed};
+use crate::limits;
 use crate::wire::{Assignment, FromWorker, Running, ToWorker};
 
 /// A run that a worker takes part in.
@@ -186,7 +187,7 @@ impl ActiveRun {
             return None;
         }
         // Arbiters serve arrivals meanwhile. By then all of them have heard of it, however late the worker did.
-        let all_know_us = now_us.saturating_add(limits::HANDOVER_AHEAD.as_micros() as u64);
+        let all_know_us = now_us.saturating_add(HANDOVER_AHEAD.as_micros() as u64);
         self.change_arrivals(self.plan_us(all_know_us).unwrap_or(0))
     }
 

@@ -1,6 +1,6 @@
 //! A worker's conversation with the leader: greeting, heartbeats, and what is said again.
 
-use akrida_model::limits;
+use crate::limits;
 
 /// Where the conversation stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

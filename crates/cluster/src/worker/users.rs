@@ -6,13 +6,13 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::{SLOTS_U64, SlotSet};
 
 use super::{Output, UserStart};
+use crate::limits;
 
 /// The users of a worker in a run.
 #[derive(Debug)]

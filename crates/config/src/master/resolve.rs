@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use akrida_model::limits::REBALANCE_EVERY;
+use akrida_state::limits::REBALANCE_EVERY;
 
 use super::{
     DrillsConfig, Election, MasterConfig, NodeConfig, ResourceLimits, WebConfig, WorkersConfig, defaults, warnings,

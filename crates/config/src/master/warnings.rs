@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::limits::WEB_HOLD;
-
 use super::MasterConfig;
 use crate::credentials::WebUser;
+use crate::limits::WEB_HOLD;
 use crate::quantity::span_text;
 use crate::secret::Secret;
 

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use akrida_model::document::cursor::Object;
-use akrida_model::limits::{CONFIGURED_CONNECTIONS_MAX, EXPECTED_WORKERS_MAX, TRUSTED_PROXIES_MAX};
 use akrida_state::command::{LossPolicy, Strategy};
 
 use super::reader::Reader;
@@ -11,6 +10,7 @@ use super::{MasterFile, WrittenWeb, cluster, web_users};
 use crate::base_path::base_path;
 use crate::credentials::WebTlsFiles;
 use crate::keys;
+use crate::limits::{CONFIGURED_CONNECTIONS_MAX, EXPECTED_WORKERS_MAX, TRUSTED_PROXIES_MAX};
 use crate::master::defaults;
 use crate::network::listen_host;
 use crate::quantity::{PERCENT, SIZE, bytes_of, percent_of, span_text};

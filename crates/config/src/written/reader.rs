@@ -8,10 +8,10 @@ use akrida_model::document::closest;
 use akrida_model::document::cursor::{Cursor, Object};
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::{Problems, shown};
-use akrida_model::limits::{TIMER_MAX, TIMER_MIN};
 
 use crate::Surroundings;
 use crate::keys::Section;
+use crate::limits::{TIMER_MAX, TIMER_MIN};
 use crate::quantity::span_text;
 
 /// What a time may look like.

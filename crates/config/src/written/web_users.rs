@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use akrida_model::document::cursor::{Cursor, Object};
 use akrida_model::document::node::NodeValue;
-use akrida_model::limits::WEB_USERS_MAX;
 use akrida_state::access::Role;
 
 use super::reader::Reader;
 use crate::credentials::{Credentials, HashedCredentials, Proof, WebUser, user_name};
 use crate::keys;
+use crate::limits::WEB_USERS_MAX;
 use crate::secret::Secret;
 
 const ROLES: &[(&str, Role)] = &[("viewer", Role::Viewer), ("operator", Role::Operator)];

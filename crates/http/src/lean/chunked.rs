@@ -1,8 +1,7 @@
 //! The chunked transfer coding (RFC 9112, section 7.1), one byte at a time where there are no data.
 
-use akrida_model::limits;
-
 use crate::error::HttpError;
+use crate::limits;
 
 /// Where in a chunked body the next byte is.
 #[derive(Debug)]

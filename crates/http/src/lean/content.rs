@@ -2,10 +2,10 @@
 
 use std::io::{self, Write};
 
-use akrida_model::limits;
 use flate2::write::ZlibDecoder;
 
 use super::gzip::Gzip;
+use crate::limits;
 
 /// How a body is encoded; other codings are left as they are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -2,11 +2,11 @@
 
 use std::mem::MaybeUninit;
 
-use akrida_model::limits;
 use httparse::{ParserConfig, Status};
 
 use super::content::Coding;
 use crate::error::HttpError;
+use crate::limits;
 
 /// A head that was understood.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

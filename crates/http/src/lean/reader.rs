@@ -2,14 +2,13 @@
 
 use std::cell::RefCell;
 
-use akrida_model::limits;
-
 use super::chunked::Chunked;
 use super::content::{Content, Kept};
 use super::head::{self, Framing, Head};
 use super::header_block::HeaderBlock;
 use super::known_heads::KnownHeads;
 use crate::error::HttpError;
+use crate::limits;
 use crate::response::{Response, ResponseHeaders};
 
 /// Reads the response to one request.

@@ -1,8 +1,7 @@
 //! Bodies of responses: how much is kept, and how it is decoded.
 
 use akrida_http::request::Outgoing;
-use akrida_http::{Method, TransportKind};
-use akrida_model::limits;
+use akrida_http::{Method, TransportKind, limits};
 
 use super::play::{BOTH, OK, client, play, request};
 use super::server::{Server, Step, answer, hold};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use akrida_actors::coordinator::OrderError;
-use akrida_model::limits;
+use akrida_cluster::limits;
 use akrida_web::ControlError;
 use tokio::time::timeout;
 

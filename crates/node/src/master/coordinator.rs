@@ -6,9 +6,10 @@ use actix::dev::channel::channel;
 use actix::{Addr, Arbiter, Context, Recipient};
 use akrida_actors::coordinator::log::Told;
 use akrida_actors::coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
+use akrida_actors::limits::COORDINATOR_MAILBOX;
 use akrida_cluster::coordinator::Settings;
+use akrida_cluster::limits;
 use akrida_config::MasterConfig;
-use akrida_model::limits;
 use akrida_storage::store::LogStore;
 use akrida_storage::{RaftHandle, RaftOptions, RaftThread, or_end_process};
 use futures_util::FutureExt;
@@ -65,7 +66,7 @@ fn settings(config: &MasterConfig) -> Settings {
 /// Starts the actor on an arbiter of its own. If it panics, the process ends: the arbiter would drop it alone, and the
 /// raft threads would go on, so that this master kept the lead of workers that nobody looks after.
 fn start_actor(coordinator: CoordinatorActor) -> Addr<CoordinatorActor> {
-    let (sender, receiver) = channel(limits::COORDINATOR_MAILBOX);
+    let (sender, receiver) = channel(COORDINATOR_MAILBOX);
     Arbiter::new().handle().spawn_fn(move || {
         let acting = Context::with_receiver(receiver).into_future(coordinator);
         actix_rt::spawn(async move {

@@ -12,7 +12,6 @@ use akrida_actors::coordinator::messages::{KillWorker, Spared};
 use akrida_api::{Fault, FaultBegins, FaultKind};
 use akrida_config::MasterConfig;
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
 use akrida_os::supervisor;
 use akrida_transport::cable::Cable;
 use akrida_web::ControlError;
@@ -20,6 +19,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 use super::asking::answered;
+use crate::limits;
 
 /// Stops a process and lets it go on, from outside: nobody can wake himself. It is given the seconds to wait, the process
 /// and the seconds that it stands still.

@@ -10,11 +10,11 @@ use std::sync::Arc;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_model::limits;
 use akrida_run::bundle_file::LargeFile;
 use akrida_storage::status::{MemberStatus, RaftStatus};
 use akrida_transport::chunks::questions::Questions;
 use akrida_transport::chunks::store::{ChunkError, ChunkStore};
+use akrida_transport::limits::CHUNKS_AT_ONCE;
 use akrida_transport::peers::{PeerFrameKind, Peers};
 use akrida_web::ControlError;
 use bytes::Bytes;
@@ -22,6 +22,8 @@ use futures_util::stream::{FuturesUnordered, StreamExt, TryStreamExt, iter};
 use serde_bytes::ByteBuf;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::spawn_blocking;
+
+use crate::limits;
 
 /// Why another master does not have chunks that it was given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,7 +129,7 @@ impl Files {
     pub(super) async fn gather(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
         let lacking = self.lacking_here(chunks).await?;
         let fetched = iter(lacking).map(|chunk| self.fetch(chunk));
-        fetched.buffer_unordered(limits::CHUNKS_AT_ONCE).try_collect().await
+        fetched.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
     }
 
     async fn fetch(&self, chunk: ChunkHash) -> Result<(), ControlError> {
@@ -157,7 +159,7 @@ impl Files {
                 None => Err(NotGiven::Silent),
             }
         });
-        given.buffer_unordered(limits::CHUNKS_AT_ONCE).try_collect().await
+        given.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
     }
 
     async fn lacking_at(&self, master: &str, chunks: &[ChunkHash]) -> Option<Vec<ChunkHash>> {

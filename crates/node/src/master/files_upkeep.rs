@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use akrida_model::limits;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use super::control::Control;
+use crate::limits;
 
 /// Looks after the large files of a master until it is dropped.
 #[derive(Debug)]

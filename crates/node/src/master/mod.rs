@@ -39,7 +39,7 @@ use std::sync::Arc;
 use actix::{Addr, Arbiter};
 use akrida_actors::coordinator::CoordinatorActor;
 use akrida_config::MasterConfig;
-use akrida_model::limits;
+use akrida_config::limits::WEB_HOLD;
 use akrida_os::not_now::NotNow;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
@@ -70,7 +70,7 @@ use self::own_worker::OwnWorker;
 use self::upkeep::Upkeep;
 use self::watched::Watching;
 use crate::role::MasterRole;
-use crate::{hangup, link_security, monitoring, node_start, web_parts};
+use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
 /// Runs a master until it is told to end.
 pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
@@ -331,7 +331,7 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
         trusted_proxies: config.web.trusted_proxies.clone(),
         https: None,
         base_path: config.web.base_path.as_str().into(),
-        hold: limits::WEB_HOLD,
+        hold: WEB_HOLD,
         end_wait: limits::WEB_END_WAIT,
         ready_grace: WebSetup::ready_grace_for(config.election.timeout),
     }

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use actix::Addr;
 use akrida_actors::worker::{AwaitEnd, Connect, Retire, WorkerActor};
+use akrida_cluster::limits;
 use akrida_locust::python::judgement::Judgement;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::limits;
 use akrida_os::shutdown::Signals;
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::Origin;

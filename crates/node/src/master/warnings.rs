@@ -7,11 +7,11 @@ use akrida_api::WorkerStatus;
 use akrida_api::cluster::HEARS_NO_LEADER;
 use akrida_cluster::wire::refused::RefusedCaller;
 use akrida_config::NodeConfig;
-use akrida_model::limits;
 use akrida_storage::status::{MemberStatus, Phase, RaftStatus};
 use akrida_telemetry::monitoring::resources::{Limit, Use};
 
 use super::status::{Links, Seen};
+use crate::limits;
 
 /// All that is wrong, or soon will be, as far as this master knows.
 pub(super) fn warnings(raft: &RaftStatus, nodes: &[NodeConfig], seen: &Seen, links: &Links) -> Vec<String> {

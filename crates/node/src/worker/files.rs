@@ -9,10 +9,10 @@ use std::sync::{Arc, OnceLock};
 
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_model::limits;
 use akrida_run::runnable::ReadLarge;
 use akrida_transport::chunk_lines::ChunkLines;
 use akrida_transport::chunks::store::ChunkStore;
+use akrida_transport::limits;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;

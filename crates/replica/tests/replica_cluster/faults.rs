@@ -178,7 +178,7 @@ fn all_masters_die_at_once_and_come_back_with_everything() {
 #[test]
 fn a_slow_state_machine_does_not_get_more_than_the_window() {
     use akrida_model::ids::{LogIndex, ProposalId, RaftId};
-    use akrida_model::limits::RAFT_UNAPPLIED_ENTRIES_MAX;
+    use akrida_replica::limits::RAFT_UNAPPLIED_ENTRIES_MAX;
     use akrida_replica::stored::Stored;
     use akrida_replica::{Output, Replica, ReplicaConfig};
 

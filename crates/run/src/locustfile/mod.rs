@@ -24,7 +24,6 @@ use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::{self, Asked, Class, Outline};
 use akrida_locust::python::process::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
-use akrida_model::limits;
 use akrida_os::not_now::NotNow;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
@@ -33,6 +32,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use tempfile::TempDir;
 
 use self::questions::AskedLoad;
+use crate::limits;
 use crate::option_problem::Problem;
 use crate::options::RunOptions;
 use crate::runnable::selection;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::StartRun;
+use akrida_api::limits::WEB_START_WAIT;
 use akrida_locust::python::load_shape::{NO_SHAPE, Shape, ShapeStage};
 use akrida_locust::python::outline::{Asked, Outline};
 use akrida_model::bundle::Bundle;
@@ -150,7 +151,7 @@ fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun)
         arguments: Some(outline.arguments.clone()),
         shape: Some(shape.name.clone()),
         // Nobody waits for the start any longer.
-        patience: Some(limits::WEB_START_WAIT.as_secs()),
+        patience: Some(WEB_START_WAIT.as_secs()),
         ..asked
     }
 }

@@ -163,7 +163,7 @@ mod tests {
         }
         let error = parse("f", b"a,b\n1,2\n3,\xc3\xa4\xff\n", b',').expect_err("no text");
         assert!(error.to_string().starts_with("f:3:4: not valid UTF-8; `iconv "), "{error}");
-        let wide = vec!["x"; akrida_model::limits::DATA_COLUMNS_MAX + 1].join(",");
+        let wide = vec!["x"; crate::limits::DATA_COLUMNS_MAX + 1].join(",");
         let error = parse("f", wide.as_bytes(), b',').expect_err("too wide");
         assert_eq!(error.to_string(), "f:1:1: there are 1001 columns, at most 1000 are allowed");
     }

@@ -4,8 +4,10 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_model::limits::{DATA_BYTES_MAX, DATA_COLUMNS_MAX, DATA_ROWS_MAX};
+use akrida_model::limits::DATA_BYTES_MAX;
 use encoding_rs::{Encoding, UTF_8};
+
+use crate::limits::{DATA_COLUMNS_MAX, DATA_ROWS_MAX};
 
 /// Why a file is no table.
 #[derive(Clone, Debug, PartialEq, Eq)]

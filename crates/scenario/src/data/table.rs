@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_model::limits::{DATA_BYTES_MAX, DATA_COLUMNS_MAX, DATA_ROWS_MAX};
+use akrida_model::limits::DATA_BYTES_MAX;
 use minijinja::Value;
 use minijinja::value::Serde;
 
 use super::error::{DataError, DataProblem};
+use crate::limits::{DATA_COLUMNS_MAX, DATA_ROWS_MAX};
 
 /// A table that does not change. It has at least one row and one column.
 pub struct Table {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
-use akrida_model::limits::SENT_FILE_BYTES_MAX;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{BODY_FILE, PART};
+use crate::limits::SENT_FILE_BYTES_MAX;
 use crate::model::{Body, Part, PartContent, ValueTemplate};
 use crate::template::Template;
 

@@ -2,7 +2,6 @@
 
 use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::document::problem::shown;
-use akrida_model::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
 use regex::Regex;
 
 use super::Decoder;
@@ -10,6 +9,7 @@ use super::cursor::Cursor;
 use super::keys::{BODY_CHECK, CHECK, HEADER_CHECK, JSON_CHECK};
 use crate::check::{Check, HeaderExpectation, JsonExpectation, StatusRange};
 use crate::json_query::JsonQuery;
+use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
 use crate::template::Template;
 
 const STATUS: &str = "a status such as `404`, a class such as `2xx` or a range such as `200..299`";

@@ -1,13 +1,13 @@
 //! The value of `connection`.
 
 use akrida_model::document::problem::shown;
-use akrida_model::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::CONNECTION;
 use crate::connection::{ConnectionRules, Proxy};
 use crate::dns::DnsPolicy;
+use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
 use core::net::IpAddr;
 
 const DNS: &str = "`once`, `connection` or a time such as `30s`";

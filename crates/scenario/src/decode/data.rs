@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::document::problem::shown;
-use akrida_model::limits::FEEDERS_MAX;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::FEEDER;
 use crate::data::table::Table;
 use crate::data::{DataError, Feeder, OnExhausted, Per, Pick, csv, json};
+use crate::limits::FEEDERS_MAX;
 
 /// The feeders that a part of the document can draw from: their places in `Scenario::feeders`, `None` for one with a
 /// problem.

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use akrida_model::document::problem::shown;
 use akrida_model::limits::{
-    ARRIVAL_PLAN_MAX, ARRIVAL_RATE_MAX_PER_S, ARRIVAL_USERS_MAX_DEFAULT, LOAD_STAGES_MAX, SPAWN_RATE_MAX_PER_S,
-    USERS_MAX,
+    ARRIVAL_PLAN_MAX, ARRIVAL_RATE_MAX_PER_S, LOAD_STAGES_MAX, SPAWN_RATE_MAX_PER_S, USERS_MAX,
 };
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::rate::SpawnRate;
@@ -13,6 +12,7 @@ use akrida_model::plan::rate::SpawnRate;
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{LOAD, RATE_STAGE, USER_STAGE};
+use crate::limits::ARRIVAL_USERS_MAX_DEFAULT;
 use crate::model::{Load, LoadModel, UserStage};
 
 const RATE: &str = "a rate such as `100/s` or `90/m`";

@@ -30,10 +30,10 @@ use std::sync::Arc;
 
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::Node;
-use akrida_model::limits::SCENARIO_REUSED_BYTES_MAX;
 
 use crate::ReadFile;
 use crate::data::Feeder;
+use crate::limits::SCENARIO_REUSED_BYTES_MAX;
 use crate::model::Scenario;
 use crate::native::Settings;
 use crate::problem::Problems;

@@ -6,11 +6,11 @@ use std::time::Duration;
 use akrida_model::document::closest;
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
-use akrida_model::limits::{REDIRECTS_LIMIT_MAX, REDIRECTS_MAX, REQUEST_TIMEOUT_MAX};
 use url::Url;
 
 use super::Decoder;
 use super::cursor::Cursor;
+use crate::limits::{REDIRECTS_LIMIT_MAX, REDIRECTS_MAX, REQUEST_TIMEOUT_MAX};
 
 impl<'n> Decoder<'n> {
     /// The text of a scalar; numbers and switches as they are written.

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use akrida_model::document::node::{Entry, NodeValue};
-use akrida_model::limits::REPEAT_MAX;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{STEPS, StepKeys};
+use crate::limits::REPEAT_MAX;
 use crate::model::Step;
 use crate::template::{Condition, Template};
 

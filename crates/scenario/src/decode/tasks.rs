@@ -6,11 +6,12 @@ use std::sync::Arc;
 use akrida_model::document::closest;
 use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::document::problem::shown;
-use akrida_model::limits::{REPEAT_MAX, TAGS_MAX, TASK_SET_DEPTH_MAX, WEIGHT_MAX};
+use akrida_model::limits::{TAGS_MAX, WEIGHT_MAX};
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{STEPS, TASK, TASK_SET};
+use crate::limits::{REPEAT_MAX, TASK_SET_DEPTH_MAX};
 use crate::model::{Iterations, Step, Task, TaskBody, TaskOrder, TaskSet, WaitTime};
 
 /// Keys of a task that only a nested set has a use for.

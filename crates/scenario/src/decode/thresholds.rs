@@ -1,13 +1,14 @@
 //! `thresholds`: texts, or objects that also say when to judge and whether to stop the run.
 
 use akrida_model::document::node::NodeValue;
-use akrida_model::limits::{THRESHOLD_SPAN_MAX, THRESHOLDS_MAX};
+use akrida_model::limits::THRESHOLD_SPAN_MAX;
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::THRESHOLD;
+use crate::limits::THRESHOLDS_MAX;
 
 const EXAMPLE: &str = "a threshold such as `p95(/path) < 300ms`";
 

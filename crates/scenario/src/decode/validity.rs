@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use akrida_model::limits::LAG_LIMIT_MAX;
 use akrida_model::threshold::parse::ratio_ppm;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::VALIDITY;
+use crate::limits::LAG_LIMIT_MAX;
 
 type Accept = fn(&mut Accepted);
 

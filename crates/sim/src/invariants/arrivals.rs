@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
-use akrida_model::limits;
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource};
 use akrida_model::plan::slots::SlotSet;
+use akrida_state::limits;
 use akrida_state::run::Run;
 use fastrand::Rng;
 

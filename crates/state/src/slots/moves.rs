@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::limits::{REBALANCE_SLOTS_DIVISOR, SLOTS};
+use akrida_model::limits::SLOTS;
 use akrida_model::plan::dealing::{Giver, Taker, deal, given_up, quotas, users_in, with_users};
 
 use super::{NOBODY, STAYS, Slots};
+use crate::limits::REBALANCE_SLOTS_DIVISOR;
 
 /// What a participant should have beside the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,7 @@
 use super::*;
 use crate::access::{AccessChange, RelayKey, Role, SecretHash};
 use crate::audit::{Audited, Author};
+use crate::limits::{AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, SESSION_IDLE_MAX, SESSIONS_MAX, SESSIONS_OF_ONE_MAX};
 
 fn author(who: &str, what: &str) -> Author {
     Author { who: who.into(), from: "10.0.0.1".into(), what: what.into() }
@@ -42,7 +43,7 @@ fn a_session_ends_when_it_is_not_used_and_when_it_is_old() {
     let mut log = Log::new();
     log.open("ann", 1);
     log.open("bob", 2);
-    let almost = limits::SESSION_IDLE_MAX - std::time::Duration::from_secs(60);
+    let almost = SESSION_IDLE_MAX - std::time::Duration::from_secs(60);
     log.wait(almost);
     log.access("bob", AccessChange::UseSession { hash: hash(2) }).expect("is used");
     log.wait(almost);
@@ -58,7 +59,7 @@ fn a_session_ends_when_it_is_not_used_and_when_it_is_old() {
 fn a_session_whose_time_is_over_does_not_begin_anew() {
     let mut log = Log::new();
     log.open("ann", 1);
-    log.time_ms += (limits::SESSION_IDLE_MAX + std::time::Duration::from_secs(3_600)).as_millis() as u64;
+    log.time_ms += (SESSION_IDLE_MAX + std::time::Duration::from_secs(3_600)).as_millis() as u64;
     log.access("ann", AccessChange::UseSession { hash: hash(1) }).expect("changes nothing");
     log.wait(std::time::Duration::ZERO);
     assert!(!log.is_open(1));
@@ -79,7 +80,7 @@ fn one_who_opens_many_sessions_ends_own_ones() {
     let mut log = Log::new();
     log.has_twin = false;
     log.open("bob", 9_999);
-    for number in 0..=limits::SESSIONS_OF_ONE_MAX as u16 {
+    for number in 0..=SESSIONS_OF_ONE_MAX as u16 {
         log.time_ms += 1;
         log.open("ann", number);
     }
@@ -88,7 +89,7 @@ fn one_who_opens_many_sessions_ends_own_ones() {
         log.time_ms += 1;
         log.open(&format!("user {number}"), number);
     }
-    assert_eq!(log.state.access().sessions().count(), limits::SESSIONS_MAX);
+    assert_eq!(log.state.access().sessions().count(), SESSIONS_MAX);
 }
 
 #[test]
@@ -163,11 +164,11 @@ fn an_action_is_noted_once_with_what_came_of_it() {
     );
     assert!(audit[2].detail.starts_with(&RUN.to_string()), "{}", audit[2].detail);
     log.has_twin = false;
-    for _ in 0..=limits::AUDIT_KEPT_MAX {
+    for _ in 0..=AUDIT_KEPT_MAX {
         log.open("ann", 1);
         log.access("eve", AccessChange::Refuse).expect_err("is refused");
     }
-    assert_eq!(log.audit().len(), limits::AUDIT_KEPT_MAX + limits::AUDIT_NOT_LET_IN_MAX);
+    assert_eq!(log.audit().len(), AUDIT_KEPT_MAX + AUDIT_NOT_LET_IN_MAX);
 }
 
 #[test]

@@ -2,6 +2,7 @@ use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::document::Format;
 
 use super::*;
+use crate::limits::{ELECTIONS_KEPT_MAX, HISTORY_BYTES_MAX, RUNS_KEPT_MAX};
 
 fn run_through(log: &mut Log, id: u64, spec: RunSpec) {
     let run = RunId(id);
@@ -16,10 +17,10 @@ fn run_through(log: &mut Log, id: u64, spec: RunSpec) {
 fn runs_are_kept_newest_first_and_only_so_many() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
-    let count = limits::RUNS_KEPT_MAX as u64 + 3;
+    let count = RUNS_KEPT_MAX as u64 + 3;
     (1..=count).for_each(|id| run_through(&mut log, id, spec(LossPolicy::Replace)));
     let ids: Vec<u64> = log.state.runs().map(|run| run.id().0).collect();
-    assert_eq!(ids.len(), limits::RUNS_KEPT_MAX);
+    assert_eq!(ids.len(), RUNS_KEPT_MAX);
     assert_eq!((ids[0], ids[1], ids.last()), (count, count - 1, Some(&4)));
     let old = log.state.find_run(RunId(4)).expect("kept");
     assert_eq!(old.stats().total.total().requests(), 1, "its totals stay");
@@ -33,7 +34,7 @@ fn the_run_before_the_last_is_kept_however_large_it_is() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
     run_through(&mut log, 1, spec(LossPolicy::Replace));
-    let large = "x".repeat(limits::HISTORY_BYTES_MAX).into();
+    let large = "x".repeat(HISTORY_BYTES_MAX).into();
     run_through(&mut log, 2, RunSpec { scenario: large, ..spec(LossPolicy::Replace) });
     run_through(&mut log, 3, spec(LossPolicy::Replace));
     let ids: Vec<u64> = log.state.runs().map(|run| run.id().0).collect();
@@ -127,7 +128,7 @@ fn what_is_not_said_of_a_run_stays_and_an_empty_label_is_none() {
 #[test]
 fn each_term_has_one_leader_and_only_the_latest_are_remembered() {
     let mut log = Log::new();
-    let terms = 1..=limits::ELECTIONS_KEPT_MAX as u64 + 2;
+    let terms = 1..=ELECTIONS_KEPT_MAX as u64 + 2;
     for term in terms.clone() {
         for leader in ["m1", "m2"] {
             log.apply(Command::NoteLeader { term, leader: leader.into() }).expect("is noted");

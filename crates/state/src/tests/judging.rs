@@ -1,3 +1,4 @@
+use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::threshold::result::{Verdict, Violation};
@@ -112,7 +113,7 @@ fn requests_that_end_after_the_plan_count_with_the_time_that_they_took() {
         panic!("statistics are merged")
     };
     for merged in all.intervals.seconds.values_mut() {
-        merged.measurements.schedule_lag = Some(Histogram::new(limits::PHASE_DIGITS));
+        merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
     }
     log.apply(Command::MergeDeltas(all)).expect("continues");
     let view = RunView::of(log.run());

@@ -1,6 +1,7 @@
 use akrida_model::plan::slots::SLOTS_U64;
 
 use super::*;
+use crate::limits::WORKERS_MAX;
 use crate::view::RunView;
 use crate::view::validity::Verdict;
 
@@ -204,7 +205,7 @@ fn a_change_of_leader_under_load_degrades_a_run() {
 #[test]
 fn of_many_workers_the_gone_ones_are_forgotten() {
     let mut log = Log::new();
-    for at in 0..limits::WORKERS_MAX as u64 + 5 {
+    for at in 0..WORKERS_MAX as u64 + 5 {
         let (worker, incarnation) = (worker(&format!("w{at:06}")), Incarnation(1));
         for command in [
             Command::RegisterWorker { worker: worker.clone(), incarnation, profile: WorkerProfile::default() },
@@ -214,7 +215,7 @@ fn of_many_workers_the_gone_ones_are_forgotten() {
             log.next += 1;
         }
     }
-    assert_eq!(log.state.workers().count(), limits::WORKERS_MAX);
+    assert_eq!(log.state.workers().count(), WORKERS_MAX);
 }
 
 #[test]

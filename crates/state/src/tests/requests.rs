@@ -1,6 +1,7 @@
 use akrida_model::ids::RaftId;
 
 use super::*;
+use crate::limits::{REQUESTS_KEPT, REQUESTS_KEPT_MAX, REQUESTS_KEPT_MIN};
 use crate::member::Member;
 use crate::record::Record;
 
@@ -58,14 +59,14 @@ fn keys_are_kept_for_a_time_and_in_a_number() {
     let mut log = Log::with_workers(&["a"]);
     let members = || Command::SetMembers(Vec::new());
     log.apply_as(members(), key("old", 1));
-    log.make_requests(limits::REQUESTS_KEPT_MIN);
-    log.time_ms += limits::REQUESTS_KEPT.as_millis() as u64 - 1;
+    log.make_requests(REQUESTS_KEPT_MIN);
+    log.time_ms += REQUESTS_KEPT.as_millis() as u64 - 1;
     assert_eq!(log.apply_as(members(), key("old", 2)).reply, Err(Refusal::KeyReused));
     log.time_ms += 1;
     assert_eq!(log.apply_as(members(), key("old", 2)).reply, Ok(Reply::Done), "its time is over");
-    log.make_requests(limits::REQUESTS_KEPT_MAX);
+    log.make_requests(REQUESTS_KEPT_MAX);
     assert_eq!(log.apply_as(members(), key("old", 3)).reply, Ok(Reply::Done), "too many came after it");
-    let newest = (limits::REQUESTS_KEPT_MAX - 1).to_string();
+    let newest = (REQUESTS_KEPT_MAX - 1).to_string();
     assert_eq!(log.apply_as(members(), key(&newest, 2)).reply, Err(Refusal::KeyReused));
 }
 

@@ -1,10 +1,12 @@
 //! The state is sent to other masters as one message, so it must never outgrow one.
 
+use akrida_model::limits::{CURRENT_WINDOW, ENDPOINTS_MAX, LATENCY_DIGITS, PHASE_DIGITS, WATERMARK_WAIT};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::threshold::parse::{Options, parse};
 
 use super::*;
+use crate::limits::{FRAME_BYTES_MAX, HISTORY_BYTES_MAX};
 
 /// Latencies as of a real target: most near the median, a long tail; the same with each call.
 fn latencies(digits: u8, count: usize, seed: u64) -> Histogram {
@@ -27,11 +29,11 @@ fn measured(endpoints: usize, samples: usize) -> Measurements {
     // Which values they are does not matter to the size, so all endpoints share a few sets.
     let sets: Vec<EndpointMeasurements> = (1..=4)
         .map(|seed| EndpointMeasurements {
-            ok_latency: latencies(limits::LATENCY_DIGITS, samples, seed),
-            failed_latency: latencies(limits::LATENCY_DIGITS, samples / 20, seed + 10),
-            connect: latencies(limits::PHASE_DIGITS, samples / 20, seed + 20),
-            tls: latencies(limits::PHASE_DIGITS, samples / 20, seed + 30),
-            first_byte: latencies(limits::PHASE_DIGITS, samples, seed + 40),
+            ok_latency: latencies(LATENCY_DIGITS, samples, seed),
+            failed_latency: latencies(LATENCY_DIGITS, samples / 20, seed + 10),
+            connect: latencies(PHASE_DIGITS, samples / 20, seed + 20),
+            tls: latencies(PHASE_DIGITS, samples / 20, seed + 30),
+            first_byte: latencies(PHASE_DIGITS, samples, seed + 40),
             ..EndpointMeasurements::default()
         })
         .collect();
@@ -66,7 +68,7 @@ fn begin(log: &mut Log, run: u64, thresholds: &[&str]) {
 fn runs_of_five_hundred_endpoints_never_outgrow_a_message() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
-    let large = measured(limits::ENDPOINTS_MAX, 1_000);
+    let large = measured(ENDPOINTS_MAX, 1_000);
     let count = 30;
     for run in 1..=count {
         begin(&mut log, run, &[]);
@@ -78,7 +80,7 @@ fn runs_of_five_hundred_endpoints_never_outgrow_a_message() {
     assert_eq!(kept, newest_first, "the oldest go first");
     assert!((10..25).contains(&kept.len()), "{} of so large runs are kept", kept.len());
     let bytes = log.state.to_bytes();
-    assert!(bytes.len() < limits::FRAME_BYTES_MAX, "{} bytes", bytes.len());
+    assert!(bytes.len() < FRAME_BYTES_MAX, "{} bytes", bytes.len());
     let restored = ClusterState::from_bytes(&bytes).expect("its own snapshot");
     assert_eq!(restored, log.state);
 }
@@ -102,11 +104,11 @@ fn the_largest_run_that_goes_on_leaves_room_for_the_history() {
     log.has_twin = false;
     begin(&mut log, 1, &["p95 < 1s for 30s", "rps > 1 for 30s", "max(/api/v1/resources/of/some/kind/7) < 1s for 30s"]);
     // Fifty million requests so far, and 500 000 a second.
-    merge_second(&mut log, 1, 1, measured(limits::ENDPOINTS_MAX, 100_000));
-    let second = measured(limits::ENDPOINTS_MAX, 1_000);
-    let seconds_kept = (limits::CURRENT_WINDOW + limits::WATERMARK_WAIT).as_secs();
+    merge_second(&mut log, 1, 1, measured(ENDPOINTS_MAX, 100_000));
+    let second = measured(ENDPOINTS_MAX, 1_000);
+    let seconds_kept = (CURRENT_WINDOW + WATERMARK_WAIT).as_secs();
     (2..seconds_kept + 5).for_each(|seq| merge_second(&mut log, 1, seq, second.clone()));
     let bytes = log.state.to_bytes().len();
-    assert!(bytes < limits::FRAME_BYTES_MAX - limits::HISTORY_BYTES_MAX, "{bytes} bytes");
-    assert!(bytes > limits::FRAME_BYTES_MAX / 5, "{bytes} bytes: the test measures something else than it says");
+    assert!(bytes < FRAME_BYTES_MAX - HISTORY_BYTES_MAX, "{bytes} bytes");
+    assert!(bytes > FRAME_BYTES_MAX / 5, "{bytes} bytes: the test measures something else than it says");
 }

@@ -1,4 +1,5 @@
 use super::*;
+use crate::limits::LAUNCH_AHEAD;
 
 #[test]
 fn a_run_is_prepared_launched_stopped_and_ended() {
@@ -24,7 +25,7 @@ fn a_run_starts_with_its_first_user_which_its_launch_is_ahead_of() {
     log.start(spec(LossPolicy::Replace)).expect("starts");
     log.time_ms = 50_000;
     log.apply(Command::LaunchRun { run: RUN }).expect("launches");
-    let first_user_ms = 50_000 + limits::LAUNCH_AHEAD.as_millis() as u64;
+    let first_user_ms = 50_000 + LAUNCH_AHEAD.as_millis() as u64;
     assert_eq!(log.run().started_unix_ms(), first_user_ms);
     log.apply(batch(vec![last_part("a", 1)])).expect("continues");
     assert!(log.run().ended_unix_ms() >= Some(first_user_ms), "it does not end before it starts");

@@ -1,3 +1,4 @@
+use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::validity_limits::ValidityLimits;
@@ -12,7 +13,7 @@ fn a_run_is_valid_or_degraded_by_the_limits_of_its_scenario() {
         let validity = ValidityLimits { degraded_us: degraded_ms * 1_000, ..ValidityLimits::default() };
         let mut log = Log::running(&["a"], RunSpec { validity, ..spec(LossPolicy::Replace) });
         let mut measurements = Measurements::default();
-        measurements.schedule_lag.get_or_insert_with(|| Histogram::new(limits::PHASE_DIGITS)).record(20_000);
+        measurements.schedule_lag.get_or_insert_with(|| Histogram::new(PHASE_DIGITS)).record(20_000);
         let interval = Interval { to_us: 1_000_000, users: vec![1], measurements, ..Interval::default() };
         let mut intervals = MergedIntervals::default();
         intervals.add(&worker("a"), &interval);

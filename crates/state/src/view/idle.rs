@@ -1,9 +1,9 @@
 //! Finds the time in mid-run in which nobody ran, though the plan had users.
 
-use akrida_model::limits;
 use akrida_model::plan::Plan;
 use akrida_model::stats::series::Point;
 
+use crate::limits;
 use crate::run::Run;
 
 /// A time without any user, in plan time.

@@ -5,9 +5,10 @@
 
 use std::fmt;
 
-use akrida_model::limits;
+use akrida_model::limits::INTERVAL;
 
 use super::HistoryPoint;
+use crate::limits;
 
 /// A time at the end of a run in which no request ended, though some were under way.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -40,7 +41,7 @@ impl Silence {
             }
         }
         let counts = if requests == 0 {
-            length_s >= limits::INTERVAL.as_secs_f64()
+            length_s >= INTERVAL.as_secs_f64()
         } else {
             length_s >= limits::SILENCE_DEGRADED.as_secs_f64().max(2.0 * longest_before_s)
                 && requests as f64 * length_s >= limits::SILENCE_REQUESTS_MIN * before_s

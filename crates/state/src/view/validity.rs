@@ -4,7 +4,6 @@
 //! the generator's CPU use, and from what it could not do for lack of descriptors or ports.
 
 use akrida_model::ids::WorkerId;
-use akrida_model::limits;
 use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
 use akrida_model::stats::run::RunStats;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
@@ -14,6 +13,7 @@ use super::idle::Idle;
 use super::silence::Silence;
 use super::{ArrivalsView, Incidents, LostWorkerView};
 use crate::command::StopReason;
+use crate::limits;
 use crate::worker::LossReason;
 
 /// The verdict, from good to bad.
@@ -213,6 +213,7 @@ fn rounded(stats: &RunStats) -> Option<(Verdict, String)> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_model::limits::LOST_ARRIVALS_INVALID_PPM;
     use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
     use akrida_model::stats::histogram::Histogram;
     use akrida_model::stats::run::Streak;
@@ -275,7 +276,7 @@ mod tests {
             let limits = ValidityLimits { invalid_lost_ppm, ..ValidityLimits::default() };
             Validity::judge(&RunStats::default(), Some(arrivals(dropped)), limits).verdict
         };
-        let usual = |dropped| judge(limits::LOST_ARRIVALS_INVALID_PPM, dropped);
+        let usual = |dropped| judge(LOST_ARRIVALS_INVALID_PPM, dropped);
         assert_eq!([0, 1, 10, 11].map(usual), [Verdict::Valid, Verdict::Degraded, Verdict::Degraded, Verdict::Invalid]);
         assert_eq!([50, 51].map(|dropped| judge(50_000, dropped)), [Verdict::Degraded, Verdict::Invalid]);
     }

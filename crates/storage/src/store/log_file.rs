@@ -3,7 +3,6 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use akrida_model::limits::LOG_CACHE_BYTES;
 use protobuf::Message;
 use raft::eraftpb::Entry;
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, StorageBackend, Table, TableDefinition};
@@ -11,6 +10,7 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, StorageBackend, T
 use super::error::StoreError;
 use super::facts::{Ballot, Facts, Position};
 use super::{Identity, record};
+use crate::limits::LOG_CACHE_BYTES;
 
 const ENTRIES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("entries");
 const FACTS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("facts");

@@ -16,7 +16,6 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
-use akrida_model::limits::SNAPSHOT_PIECE_BYTES;
 use bytes::{Buf, Bytes};
 use crc32fast::Hasher;
 use protobuf::Message;
@@ -24,6 +23,7 @@ use raft::eraftpb::ConfState;
 
 use super::error::StoreError;
 use super::{StoredSnapshot, durable_file};
+use crate::limits::SNAPSHOT_PIECE_BYTES;
 
 /// The format that is written.
 pub(super) const VERSION: u32 = 1;

@@ -5,13 +5,13 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use akrida_model::limits::SNAPSHOTS_KEPT;
 use tracing::warn;
 
 use super::error::StoreError;
 use super::facts::Position;
 use super::snapshot_file::{self, Kind, Unusable};
 use super::{StoredSnapshot, durable_file};
+use crate::limits::SNAPSHOTS_KEPT;
 
 const PREFIX: &str = "snapshot-";
 const SUFFIX: &str = ".akrida";

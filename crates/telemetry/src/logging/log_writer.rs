@@ -11,6 +11,7 @@ use std::thread;
 use akrida_model::limits;
 
 use super::rotating_file::RotatingFile;
+use crate::limits::LOG_LINES_WAITING_MAX;
 
 /// Lines that this process has written.
 static LINES_WRITTEN: AtomicU64 = AtomicU64::new(0);
@@ -81,7 +82,7 @@ impl LogWriter {
     }
 
     fn written_by(mut carry_out: impl FnMut(What) -> io::Result<()> + Send + 'static) -> io::Result<Self> {
-        let (tasks, waiting) = sync_channel::<Task>(limits::LOG_LINES_WAITING_MAX);
+        let (tasks, waiting) = sync_channel::<Task>(LOG_LINES_WAITING_MAX);
         let is_stuck = Arc::new(AtomicBool::new(false));
         let answers = Arc::clone(&is_stuck);
         let work = move || {

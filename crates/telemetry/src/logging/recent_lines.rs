@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::{self, Write};
 use std::sync::{Mutex, PoisonError};
 
-use akrida_model::limits;
+use crate::limits;
 
 /// The last lines of this process's log, oldest first.
 #[must_use]

@@ -10,12 +10,13 @@ use actix_web::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use actix_web::http::{KeepAlive, StatusCode};
 use actix_web::web::{self, Data, ServiceConfig};
 use actix_web::{App, HttpResponse, HttpServer};
-use akrida_model::limits;
+use akrida_config::limits::WEB_HEAD_WAIT;
 use serde_json::json;
 use tokio::time::timeout;
 
 use super::exposition;
 use super::figures::Figures;
+use crate::limits;
 
 /// An answer that takes a moment.
 pub type Answering<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -87,7 +88,7 @@ fn listen(endpoint: Endpoint, port: u16, site: &Site) -> io::Result<ServerHandle
         .max_connections(limits::MONITORING_CONNECTIONS_MAX)
         // There is little room, and a probe that finds none has the process ended.
         .keep_alive(KeepAlive::Disabled)
-        .client_request_timeout(limits::WEB_HEAD_WAIT)
+        .client_request_timeout(WEB_HEAD_WAIT)
         .disable_signals();
     let server = server.bind(every_address(port)?)?.run();
     let handle = server.handle();

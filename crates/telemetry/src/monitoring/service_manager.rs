@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::limits;
 use sd_notify::NotifyState;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Figures, Watched};
+use crate::limits;
 
 /// Speaks to the service manager until it is dropped, and says then that the process ends.
 #[derive(Debug)]

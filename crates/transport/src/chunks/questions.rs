@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
-use akrida_model::limits;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
+
+use crate::limits;
 
 /// Questions that wait. They are told apart by their numbers.
 #[derive(Debug, Default)]

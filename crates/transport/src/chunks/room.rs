@@ -4,8 +4,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use akrida_model::limits;
 use nix::sys::statvfs::statvfs;
+
+use crate::limits;
 
 /// What is left on a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

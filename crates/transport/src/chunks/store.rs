@@ -9,10 +9,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use akrida_model::chunks::ChunkHash;
-use akrida_model::limits;
+use akrida_model::limits::CHUNK_BYTES;
 use akrida_os::durable_folder;
 
 use super::room::Room;
+use crate::limits;
 
 /// What the names of unfinished files end with.
 const UNFINISHED: &str = ".tmp";
@@ -112,7 +113,7 @@ impl ChunkStore {
     /// # Errors
     /// When it is another one, when there is no room for it, or the disk does not take it.
     pub fn keep(&self, chunk: ChunkHash, content: &[u8]) -> Result<(), ChunkError> {
-        if content.len() > limits::CHUNK_BYTES || ChunkHash::of(content) != chunk {
+        if content.len() > CHUNK_BYTES || ChunkHash::of(content) != chunk {
             return Err(ChunkError::Other(chunk));
         }
         if self.note_use(chunk) {
@@ -231,7 +232,7 @@ mod tests {
         let (folder, store) = store();
         let (one, other) = (ChunkHash::of(b"one"), ChunkHash::of(b"other"));
         assert!(matches!(store.keep(one, b"other"), Err(ChunkError::Other(chunk)) if chunk == one));
-        let too_large = vec![0; limits::CHUNK_BYTES + 1];
+        let too_large = vec![0; CHUNK_BYTES + 1];
         assert!(matches!(store.keep(ChunkHash::of(&too_large), &too_large), Err(ChunkError::Other(_))));
         assert_eq!(store.lacking(&[one, other]), [one, other]);
         store.keep(one, b"one").unwrap();

@@ -5,16 +5,15 @@ use std::sync::Arc;
 
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::PeerHello;
-use akrida_model::limits;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
 use super::{PeerFrameKind, PeerInbox, Site};
 use crate::connection::{FrameReader, FrameWriter};
-use crate::counters;
 use crate::error::LinkError;
 use crate::queue::queue;
+use crate::{counters, limits};
 
 /// Connections of one other master, the oldest first. They end when this is dropped.
 #[derive(Debug, Default)]

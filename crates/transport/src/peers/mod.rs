@@ -16,7 +16,6 @@ use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::Secrets;
-use akrida_model::limits;
 use bytes::Bytes;
 use rustls::pki_types::CertificateDer;
 use tokio::runtime::Handle;
@@ -26,6 +25,7 @@ use self::incoming::Incoming;
 use self::outgoing::Outgoing;
 use crate::cable::Cable;
 use crate::connection::{FrameReader, FrameWriter};
+use crate::limits;
 use crate::runtime::LinkRuntime;
 use crate::tls::{self, LinkTls};
 

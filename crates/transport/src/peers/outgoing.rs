@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::Role;
 use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_model::limits;
 use bytes::Bytes;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
@@ -19,7 +19,7 @@ use crate::addresses::resolve;
 use crate::connection::{Connection, FrameReader, FrameWriter};
 use crate::error::LinkError;
 use crate::queue::{FrameSender, queue};
-use crate::{counters, handshake, stream};
+use crate::{counters, handshake, limits, stream};
 
 /// The connections to one other master. They end when this is dropped.
 pub(super) struct Outgoing {
@@ -67,8 +67,7 @@ impl Outgoing {
     /// Queues a message, if there is a connection and place.
     pub(super) fn send(&self, kind: FrameKind, body: Bytes) -> bool {
         let lane = if body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
-        body.len() <= limits::PEER_MESSAGE_BYTES_MAX
-            && of(&lane.up).as_ref().is_some_and(|up| up.try_push(kind, body).is_ok())
+        body.len() <= PEER_MESSAGE_BYTES_MAX && of(&lane.up).as_ref().is_some_and(|up| up.try_push(kind, body).is_ok())
     }
 
     /// Whether a large message is on its way.

@@ -14,7 +14,7 @@ use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::{Secret, Secrets};
 use akrida_cluster::wire::handshake::{Grant, HandshakeError, Hello, PROTOCOL, PeerHello, Role, WorkerHello};
 use akrida_model::ids::{Incarnation, RaftId, WorkerId};
-use akrida_model::limits;
+use akrida_state::limits;
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_transport::peers::{PeerFrameKind, PeerInbox, Peers};

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::ids::LogIndex;
-use akrida_model::limits;
 use akrida_transport::cable::Cable;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -12,6 +11,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::pace::Pace;
 use super::picture::{Event, Picture};
 use crate::cluster_handle::ClusterHandle;
+use crate::limits;
 use crate::site::WebSetup;
 
 /// The picture, and what tells feeds to look at it.

@@ -1,8 +1,9 @@
 //! Decides how long a feed waits for its master to have applied what the client has seen elsewhere.
 
 use akrida_model::ids::LogIndex;
-use akrida_model::limits;
 use tokio::time::Instant;
+
+use crate::limits;
 
 /// How a master gets on, as one feed sees it.
 #[derive(Debug)]

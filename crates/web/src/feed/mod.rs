@@ -23,10 +23,10 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload, Query};
 use actix_web::{Error, HttpRequest, HttpResponse};
 use akrida_model::ids::LogIndex;
-use akrida_model::limits;
 use serde::Deserialize;
 
 use crate::failure::Failure;
+use crate::limits;
 use crate::security::{Caller, origin};
 use crate::site::Site;
 pub(super) use board::{Board, follow};

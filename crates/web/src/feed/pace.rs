@@ -1,7 +1,8 @@
 //! Decides when live feeds send something.
 
-use akrida_model::limits;
 use tokio::time::Instant;
+
+use crate::limits;
 
 /// Decides when all feeds are to say something: news as they come, and that there are none after some silence.
 ///

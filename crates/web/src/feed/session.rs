@@ -10,13 +10,13 @@ use actix_web::web::Payload;
 use actix_web::{Error, HttpRequest, HttpResponse};
 use actix_web_actors::ws::{CloseCode, CloseReason, Message, ProtocolError, WebsocketContext, WsResponseBuilder};
 use akrida_model::ids::LogIndex;
-use akrida_model::limits;
 use futures_util::stream::unfold;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 use super::board::{Beat, Board};
 use super::catch_up::CatchUp;
+use crate::limits;
 use crate::metrics::Counted;
 
 /// A connection.

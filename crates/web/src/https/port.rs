@@ -12,13 +12,14 @@ use actix_web::body::MessageBody;
 use actix_web::dev::{AppConfig, Server};
 use actix_web::http::Uri;
 use akrida_api::{ApiError, JSON, NOT_LEADER};
-use akrida_model::limits;
+use akrida_config::limits::WEB_HEAD_WAIT;
 use rustls::ServerConfig;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use super::Https;
 use crate::connections::Connections;
+use crate::limits;
 
 /// What a connection of TLS begins with: the type of its first record.
 const HANDSHAKE: u8 = 22;
@@ -64,7 +65,7 @@ where
             let (ending, connections) = (ending.clone(), connections.clone());
             let speaks_tls = HttpService::build()
                 .keep_alive(limits::WEB_KEEP_ALIVE)
-                .client_request_timeout(limits::WEB_HEAD_WAIT)
+                .client_request_timeout(WEB_HEAD_WAIT)
                 .on_connect_ext(move |_, data| connections.count(data))
                 // As in a server of actix-web: idle connections end when it does.
                 .graceful_shutdown_signal(move || {
@@ -81,11 +82,11 @@ where
 /// Lets a connection through that begins with TLS. Another one is answered here.
 async fn let_tls_in(connection: TcpStream) -> Result<TcpStream, ()> {
     let mut first = [0];
-    match timeout(limits::WEB_HEAD_WAIT, connection.peek(&mut first)).await {
+    match timeout(WEB_HEAD_WAIT, connection.peek(&mut first)).await {
         Ok(Ok(1)) if first == [HANDSHAKE] => Ok(connection),
         Ok(Ok(1)) => {
             // Whoever is too slow, or gone, hears nothing.
-            let _ = timeout(limits::WEB_HEAD_WAIT, send_away(connection)).await;
+            let _ = timeout(WEB_HEAD_WAIT, send_away(connection)).await;
             Err(())
         }
         Ok(_) | Err(_) => Err(()),

@@ -7,9 +7,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use akrida_model::limits;
+use akrida_config::limits::{USER_NAME_CHARS_MAX, WEB_USERS_MAX};
 
 use super::client_address::Network;
+use crate::limits;
 
 /// What is counted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,7 +93,7 @@ impl Attempts {
         if self.known.back() != Some(&known) {
             self.known.retain(|other| *other != known);
             self.known.push_back(known);
-            if self.known.len() > limits::WEB_USERS_MAX {
+            if self.known.len() > WEB_USERS_MAX {
                 self.known.pop_front();
             }
         }
@@ -114,7 +115,7 @@ impl Attempts {
 
 /// The name that an attempt counts for. Names that nobody has are counted as well, and must not fill the memory.
 fn counted_name(account: &str) -> String {
-    account.chars().take(limits::USER_NAME_CHARS_MAX).collect()
+    account.chars().take(USER_NAME_CHARS_MAX).collect()
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use actix_web::middleware::Next;
 use actix_web::web::Data;
 use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, ResponseError as _};
 use akrida_api::{FORWARDED_BY, Identity, paths};
-use akrida_model::limits;
+use akrida_config::limits;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{AccessChange, Role, SecretHash};
 use akrida_state::audit::Author;

@@ -5,7 +5,7 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Identity, Login};
-use akrida_model::limits;
+use akrida_config::limits::WEB_HOLD;
 use akrida_state::access::AccessChange;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,7 @@ use super::credential::{self, Credential, hash_of};
 use super::{Caller, Denied};
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
+use crate::limits;
 use crate::relayed::Relayed;
 use crate::site::Site;
 use crate::to_leader::Local;
@@ -37,7 +38,7 @@ pub(crate) async fn identity(request: HttpRequest, site: Data<Site>) -> HttpResp
 pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
-    let answer = site.at_leader(&relayed, limits::WEB_HOLD, async || site.open_session(&relayed).await).await?;
+    let answer = site.at_leader(&relayed, WEB_HOLD, async || site.open_session(&relayed).await).await?;
     if relayed.was_forwarded || answer.status() != StatusCode::OK {
         return Ok(answer);
     }
@@ -56,7 +57,7 @@ pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Si
         }
         Ok(HttpResponse::NoContent().finish())
     };
-    let mut answer = site.at_leader(&relayed, limits::WEB_HOLD, local).await?;
+    let mut answer = site.at_leader(&relayed, WEB_HOLD, local).await?;
     if !relayed.was_forwarded {
         let forgotten = credential::cookie(None, relayed.caller.client.is_https);
         // A cookie that is made here fits into a header.

@@ -31,14 +31,14 @@ use std::time::{Duration, Instant};
 
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_config::credentials::WebUser;
+use akrida_config::limits::WEB_HOLD;
 use akrida_config::network::TrustedProxy;
-use akrida_model::limits;
 use akrida_state::access::{RelayKey, Role};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
 use crate::failure::Failure;
-use crate::metrics;
+use crate::{limits, metrics};
 use attempts::Attempts;
 pub(super) use caller::Caller;
 use client_address::Client;
@@ -154,7 +154,7 @@ impl Security {
 
     /// Waits until a password may be checked.
     async fn turn(&self) -> Result<SemaphorePermit<'_>, Denied> {
-        match timeout(limits::WEB_HOLD, self.turns.acquire()).await {
+        match timeout(WEB_HOLD, self.turns.acquire()).await {
             Ok(Ok(turn)) => Ok(turn),
             Ok(Err(_)) | Err(_) => Err(Denied::Busy),
         }

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use akrida_config::credentials::{Proof, WebUser};
-use akrida_model::limits;
+use akrida_config::limits::WEB_USERS_MAX;
 use akrida_state::access::{RelayKey, Role};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
@@ -14,6 +14,7 @@ use sha2::Sha256;
 
 use super::credential::{new_secret, random_bytes, same};
 use super::password;
+use crate::limits;
 
 /// A configured hash that no password can fit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -93,7 +94,7 @@ impl People {
         let role = person.filter(|_| is_right)?.role;
         let mut right = self.right.lock().unwrap_or_else(PoisonError::into_inner);
         right.retain(|_, since| since.elapsed() < limits::PASSWORD_REMEMBERED);
-        if right.len() < limits::WEB_USERS_MAX {
+        if right.len() < WEB_USERS_MAX {
             right.insert(self.mark(name, given), Instant::now());
         }
         Some(role)

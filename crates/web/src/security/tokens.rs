@@ -4,7 +4,7 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed};
 use akrida_config::credentials::user_name;
-use akrida_model::limits;
+use akrida_config::limits;
 use akrida_state::access::AccessChange;
 use akrida_state::request::RequestKey;
 use serde::Serialize;
@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 
 use super::credential::{hash_of, new_token};
 use crate::failure::Failure;
+use crate::limits::WEB_BODY_BYTES_MAX;
 use crate::relayed::Relayed;
 use crate::site::Site;
 use crate::to_leader::Local;
@@ -37,7 +38,7 @@ pub(crate) async fn sessions(request: HttpRequest, site: Data<Site>) -> Answer {
 /// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when
 /// nobody has heard the first answer.
 pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
-    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
     let wanted: MakeToken = relayed.parsed()?;
     user_name(&wanted.name).map_err(Failure::bad_request)?;
@@ -88,7 +89,7 @@ impl Site {
         what: &str,
         change: impl FnOnce(T) -> AccessChange,
     ) -> Answer {
-        let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+        let relayed = Relayed::changing(request, payload, WEB_BODY_BYTES_MAX).await?;
         let change = change(relayed.parsed()?);
         let local = async || {
             let author = relayed.caller.author(what);

@@ -122,7 +122,7 @@ fn a_distant_source_is_asked_once_and_its_answer_wakes_everyone() {
     let (rows, asked) = distant(OnExhausted::StopUser, Per::Iteration);
     let mut users: Vec<_> = (0..3).map(|_| Box::pin(rows.drawn(true))).collect();
     assert!(users.iter_mut().all(|user| user.as_mut().now_or_never().is_none()));
-    assert_eq!(asked.take(), [Demand { used: Vec::new(), want: limits::ROW_LEASE_MIN }]);
+    assert_eq!(asked.take(), [Demand { used: Vec::new(), want: ROW_LEASE_MIN }]);
     rows.granted(&[range(10, 11), range(20, 21)]);
     let drawn: Vec<_> = users.iter_mut().map(|user| user.as_mut().now_or_never()).collect();
     assert_eq!(drawn, [Some(Draw::Row(10)), Some(Draw::Row(20)), None]);
@@ -145,7 +145,7 @@ fn more_is_asked_for_before_the_rows_run_out_and_what_is_done_with_is_told() {
     assert_eq!(rows.draw(), Draw::Row(30), "9 of 40 are left");
     let demands = asked.take();
     assert_eq!((demands.len(), &demands[0].used), (1, &vec![range(0, 5)]));
-    assert!(demands[0].want >= limits::ROW_LEASE_MIN);
+    assert!(demands[0].want >= ROW_LEASE_MIN);
     rows.close();
     assert_eq!(asked.take()[0].used, [range(31, 40)], "what was not drawn goes back");
 }
@@ -189,7 +189,7 @@ fn as_many_rows_are_wanted_as_were_drawn_lately_in_the_time_that_they_should_las
         granted_at: Instant::now().checked_sub(ago).unwrap(),
     };
     let hour = Duration::from_secs(3_600);
-    assert_eq!(stock(1_000, hour).want(), limits::ROW_LEASE_MIN);
+    assert_eq!(stock(1_000, hour).want(), ROW_LEASE_MIN);
     assert_eq!(stock(u64::MAX, hour).want(), limits::ROW_LEASE_MAX);
     assert!((990..=1_000).contains(&stock(360_000, hour).want()));
 }

@@ -1,9 +1,12 @@
+use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::histogram::{Exact, Histogram};
+use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
 use akrida_state::view::Audit;
 use akrida_state::view::line::RunLine;
 use proptest::prelude::*;
 
 use super::*;
+use crate::limits::{BATCH_BYTES_MAX, DELTAS_BUFFERED_BYTES_MAX, DELTAS_OVERDUE, REMIND_EVERY};
 
 #[test]
 fn nothing_is_acknowledged_before_it_is_applied() {
@@ -62,7 +65,7 @@ fn statistics_are_as_late_as_those_of_the_slowest_worker() {
 #[test]
 fn a_gap_is_answered_with_what_is_safe_once() {
     let mut leader = Leader::running(&["a"], endless());
-    leader.advance(limits::REMIND_EVERY);
+    leader.advance(REMIND_EVERY);
     leader.say("a", delta("a", 3, false));
     leader.say("a", delta("a", 4, false));
     assert_eq!((leader.last_welcome("a"), leader.proposals.len()), (Some(Seq(0)), 0));
@@ -75,7 +78,7 @@ fn who_was_turned_away_is_asked_for_more_when_there_is_room_and_not_before() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.say("a", delta("a", 1, false));
     // It waits for the batch before it, and leaves no room.
-    let name = "x".repeat(limits::DELTAS_BUFFERED_BYTES_MAX);
+    let name = "x".repeat(DELTAS_BUFFERED_BYTES_MAX);
     leader.say("a", FromWorker::Delta(Box::new(delta_of(&worker("a"), Incarnation(1), 2, &name, false))));
     for seq in 1..=10 {
         leader.heartbeat("a", in_run(None));
@@ -124,7 +127,7 @@ fn many_and_large_deltas_are_split_over_entries_in_order() {
         entries += 1;
         let Command::MergeDeltas(batch) = command else { panic!("{command:?}") };
         let bytes = rmp_serde::to_vec(batch).expect("serializes").len();
-        assert!(bytes <= limits::BATCH_BYTES_MAX, "{bytes}");
+        assert!(bytes <= BATCH_BYTES_MAX, "{bytes}");
         assert_eq!(leader.proposals.len(), 1, "one at a time");
         leader.commit_all_but_follow_ups();
         leader.advance(SECOND);
@@ -231,7 +234,7 @@ fn a_worker_whose_deltas_do_not_come_is_told_what_is_safe() {
     leader.commit_all();
     leader.told("a");
     leader.heartbeat("a", in_run(None));
-    leader.advance(limits::DELTAS_OVERDUE);
+    leader.advance(DELTAS_OVERDUE);
     assert_eq!(leader.last_welcome("a"), Some(Seq(1)));
 }
 
@@ -259,7 +262,7 @@ fn a_worker_that_never_reports_its_end_is_named() {
     leader.say("a", delta("a", 1, true));
     leader.commit_all();
     assert!(!leader.has_ended());
-    leader.advance(limits::LAST_DELTAS_WAIT + Duration::from_millis(1));
+    leader.advance(LAST_DELTAS_WAIT + Duration::from_millis(1));
     leader.commit_all();
     assert!(leader.has_ended());
     assert_eq!(leader.run().missing(), [worker("b")]);
@@ -274,7 +277,7 @@ fn a_worker_that_is_behind_the_plan_is_waited_for_while_its_deltas_come() {
     leader.advance(SECOND);
     leader.commit_all();
     for seq in 1..=3 {
-        leader.advance(limits::LAST_DELTAS_WAIT - Duration::from_secs(1));
+        leader.advance(LAST_DELTAS_WAIT - Duration::from_secs(1));
         leader.say("a", delta("a", seq, seq == 3));
         leader.commit_all();
         assert_eq!(leader.has_ended(), seq == 3, "delta {seq}");
@@ -289,7 +292,7 @@ fn statistics_start_afresh_after_the_warm_up_once() {
     let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
-    leader.advance(limits::LAUNCH_AHEAD + 2 * SECOND);
+    leader.advance(LAUNCH_AHEAD + 2 * SECOND);
     leader.advance(Duration::from_millis(50));
     assert_eq!(leader.proposals.len(), 1);
     leader.commit_all();
@@ -306,7 +309,7 @@ fn a_reset_in_the_warm_up_does_not_end_it() {
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
     let stands = |leader: &Leader| (leader.run().stats().segment, RunView::of(leader.run()).run.is_warming_up);
-    leader.advance(limits::LAUNCH_AHEAD + SECOND);
+    leader.advance(LAUNCH_AHEAD + SECOND);
     leader.order(Order::Reset).expect("active");
     leader.commit_all();
     assert_eq!(stands(&leader), (1, true));
@@ -333,7 +336,7 @@ fn figures_that_nobody_can_have_measured_overflow_no_sum() {
             ["no ports", "no descriptors"].map(|kind| (Arc::<str>::from(kind), u64::MAX)).into();
         for name in ["/", "/cart"] {
             let endpoint = measured.endpoints.entry(EndpointKey::request("GET", name)).or_default();
-            endpoint.failed_latency = Histogram::from_counts(limits::LATENCY_DIGITS, [(5, u64::MAX)], exact);
+            endpoint.failed_latency = Histogram::from_counts(LATENCY_DIGITS, [(5, u64::MAX)], exact);
         }
         leader.say(name, FromWorker::Delta(Box::new(delta)));
     }

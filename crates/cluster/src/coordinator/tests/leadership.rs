@@ -1,11 +1,14 @@
+use akrida_state::limits::{LAUNCH_AHEAD, LOST_AFTER};
+
 use super::*;
+use crate::limits::AWAITED_WORKERS_WAIT;
 
 #[test]
 fn a_failover_looks_like_no_loss_and_is_noted_once() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.advance_with(&["a", "b"], 10);
     leader.fail_over();
-    leader.advance(limits::LOST_AFTER - SECOND);
+    leader.advance(LOST_AFTER - SECOND);
     leader.commit_all();
     assert!(leader.run().losses().is_empty());
     assert_eq!(leader.run().elections_us().len(), 1);
@@ -75,7 +78,7 @@ fn a_launch_that_was_committed_and_not_said_is_said_by_the_next_leader() {
             _ => None,
         })
     };
-    let ahead_us = -(limits::LAUNCH_AHEAD.as_micros() as i64);
+    let ahead_us = -(LAUNCH_AHEAD.as_micros() as i64);
     assert_eq!((launch(leader.told("a")), launch(leader.told("b"))), (Some(ahead_us), Some(ahead_us)));
 }
 
@@ -83,7 +86,7 @@ fn a_launch_that_was_committed_and_not_said_is_said_by_the_next_leader() {
 fn a_run_ends_although_nobody_comes_back_after_a_failover() {
     let mut leader = Leader::running(&["a", "b"], ends_after(5));
     leader.fail_over();
-    for _ in 0..limits::LOST_AFTER.as_secs() + 5 {
+    for _ in 0..LOST_AFTER.as_secs() + 5 {
         leader.advance(SECOND);
         leader.commit_all();
     }
@@ -96,7 +99,7 @@ fn a_leader_that_stood_still_waits_for_its_workers_as_a_new_one_does() {
     let settings = Settings { lease: Some(10 * SECOND), ..Settings::default() };
     let mut leader = Leader::running_with(&names, settings, ends_after(60));
     leader.advance_with(&names, 5);
-    leader.advance(10 * limits::LOST_AFTER);
+    leader.advance(10 * LOST_AFTER);
     leader.commit_all();
     assert_eq!((leader.run().losses().len(), leader.run().elections_us().len()), (0, 1));
     assert_eq!(leader.run().phase(), RunPhase::Stopping, "its time is over");
@@ -118,7 +121,7 @@ fn without_a_run_a_new_leader_soon_gives_up_the_workers_that_it_does_not_hear() 
     leader.fail_over();
     leader.hello("a", 1, None);
     assert!(awaits(&leader), "b may come yet");
-    leader.advance(limits::AWAITED_WORKERS_WAIT);
+    leader.advance(AWAITED_WORKERS_WAIT);
     leader.commit_all();
     let is_present = |name| leader.state.worker(&worker(name)).is_some_and(|known| known.is_present);
     assert_eq!((is_present("a"), is_present("b"), awaits(&leader)), (true, false, false));
@@ -130,10 +133,10 @@ fn without_a_run_a_new_leader_soon_gives_up_the_workers_that_it_does_not_hear() 
 
 #[test]
 fn a_leader_that_stood_still_waits_for_the_next_heartbeat_of_workers_without_a_run() {
-    let mut leader = Leader::new(Settings { heartbeat: 2 * limits::AWAITED_WORKERS_WAIT, ..Settings::default() });
+    let mut leader = Leader::new(Settings { heartbeat: 2 * AWAITED_WORKERS_WAIT, ..Settings::default() });
     leader.hello("a", 1, None);
     leader.commit_all();
-    for time in [10 * limits::LOST_AFTER, limits::AWAITED_WORKERS_WAIT] {
+    for time in [10 * LOST_AFTER, AWAITED_WORKERS_WAIT] {
         leader.advance(time);
         leader.commit_all();
     }

@@ -1,3 +1,5 @@
+use akrida_state::limits::{LOST_AFTER, REBALANCE_EVERY, WORKERS_MAX};
+
 use super::*;
 
 fn silent_for(leader: &mut Leader, alive: &[&str], time: Duration) {
@@ -7,7 +9,7 @@ fn silent_for(leader: &mut Leader, alive: &[&str], time: Duration) {
 #[test]
 fn a_silent_worker_is_lost_after_its_time_and_the_others_take_over() {
     let mut leader = Leader::running(&["a", "b"], endless());
-    silent_for(&mut leader, &["a"], limits::LOST_AFTER - SECOND);
+    silent_for(&mut leader, &["a"], LOST_AFTER - SECOND);
     assert!(leader.run().losses().is_empty());
     silent_for(&mut leader, &["a"], SECOND);
     assert_eq!(leader.run().losses()[0].reason, LossReason::Silence);
@@ -34,7 +36,7 @@ fn a_goodbye_and_a_certain_death_are_taken_at_once_and_a_broken_link_is_not() {
 #[test]
 fn a_worker_that_comes_back_while_it_is_given_up_gets_no_time_before_its_slots_have_passed_on() {
     let mut leader = Leader::running(&["a", "b"], endless());
-    silent_for(&mut leader, &["a"], limits::LOST_AFTER - SECOND);
+    silent_for(&mut leader, &["a"], LOST_AFTER - SECOND);
     leader.heartbeat("a", in_run(None));
     leader.advance(SECOND);
     assert!(matches!(leader.proposals.back(), Some(Command::LoseWorker { .. })), "{:?}", leader.proposals);
@@ -52,7 +54,7 @@ fn a_worker_that_was_lost_leaves_the_run_before_it_comes_back_to_it() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.say("b", delta("b", 1, false));
     leader.commit_all();
-    silent_for(&mut leader, &["a"], limits::LOST_AFTER);
+    silent_for(&mut leader, &["a"], LOST_AFTER);
     leader.told("b");
     leader.heartbeat("b", in_run(None));
     assert_eq!(leader.told("b"), [ToWorker::Leave { run: RUN }], "its lease is not renewed either");
@@ -62,7 +64,7 @@ fn a_worker_that_was_lost_leaves_the_run_before_it_comes_back_to_it() {
     leader.heartbeat("b", None);
     leader.commit_all();
     assert!(leader.state.worker(&worker("b")).is_some_and(|known| known.is_present));
-    silent_for(&mut leader, &["a"], limits::REBALANCE_EVERY);
+    silent_for(&mut leader, &["a"], REBALANCE_EVERY);
     leader.say("b", FromWorker::Ready { run: RUN });
     leader.commit_all();
     leader.say("b", delta("b", 1, false));
@@ -90,7 +92,7 @@ fn a_worker_that_is_lost_too_often_is_refused_with_the_reason() {
         leader.hello("b", incarnation, None);
         leader.commit_all();
         leader.sent.clear();
-        silent_for(&mut leader, &["a"], limits::REBALANCE_EVERY);
+        silent_for(&mut leader, &["a"], REBALANCE_EVERY);
         leader.hear("b", incarnation, FromWorker::Ready { run: RUN });
         leader.commit_all();
     }
@@ -121,7 +123,7 @@ fn what_a_worker_said_before_its_run_and_comes_late_takes_no_slots_from_it() {
     leader.hello("b", 1, None);
     leader.heartbeat("b", None);
     assert_eq!(leader.told("b"), []);
-    silent_for(&mut leader, &["a", "b"], limits::LOST_AFTER);
+    silent_for(&mut leader, &["a", "b"], LOST_AFTER);
     assert!(leader.run().losses().is_empty());
     assert_eq!(leader.run().slots().kept_by(1).len(), SLOTS_U64 / 2);
 }
@@ -131,7 +133,7 @@ fn a_worker_that_lost_its_run_without_dying_begins_anew() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.say("b", delta("b", 1, false));
     leader.commit_all();
-    for _ in 0..limits::LOST_AFTER.as_secs() {
+    for _ in 0..LOST_AFTER.as_secs() {
         assert!(leader.run().losses().is_empty(), "its lease may still hold");
         leader.hello("b", 1, None);
         leader.heartbeat("b", None);
@@ -162,7 +164,7 @@ fn a_stranger_is_not_answered_until_it_says_hello() {
 #[test]
 fn workers_that_never_come_back_are_forgotten() {
     let mut leader = Leader::new(Settings::default());
-    for number in 0..=2 * limits::WORKERS_MAX {
+    for number in 0..=2 * WORKERS_MAX {
         let name = format!("pod-{number}");
         leader.hello(&name, 1, None);
         leader.step(Input::Unlinked { worker: worker(&name), incarnation: Incarnation(1), died: false });

@@ -1,4 +1,7 @@
+use akrida_state::limits::REBALANCE_EVERY;
+
 use super::*;
+use crate::limits::{READY_WAIT, REMIND_EVERY};
 
 fn slots(messages: &[ToWorker]) -> Option<(u64, SlotSet)> {
     messages.iter().rev().find_map(|message| match message {
@@ -12,7 +15,7 @@ fn joined() -> Leader {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.hello("c", 1, None);
     leader.commit_all();
-    for _ in 0..limits::REBALANCE_EVERY.as_secs() {
+    for _ in 0..REBALANCE_EVERY.as_secs() {
         for (name, plan_us) in [("a", Some(1)), ("b", Some(1)), ("c", None)] {
             leader.heartbeat(name, plan_us.map(|us| Running { run: RUN, plan_us: Some(us) }));
         }
@@ -51,11 +54,11 @@ fn slots_are_said_again_until_they_are_confirmed() {
     leader.say("c", FromWorker::Ready { run: RUN });
     leader.commit_all();
     leader.told("a");
-    leader.advance(limits::REMIND_EVERY);
+    leader.advance(REMIND_EVERY);
     let (epoch, _) = slots(&leader.told("a")).expect("said again");
     leader.say("a", FromWorker::Released { run: RUN, epoch });
     leader.drop_all();
-    leader.advance(limits::REMIND_EVERY);
+    leader.advance(REMIND_EVERY);
     assert!(slots(&leader.told("a")).is_none(), "it is confirmed");
     assert!(matches!(leader.proposals[0], Command::ReleaseSlots { .. }), "a lost proposal is made again");
 }
@@ -63,7 +66,7 @@ fn slots_are_said_again_until_they_are_confirmed() {
 #[test]
 fn a_newcomer_that_does_not_get_ready_is_left_out() {
     let mut leader = joined();
-    for _ in 0..=limits::READY_WAIT.as_secs() {
+    for _ in 0..=READY_WAIT.as_secs() {
         for name in ["a", "b"] {
             leader.heartbeat(name, in_run(None));
         }

@@ -3,6 +3,7 @@ use akrida_state::command::LossPolicy;
 use akrida_state::view::workers::WorkerState;
 
 use super::*;
+use crate::limits::{EDIT_AHEAD, OTHERS_END_WAIT};
 
 #[test]
 fn a_run_needs_one_worker_and_no_other_run() {
@@ -32,7 +33,7 @@ fn an_edit_takes_effect_a_little_later_so_that_all_have_heard_of_it() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.advance(3 * SECOND);
     leader.order(Order::Edit { users: 50, rate: SpawnRate::ONE_PER_SECOND }).expect("active");
-    let at_us = 3_000_000 + limits::EDIT_AHEAD.as_micros() as u64;
+    let at_us = 3_000_000 + EDIT_AHEAD.as_micros() as u64;
     assert!(matches!(leader.proposals[0], Command::EditRun { at_us: at, .. } if at == at_us), "{:?}", leader.proposals);
     leader.sent.clear();
     leader.commit_all();
@@ -49,7 +50,7 @@ fn an_edit_of_an_open_run_is_one_of_its_arrivals() {
     leader.advance(3 * SECOND);
     leader.order(Order::Edit { users: 5, rate: SpawnRate::per_second(20.0).expect("valid") }).expect("active");
     leader.commit_all();
-    let at_us = 3_000_000 + limits::EDIT_AHEAD.as_micros() as u64;
+    let at_us = 3_000_000 + EDIT_AHEAD.as_micros() as u64;
     let arrivals = leader.run().plan().arrivals().expect("an open model");
     assert_eq!((arrivals.edited_at_us(), arrivals.due_before(at_us + 1_000_001)), (at_us, 331 + 20));
     let head = RunView::of(leader.run()).run;
@@ -177,7 +178,7 @@ fn a_run_that_needs_all_of_its_workers_fails_when_the_users_of_one_alone_have_en
     ["a", "b"].iter().for_each(|name| leader.say(name, FromWorker::Ready { run: RUN }));
     leader.commit_all();
     let idle = FromWorker::StopRun { run: RUN, at_us: 1_500_000, reason: StopReason::Quit };
-    let waits_until = 2 + limits::OTHERS_END_WAIT.as_secs();
+    let waits_until = 2 + OTHERS_END_WAIT.as_secs();
     (1..=waits_until).for_each(|seq| leader.say("a", delta("a", seq, false)));
     leader.commit_all();
     leader.say("a", idle.clone());

@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use super::*;
+use crate::limits::{AWAITED_WORKERS_WAIT, RIVAL_REMEMBERED};
 
 impl Leader {
     /// A process says that it is this worker, while nothing is known of the end of another one.
@@ -38,7 +39,7 @@ fn a_second_process_of_a_name_is_turned_away_while_the_first_is_heard() {
     leader.say("a", delta("a", 1, false));
     leader.commit_all();
     assert_eq!(leader.requests(), 1, "the first goes on");
-    leader.advance_with(&["a", "b"], limits::RIVAL_REMEMBERED.as_secs());
+    leader.advance_with(&["a", "b"], RIVAL_REMEMBERED.as_secs());
     assert!(leader.contested().is_empty());
 }
 
@@ -106,7 +107,7 @@ fn nobody_is_warned_of_a_name_whose_first_process_was_not_heard_by_this_leader()
     let reason = leader.greeted_by("a", 2).expect("the first may have been faster");
     assert_eq!(&*reason, "the process that had node id \"a\" before may still be there");
     assert!(leader.contested().is_empty());
-    leader.advance(limits::AWAITED_WORKERS_WAIT);
+    leader.advance(AWAITED_WORKERS_WAIT);
     leader.commit_all();
     assert_eq!(leader.greeted_by("a", 2), None, "the first was given up");
 }

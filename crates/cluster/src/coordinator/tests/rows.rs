@@ -2,6 +2,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_state::command::UniqueFeeder;
 
 use super::*;
+use crate::limits::LAST_ROWS_WAIT;
 
 fn with_unique_rows() -> Leader {
     let mut unique = spec(endless());
@@ -99,7 +100,7 @@ fn rows_that_went_with_a_worker_are_not_waited_for() {
 fn a_worker_that_draws_none_of_its_rows_does_not_keep_a_run_for_ever() {
     let mut leader = with_last_rows_leased();
     leader.say("a", exhausted(1_000_000));
-    let wait_s = limits::LAST_ROWS_WAIT.as_secs();
+    let wait_s = LAST_ROWS_WAIT.as_secs();
     for second in 1..wait_s {
         if second % 10 == 0 {
             // Of other data, it goes on drawing rows.

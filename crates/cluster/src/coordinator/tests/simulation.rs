@@ -11,6 +11,7 @@ use proptest::prelude::{Just, ProptestConfig, any, prop, prop_oneof, proptest};
 use proptest::strategy::Strategy as Fates;
 
 use super::*;
+use crate::limits::DRAIN_MAX;
 use fake_worker::FakeWorker;
 
 const STEP_US: u64 = 250_000;
@@ -21,7 +22,7 @@ fn settings() -> Settings {
     Settings {
         rebalance_every: Duration::from_secs(4),
         lease: Some(fake_worker::LEASE),
-        lost_after: fake_worker::LEASE + limits::DRAIN_MAX + 2 * SECOND,
+        lost_after: fake_worker::LEASE + DRAIN_MAX + 2 * SECOND,
         losses_max: 100,
         ready_wait: Duration::from_secs(6),
         ..Settings::default()

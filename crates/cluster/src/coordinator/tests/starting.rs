@@ -1,4 +1,7 @@
+use akrida_state::limits::LAUNCH_AHEAD;
+
 use super::*;
+use crate::limits::{READY_WAIT, REMIND_EVERY, SEND_SCENARIO_AGAIN};
 
 fn begins(messages: &[ToWorker]) -> Vec<(usize, usize, u64)> {
     let begin = |message: &ToWorker| match message {
@@ -35,7 +38,7 @@ fn a_run_is_launched_a_little_ahead_when_all_are_ready_and_they_know_their_slots
     leader.commit_all();
     assert_eq!(leader.run().phase(), RunPhase::Active);
     let told = leader.told("a");
-    assert_eq!(launch(&told), Some(-(limits::LAUNCH_AHEAD.as_micros() as i64)));
+    assert_eq!(launch(&told), Some(-(LAUNCH_AHEAD.as_micros() as i64)));
     assert!(matches!(told[0], ToWorker::Slots { .. }), "{told:?}");
 }
 
@@ -43,7 +46,7 @@ fn a_run_is_launched_a_little_ahead_when_all_are_ready_and_they_know_their_slots
 fn who_never_gets_ready_is_left_out_by_name_and_the_others_begin() {
     let mut leader = Leader::preparing(&["a", "b"], Settings::default(), spec(endless()));
     leader.say("a", FromWorker::Ready { run: RUN });
-    for _ in 0..limits::READY_WAIT.as_secs() {
+    for _ in 0..READY_WAIT.as_secs() {
         leader.heartbeat("a", Some(Running { run: RUN, plan_us: None }));
         leader.heartbeat("b", None);
         leader.advance(SECOND);
@@ -71,9 +74,9 @@ fn the_scenario_is_sent_again_to_who_does_not_have_it_and_the_order_to_who_has()
     let mut leader = Leader::preparing(&["a", "b"], Settings::default(), spec(endless()));
     leader.heartbeat("a", Some(Running { run: RUN, plan_us: None }));
     leader.sent.clear();
-    leader.advance(limits::REMIND_EVERY);
+    leader.advance(REMIND_EVERY);
     assert_eq!((begins(&leader.told("a")).len(), begins(&leader.told("b")).len()), (1, 0));
-    leader.advance(limits::SEND_SCENARIO_AGAIN);
+    leader.advance(SEND_SCENARIO_AGAIN);
     assert_eq!(begins(&leader.told("b")).len(), 1);
 }
 

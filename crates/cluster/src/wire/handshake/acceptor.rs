@@ -13,6 +13,7 @@ use super::{
     Accepted, Challenge, Grant, HandshakeError, Hello, Nonce, PeerHello, Proof, ProtocolRange, Role, frame,
     out_of_turn, unpack,
 };
+use crate::limits::REFUSED_NAME_CHARS_MAX;
 use crate::wire::body;
 use crate::wire::frame::{Frame, FrameKind};
 
@@ -88,7 +89,7 @@ impl Acceptor {
     #[must_use]
     pub fn claimed(&self) -> Option<String> {
         let role = self.claimed.as_ref()?;
-        let name: String = role.name().chars().take(limits::REFUSED_NAME_CHARS_MAX).collect();
+        let name: String = role.name().chars().take(REFUSED_NAME_CHARS_MAX).collect();
         Some(format!("{} {name:?}", role.kind().name()))
     }
 

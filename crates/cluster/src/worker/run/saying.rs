@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_model::limits;
-
 use super::{ActiveRun, Phase, Release};
+use crate::limits;
 use crate::wire::FromWorker;
 use crate::worker::Output;
 

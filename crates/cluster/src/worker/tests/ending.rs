@@ -3,9 +3,10 @@
 use akrida_state::command::StopReason;
 
 use super::*;
+use crate::limits::{RETIRE_STOP_MAX, RETIRE_WAIT};
 
 /// What a worker that leaves has its users do.
-const LEAVES: Output = Output::EndLoad { within_us: Some(limits::RETIRE_STOP_MAX.as_micros() as u64) };
+const LEAVES: Output = Output::EndLoad { within_us: Some(RETIRE_STOP_MAX.as_micros() as u64) };
 
 #[test]
 fn the_end_of_the_plan_stops_all_users_then_seals_the_last_delta_and_forgets_the_run_once_it_is_safe() {
@@ -135,7 +136,7 @@ fn a_worker_that_leaves_does_not_wait_for_ever() {
     rig.give(Input::LeaderLost);
     rig.give(Input::Retire);
     rig.take_outputs();
-    rig.pass(limits::RETIRE_WAIT.as_micros() as u64, false);
+    rig.pass(RETIRE_WAIT.as_micros() as u64, false);
     assert_eq!(rig.take_outputs(), [Output::Abandon { run: RUN, lost_deltas: 2 }, Output::Retired { lost_deltas: 2 }]);
 }
 

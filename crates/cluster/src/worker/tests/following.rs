@@ -1,8 +1,10 @@
 //! Users start and stop when the plan says so.
 
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_state::limits::{HANDOVER_AHEAD, LAUNCH_AHEAD};
 
 use super::*;
+use crate::limits::{EDIT_AHEAD, LAUNCH_WAIT};
 
 #[test]
 fn a_run_is_prepared_then_launched_and_only_then_users_start() {
@@ -125,7 +127,7 @@ fn a_worker_that_gets_only_late_answers_takes_one_of_them_after_a_while() {
     // Answers take 800 ms now, and used to take 5 ms.
     rig.pause(800_000);
     assert_eq!(rig.hear(heard(launched_us, 400_000)), []);
-    rig.pause(limits::LAUNCH_WAIT.as_micros() as u64);
+    rig.pause(LAUNCH_WAIT.as_micros() as u64);
     let sent_us = rig.now_us - 800_000;
     let launched = rig.hear(heard(sent_us, 3_400_000));
     assert!(matches!(launched[..], [Output::Launch { .. }]), "{launched:?}");
@@ -245,9 +247,9 @@ fn edited_arrivals_are_passed_on_at_once_and_once() {
 fn an_edit_takes_effect_at_its_own_instant_though_it_was_long_on_its_way() {
     let mut rig = Rig::running(open_plan(), None);
     rig.pass(SECOND, false);
-    let edited_us = SECOND + limits::EDIT_AHEAD.as_micros() as u64;
+    let edited_us = SECOND + EDIT_AHEAD.as_micros() as u64;
     let plan = open_plan().edited(edited_us, 5, rate(50.0));
-    rig.pass(limits::LAUNCH_AHEAD.as_micros() as u64, false);
+    rig.pass(LAUNCH_AHEAD.as_micros() as u64, false);
     let outputs = rig.hear(ToWorker::Update { run: RUN, plan: plan.clone(), segment: 0 });
     assert_eq!(outputs, [passed_on(&plan, edited_us)]);
 }
@@ -256,7 +258,7 @@ fn an_edit_takes_effect_at_its_own_instant_though_it_was_long_on_its_way() {
 fn an_edit_that_is_heard_of_late_takes_effect_once_all_arbiters_know_it() {
     let mut rig = Rig::running(open_plan(), None);
     rig.pass(SECOND, false);
-    let ahead_us = limits::HANDOVER_AHEAD.as_micros() as u64;
+    let ahead_us = HANDOVER_AHEAD.as_micros() as u64;
     // The rate stays, and other arbiters serve.
     for edited_us in [700_000, SECOND + ahead_us / 2] {
         let plan = open_plan().edited(edited_us, 1, rate(100.0));

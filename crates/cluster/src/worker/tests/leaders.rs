@@ -1,13 +1,14 @@
 //! Leaders come and go; what they have to know is said again, and load waits for none of it.
 
 use super::*;
+use crate::limits::{NOT_NOW_RETRY, SAY_AGAIN};
 
 #[test]
 fn a_leader_is_greeted_until_it_answers() {
     let mut rig = Rig::new();
     let hello = FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 };
     assert_eq!(rig.give(Input::LeaderFound), [Output::Send(hello.clone())]);
-    rig.pass(limits::SAY_AGAIN.as_micros() as u64, false);
+    rig.pass(SAY_AGAIN.as_micros() as u64, false);
     assert_eq!(rig.take_said(), [hello.clone(), hello], "and nothing else is said before");
     rig.hear(welcome(0, None));
     rig.pass(10 * SECOND, true);
@@ -73,7 +74,7 @@ fn readiness_is_said_again_until_the_launch() {
     rig.hear(begin(Plan::new(1, rate(1.0), None)));
     rig.take_said();
     let ready = FromWorker::Ready { run: RUN };
-    rig.pass(limits::SAY_AGAIN.as_micros() as u64, true);
+    rig.pass(SAY_AGAIN.as_micros() as u64, true);
     assert!(rig.take_said().contains(&ready));
     rig.give(Input::LeaderFound);
     rig.hear(welcome(0, None));
@@ -118,7 +119,7 @@ fn a_worker_that_is_put_off_stops_its_users_and_asks_again_later() {
     let told = Output::PutOff { reason: "in use".into() };
     assert_eq!(put_off, [Output::Abandon { run: RUN, lost_deltas: 0 }, told.clone()]);
     rig.said.clear();
-    rig.pass(limits::NOT_NOW_RETRY.as_micros() as u64 - 1_000, false);
+    rig.pass(NOT_NOW_RETRY.as_micros() as u64 - 1_000, false);
     assert_eq!(rig.said, [], "it says nothing meanwhile");
     rig.pass(2_000, false);
     assert!(matches!(rig.said[..], [FromWorker::Hello { running: None, .. }]), "{:?}", rig.said);

@@ -1,6 +1,7 @@
 //! Users stop when nobody has answered for too long, and start again when somebody does.
 
 use super::*;
+use crate::limits::DRAIN_MAX;
 
 const LEASE_MS: u64 = 10_000;
 
@@ -30,7 +31,7 @@ fn without_answers_the_load_stops_when_the_lease_ends_and_statistics_go_on() {
     assert_eq!(rig.users(), [0, 1]);
     rig.pass(1, false);
     assert_eq!(rig.users(), [0_u64; 0]);
-    assert!(rig.take_outputs().contains(&Output::Drain { within_us: limits::DRAIN_MAX.as_micros() as u64 }));
+    assert!(rig.take_outputs().contains(&Output::Drain { within_us: DRAIN_MAX.as_micros() as u64 }));
     rig.pass(5 * SECOND, false);
     let deltas: BTreeSet<u64> = rig.take_deltas().iter().map(|delta| delta.interval.to_us / SECOND).collect();
     assert!((6..=20).all(|second| deltas.contains(&second)), "{deltas:?}");
@@ -106,7 +107,7 @@ fn what_stops_may_send_until_the_drain_is_over() {
     rig.ends_at_once = false;
     let until_us = rig.worker.may_send_until_us();
     rig.pass(until_us - rig.now_us, false);
-    assert_eq!(rig.worker.may_send_until_us(), until_us + limits::DRAIN_MAX.as_micros() as u64);
+    assert_eq!(rig.worker.may_send_until_us(), until_us + DRAIN_MAX.as_micros() as u64);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use akrida_state::command::StopReason;
 use proptest::prelude::*;
 
 use super::*;
+use crate::limits::OUTBOX_DELTAS_MAX;
 
 fn some_slots() -> impl Strategy<Value = SlotSet> {
     (1_u16..5, 0_u16..5).prop_map(|(modulus, rest)| SlotSet::from_fn(move |slot| slot % modulus == rest))
@@ -107,6 +108,6 @@ proptest! {
             prop_assert!(rig.live.iter().all(|user| rig.owned.owns_user(*user)));
         }
         let sealed = rig.worker.run.as_ref().map_or(0, |run| run.outbox.len());
-        prop_assert!(sealed <= limits::OUTBOX_DELTAS_MAX + 2, "{} deltas are kept", sealed);
+        prop_assert!(sealed <= OUTBOX_DELTAS_MAX + 2, "{} deltas are kept", sealed);
     }
 }

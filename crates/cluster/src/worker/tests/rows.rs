@@ -3,6 +3,7 @@
 use akrida_model::rows::ranges::RowRange;
 
 use super::*;
+use crate::limits::SAY_AGAIN;
 
 fn range(low: u64, high: u64) -> RowRange {
     RowRange { low, high }
@@ -25,7 +26,7 @@ fn a_request_is_said_again_with_its_number_until_it_is_answered_and_an_answer_co
     let mut rig = Rig::running(Plan::new(1, rate(1.0), None), None);
     assert_eq!(rig.event(wanted(10)), [Output::Send(request(1, 10))]);
     rig.take_said();
-    rig.pass(limits::SAY_AGAIN.as_micros() as u64, true);
+    rig.pass(SAY_AGAIN.as_micros() as u64, true);
     assert!(rig.take_said().contains(&request(1, 10)));
     rig.give(Input::LeaderFound);
     assert!(rig.hear(welcome(0, None)).contains(&Output::Send(request(1, 10))));

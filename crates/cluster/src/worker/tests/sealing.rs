@@ -1,6 +1,7 @@
 //! What was measured is sealed, numbered, kept and sent until it is safe.
 
 use super::*;
+use crate::limits::{DELTAS_IN_FLIGHT_MAX, OUTBOX_DELTAS_MAX, SAY_AGAIN};
 
 fn endless() -> Plan {
     Plan::new(1, rate(1.0), None)
@@ -34,7 +35,7 @@ fn deltas_that_have_no_answer_are_sent_again_after_some_time() {
     let mut rig = Rig::running(endless(), None);
     rig.pass(SECOND, true);
     let first = rig.take_deltas();
-    rig.pass(limits::SAY_AGAIN.as_micros() as u64 * 2, true);
+    rig.pass(SAY_AGAIN.as_micros() as u64 * 2, true);
     let again = rig.take_deltas();
     assert!(again.iter().filter(|delta| **delta == first[0]).count() >= 1, "{again:?}");
 }
@@ -65,7 +66,7 @@ fn no_more_deltas_than_allowed_are_on_their_way() {
     rig.give(Input::LeaderFound);
     rig.hear(welcome(10, None));
     let seqs = |deltas: &[Delta]| (deltas[0].seq, deltas[deltas.len() - 1].seq, deltas.len());
-    let window = limits::DELTAS_IN_FLIGHT_MAX;
+    let window = DELTAS_IN_FLIGHT_MAX;
     assert_eq!(seqs(&rig.take_deltas()), (Seq(11), Seq(10 + window as u64), window));
     rig.hear(acknowledge(13));
     assert_eq!(seqs(&rig.take_deltas()), (Seq(11 + window as u64), Seq(13 + window as u64), 3));
@@ -75,9 +76,9 @@ fn no_more_deltas_than_allowed_are_on_their_way() {
 fn a_full_outbox_makes_the_open_delta_coarser() {
     let mut rig = Rig::running(endless(), None);
     rig.give(Input::LeaderLost);
-    let full = limits::OUTBOX_DELTAS_MAX as u64;
+    let full = OUTBOX_DELTAS_MAX as u64;
     rig.pass((full + 5) * SECOND, false);
-    assert_eq!(rig.worker.run.as_ref().map(|run| run.outbox.len()), Some(limits::OUTBOX_DELTAS_MAX));
+    assert_eq!(rig.worker.run.as_ref().map(|run| run.outbox.len()), Some(OUTBOX_DELTAS_MAX));
     rig.give(Input::LeaderFound);
     rig.hear(welcome(full, None));
     rig.pass(0, true);

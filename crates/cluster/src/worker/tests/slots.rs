@@ -1,6 +1,7 @@
 //! Slots move between workers, and no user exists twice.
 
 use super::*;
+use crate::limits::RELEASED_SAID_MAX;
 
 fn slots_of(worker: u16) -> SlotSet {
     SlotSet::from_fn(|slot| slot % 2 == worker)
@@ -83,7 +84,7 @@ fn that_slots_are_released_is_said_some_times_without_being_asked() {
     rig.hear(moved(2, slots_of(0)));
     rig.pass(300 * SECOND, true);
     let times = rig.said.iter().filter(|said| **said == released(2)).count();
-    assert_eq!(times, limits::RELEASED_SAID_MAX as usize);
+    assert_eq!(times, RELEASED_SAID_MAX as usize);
 }
 
 /// Two workers and a leader that lets the second have slots only when the first has released them.

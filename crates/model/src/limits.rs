@@ -1,8 +1,84 @@
-//! Bounds and intervals of the statistics.
+//! The limits of plans, statistics and documents, and those that several crates share.
 
 use std::time::Duration;
 
-use super::scenario::SCENARIO_BYTES_MAX;
+/// Size of the chunks in which large files are kept and sent.
+pub const CHUNK_BYTES: usize = 1024 * 1024;
+
+/// Masters of one cluster: each entry of the log goes to all of them.
+pub const MASTERS_MAX: usize = 9;
+
+/// Addresses of masters that a worker may be given.
+pub const MASTER_ADDRESSES_MAX: usize = 32;
+
+/// Longest name of a master or worker.
+pub const NODE_NAME_BYTES_MAX: usize = 255;
+
+/// Slots into which the users of a plan are dealt.
+pub const SLOTS: usize = 65_536;
+
+/// Largest number of users of one plan.
+pub const USERS_MAX: u64 = 10_000_000;
+
+/// Largest spawn rate, in users per second.
+pub const SPAWN_RATE_MAX_PER_S: f64 = 1_000_000.0;
+
+/// Largest rate of arrivals.
+pub const ARRIVAL_RATE_MAX_PER_S: f64 = 10_000_000.0;
+
+/// Longest plan of arrivals that ends.
+pub const ARRIVAL_PLAN_MAX: Duration = Duration::from_secs(10 * 86_400);
+
+/// Stages of a load.
+pub const LOAD_STAGES_MAX: usize = 1_000;
+
+/// How long whoever logs waits for the disk, or for whoever reads standard error; later lines wait by themselves.
+pub const LOG_PATIENCE: Duration = Duration::from_secs(1);
+
+/// Characters of a reason that others give: a worker that takes no part in a run, or a caller that ends a connection.
+pub const REASON_CHARS_MAX: usize = 1_000;
+
+/// Rows leased to a worker at once.
+pub const ROW_LEASE_MAX: u64 = 1_000_000;
+
+/// Ranges in which rows are leased or settled at once.
+pub const ROW_LEASE_RANGES_MAX: usize = 1_000;
+
+/// Size of a scenario file.
+pub const SCENARIO_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Depth of nesting in a scenario file.
+pub const SCENARIO_DEPTH_MAX: usize = 64;
+
+/// Values that the aliases of a YAML file may repeat.
+pub const SCENARIO_ALIAS_NODES_MAX: usize = 100_000;
+
+/// Problems of one scenario file that are shown; further ones are counted.
+pub const SCENARIO_PROBLEMS_MAX: usize = 200;
+
+/// Tags in one list.
+pub const TAGS_MAX: usize = 32;
+
+/// Longest wait time, pacing or mean of a Poisson wait.
+pub const WAIT_MAX: Duration = Duration::from_secs(24 * 3_600);
+
+/// Largest weight of a user class or task.
+pub const WEIGHT_MAX: u32 = 1_000_000;
+
+/// Longest text of a threshold.
+pub const THRESHOLD_CHARS_MAX: usize = 500;
+
+/// Longest `for` and `after` of a threshold.
+pub const THRESHOLD_SPAN_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
+
+/// Largest rate that a threshold may name.
+pub const THRESHOLD_RATE_MAX_PER_S: u64 = 1_000_000_000;
+
+/// How long after the start of the statistics a threshold that aborts is first judged, unless it says otherwise.
+pub const THRESHOLD_ABORT_AFTER: Duration = Duration::from_secs(10);
+
+/// Size of a data file, and of all its cells together.
+pub const DATA_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
 /// Distinct (method, name) pairs kept apart in a run; samples of further ones are counted under [`OTHER`].
 pub const ENDPOINTS_MAX: usize = 500;
@@ -26,9 +102,6 @@ pub const ERROR_TEXT_CHARS_MAX: usize = 500;
 /// Longest traceback of an exception that is kept: its end, which says what happened. The frames of Locust and of other
 /// libraries before it are long.
 pub const TRACEBACK_CHARS_MAX: usize = 2_000;
-
-/// User classes of which a worker may tell how many users it has: a class takes more bytes of its scenario than that.
-pub const USER_CLASSES_TOLD_MAX: usize = SCENARIO_BYTES_MAX / 4;
 
 /// Width of one statistics interval.
 pub const INTERVAL: Duration = Duration::from_secs(1);
@@ -57,31 +130,9 @@ pub const LAG_DEGRADED: Duration = Duration::from_millis(10);
 /// 99th percentile of the schedule lag above which a run is invalid, unless the scenario says otherwise.
 pub const LAG_INVALID: Duration = Duration::from_millis(100);
 
-/// Largest limit of the schedule lag that a scenario may set.
-pub const LAG_LIMIT_MAX: Duration = Duration::from_secs(60);
-
-/// How long nobody may run in mid-run, after a loss of the leader or of workers, before the run is degraded.
-pub const IDLE_DEGRADED: Duration = Duration::from_secs(3);
-
-/// How long a target that has answered may be silent at the end of a run, while requests are under way, before the run is
-/// degraded.
-pub const SILENCE_DEGRADED: Duration = Duration::from_secs(5);
-
-/// Requests that must be missing in such a silence, going by the rate before it: a few users may all pause.
-pub const SILENCE_REQUESTS_MIN: f64 = 10.0;
-
-/// Seconds without a break of CPU use above 80 % from which a run is degraded.
-pub const BUSY_DEGRADED_S: u32 = 10;
-
-/// Seconds without a break of CPU use above 95 % from which a run is invalid.
-pub const SATURATED_INVALID_S: u32 = 30;
-
 /// Missed and dropped arrivals per million due ones above which a run is invalid, unless the scenario says otherwise; any
 /// make it degraded.
 pub const LOST_ARRIVALS_INVALID_PPM: u64 = 10_000;
-
-/// Generator errors per thousand requests above which a run is invalid; any makes it degraded.
-pub const GENERATOR_ERRORS_INVALID_PERMILLE: u64 = 10;
 
 /// How much later than others a worker may report a second until the percentiles of that second in the time series are
 /// final.

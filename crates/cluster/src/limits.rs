@@ -1,6 +1,45 @@
-//! Intervals and bounds of the conversation between leader and workers about a run.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
+
+use akrida_model::limits::SCENARIO_BYTES_MAX;
+use akrida_state::limits::{HANDOVER_AHEAD, LAUNCH_AHEAD};
+
+/// The slowest that files may get to a worker, in bytes per second: a run waits for its workers as long as that takes.
+pub const FILES_BYTES_PER_S_MIN: u64 = 2_000_000;
+
+/// How often it is said again that callers of one address are refused for one reason.
+pub const REFUSED_SAID_EVERY: Duration = Duration::from_secs(10);
+
+/// How long an operator is shown that callers were refused.
+pub const REFUSED_SHOWN: Duration = Duration::from_secs(60);
+
+/// Addresses and reasons of refused callers that are told apart; further ones are counted together.
+pub const REFUSED_KINDS_MAX: usize = 256;
+
+/// Characters kept of what a caller that is refused says that its name is.
+pub const REFUSED_NAME_CHARS_MAX: usize = 64;
+
+/// Largest body of a frame before the other side has proved who it is.
+pub const HANDSHAKE_FRAME_BYTES_MAX: usize = 4 * 1024;
+
+/// Size of what a worker says of itself: its tags, its version and how much it can do.
+pub const WORKER_PROFILE_BYTES_MAX: u64 = 16 * 1024;
+
+/// Frames that wait to be written to a worker or master; if it does not keep up with them, its link ends.
+pub const LINK_QUEUE_FRAMES_MAX: usize = 1_024;
+
+/// Largest message between masters: a snapshot of the state, which each of them has in memory.
+pub const PEER_MESSAGE_BYTES_MAX: usize = 2 * 1024 * 1024 * 1024;
+
+/// How long an arrival waits for a free user before it is dropped.
+pub const LATE_ARRIVAL_WAIT: Duration = Duration::from_secs(60);
+
+/// Arrivals of one class that wait on one arbiter; further ones are dropped.
+pub const LATE_ARRIVALS_MAX: usize = 1_000_000;
+
+/// How much further behind with its arrivals than another a class may be before it gets a user's place from it.
+pub const CLASS_LAG_MAX: Duration = Duration::from_secs(1);
 
 /// Sealed deltas that a worker keeps until they are acknowledged. When they are that many, the open delta grows coarser.
 pub const OUTBOX_DELTAS_MAX: usize = 600;
@@ -15,49 +54,12 @@ pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
 /// How long a worker that is to launch asks for plan time until it takes whatever answer comes.
 pub const LAUNCH_WAIT: Duration = Duration::from_secs(3);
 
-/// Characters of a reason that others give: a worker that takes no part in a run, or a caller that ends a connection.
-pub const REASON_CHARS_MAX: usize = 1_000;
-
-/// How long a leader waits for the last deltas of a run beyond the stop time-out before it ends the run without them.
-pub const LAST_DELTAS_WAIT: Duration = Duration::from_secs(15);
-
-/// How often the coordinator looks at the clock.
-pub const COORDINATOR_TICK: Duration = Duration::from_millis(50);
-
-/// Messages that wait for the coordinator.
-pub const COORDINATOR_MAILBOX: usize = 1_024;
-
-/// Messages that wait for a worker.
-pub const WORKER_MAILBOX: usize = 256;
-
-/// Messages of a worker that wait for its link: more than it may say at once, as what the link does not take is only said
-/// again after [`SAY_AGAIN`].
-pub const UPLINK_MAILBOX: usize = 2 * DELTAS_IN_FLIGHT_MAX;
-
-/// Messages that wait for the host of an arbiter's users.
-pub const HOST_MAILBOX: usize = 256;
-
-/// Rows leased to a worker at once.
-pub const ROW_LEASE_MAX: u64 = 1_000_000;
-
-/// Rows that a worker leases at least at once, unless users draw only one.
-pub const ROW_LEASE_MIN: u64 = 64;
-
-/// How long the rows that a worker leases should last.
-pub const ROW_LEASE_SPAN: Duration = Duration::from_secs(10);
-
 /// How long a run that ends with its data goes on for the rows that workers have, while none is leased.
 pub const LAST_ROWS_WAIT: Duration = Duration::from_secs(30);
 
 /// How long a run that fails without one of its workers waits, when the users of one have ended by themselves, for those
 /// of the others to end, too.
 pub const OTHERS_END_WAIT: Duration = Duration::from_secs(5);
-
-/// Ranges in which rows are leased or settled at once.
-pub const ROW_LEASE_RANGES_MAX: usize = 1_000;
-
-/// How often workers that came later are taken into a run, at most, unless the configuration says otherwise.
-pub const REBALANCE_EVERY: Duration = Duration::from_secs(30);
 
 /// How often workers send heartbeats unless the configuration says otherwise.
 pub const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -78,10 +80,6 @@ pub const RELEASED_SAID_MAX: u32 = 10;
 /// Deltas that are on their way to a leader at once.
 pub const DELTAS_IN_FLIGHT_MAX: usize = 32;
 
-/// How far ahead the arrivals of slots change hands: long enough for all arbiters to hear of it, and more than the plan
-/// clocks of two workers differ.
-pub const HANDOVER_AHEAD: Duration = Duration::from_millis(100);
-
 /// How long a worker that leaves waits for its last deltas to be safe.
 pub const RETIRE_WAIT: Duration = Duration::from_secs(30);
 
@@ -89,14 +87,8 @@ pub const RETIRE_WAIT: Duration = Duration::from_secs(30);
 /// to be sealed and safe within [`RETIRE_WAIT`].
 pub const RETIRE_STOP_MAX: Duration = Duration::from_secs(15);
 
-/// How long a silent worker stays part of its run unless the configuration says otherwise.
-pub const LOST_AFTER: Duration = Duration::from_secs(60);
-
 /// How long a leader waits for participants to get ready for a run.
 pub const READY_WAIT: Duration = Duration::from_secs(60);
-
-/// How far ahead of its first user a leader launches a run, so that every worker has heard of it at 0.
-pub const LAUNCH_AHEAD: Duration = Duration::from_millis(200);
 
 /// How long the users of a worker whose lease has ended may take to stop.
 pub const DRAIN_MAX: Duration = Duration::from_secs(5);
@@ -106,12 +98,6 @@ pub const PROPOSAL_WAIT: Duration = Duration::from_secs(5);
 
 /// Proposals of one leader that wait for the log.
 pub const PROPOSALS_MAX: usize = 1_024;
-
-/// How often the view of a run is made anew while it goes on.
-pub const VIEW_EVERY: Duration = Duration::from_millis(250);
-
-/// How long a view waits for more statistics when some have come: all workers report at about the same time.
-pub const VIEW_GATHERS: Duration = Duration::from_millis(100);
 
 /// Size of the deltas that one entry of the log merges; one that is larger has an entry of its own.
 pub const BATCH_BYTES_MAX: usize = 1024 * 1024;
@@ -144,9 +130,6 @@ pub const SEND_SCENARIO_AGAIN: Duration = Duration::from_secs(10);
 /// How long a leader waits for the next delta of a worker before it tells the worker what it has.
 pub const DELTAS_OVERDUE: Duration = Duration::from_secs(5);
 
-/// Share of all slots below which evening out a load is not worth a move, as a divisor.
-pub const REBALANCE_SLOTS_DIVISOR: u64 = 50;
-
 /// How often a leader repeats the plan to the workers of a run, whether it has changed or not.
 pub const REPEAT_PLAN_EVERY: Duration = Duration::from_secs(5);
 
@@ -165,8 +148,5 @@ pub const RIVAL_REMEMBERED: Duration = Duration::from_secs(30);
 /// Processes that a leader remembers to have turned away because another one has their name.
 pub const RIVALS_MAX: usize = 100;
 
-/// How long after the answer to its order a fault of a drill begins.
-pub const FAULT_AHEAD: Duration = Duration::from_millis(200);
-
-/// Longest fault of a drill that ends by itself.
-pub const FAULT_MAX: Duration = Duration::from_secs(60);
+/// User classes of which a worker may tell how many users it has: a class takes more bytes of its scenario than that.
+pub const USER_CLASSES_TOLD_MAX: usize = SCENARIO_BYTES_MAX / 4;

@@ -1,21 +1,9 @@
-//! Bounds of scenarios, and of what stands in them.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
 
-/// Size of a scenario file.
-pub const SCENARIO_BYTES_MAX: usize = 4 * 1024 * 1024;
-
-/// Size of a file of another tool that is imported. Recordings of browsers hold all that they got.
-pub const IMPORT_BYTES_MAX: usize = 1024 * 1024 * 1024;
-
-/// Depth of nesting in a scenario file.
-pub const SCENARIO_DEPTH_MAX: usize = 64;
-
-/// Values that the aliases of a YAML file may repeat.
-pub const SCENARIO_ALIAS_NODES_MAX: usize = 100_000;
-
-/// Problems of one scenario file that are shown; further ones are counted.
-pub const SCENARIO_PROBLEMS_MAX: usize = 200;
+/// Users that serve arrivals unless the scenario says otherwise.
+pub const ARRIVAL_USERS_MAX_DEFAULT: u64 = 1_000;
 
 /// What `use` of named task sets and what defaults of all classes may repeat, by its size in the file.
 pub const SCENARIO_REUSED_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -35,17 +23,11 @@ pub const PATTERNS_MAX: usize = 500;
 /// Size of one compiled regular expression.
 pub const PATTERN_BYTES_MAX: usize = 1024 * 1024;
 
-/// Tags in one list.
-pub const TAGS_MAX: usize = 32;
-
 /// Filters of one JSONPath.
 pub const JSONPATH_FILTERS_MAX: usize = 8;
 
 /// Opening brackets of one JSONPath.
 pub const JSONPATH_BRACKETS_MAX: usize = 64;
-
-/// Longest wait time, pacing or mean of a Poisson wait.
-pub const WAIT_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// Largest rate of a `throughput` or `poisson` wait time of one user.
 pub const USER_RATE_MAX_PER_S: f64 = 1_000_000.0;
@@ -56,32 +38,11 @@ pub const REQUEST_TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
 /// Most redirects that a scenario may ask to follow.
 pub const REDIRECTS_LIMIT_MAX: u32 = 1_000;
 
-/// Largest weight of a user class or task.
-pub const WEIGHT_MAX: u32 = 1_000_000;
-
 /// Largest `repeat` count or `iterations` of a task set.
 pub const REPEAT_MAX: u64 = 1_000_000;
 
-/// Attributes of one user class of a locustfile that a run may change.
-pub const CLASS_ATTRIBUTES_MAX: usize = 100;
-
 /// Thresholds of one scenario, and of one run.
 pub const THRESHOLDS_MAX: usize = 200;
-
-/// Longest text of a threshold.
-pub const THRESHOLD_CHARS_MAX: usize = 500;
-
-/// Longest `for` and `after` of a threshold.
-pub const THRESHOLD_SPAN_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
-
-/// Largest rate that a threshold may name.
-pub const THRESHOLD_RATE_MAX_PER_S: u64 = 1_000_000_000;
-
-/// How long after the start of the statistics a threshold that aborts is first judged, unless it says otherwise.
-pub const THRESHOLD_ABORT_AFTER: Duration = Duration::from_secs(10);
-
-/// Size of a data file, and of all its cells together.
-pub const DATA_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
 /// Size of a file that requests send. Each thread with users has a copy of it for each `multipart` that it is in.
 pub const SENT_FILE_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -98,5 +59,17 @@ pub const INCLUDED_FILES_MAX: usize = 100;
 /// Data feeders of one scenario.
 pub const FEEDERS_MAX: usize = 100;
 
-/// Size of a scenario with those data files that go through the log with it.
-pub const BUNDLE_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Largest limit of the schedule lag that a scenario may set.
+pub const LAG_LIMIT_MAX: Duration = Duration::from_secs(60);
+
+/// Time-out of one HTTP request unless the scenario says otherwise.
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Redirects that one request follows unless the scenario says otherwise.
+pub const REDIRECTS_MAX: u32 = 30;
+
+/// Longest age that a scenario may allow a connection.
+pub const CONNECTION_AGE_MAX: Duration = Duration::from_secs(10 * 365 * 86_400);
+
+/// Source addresses of one user class.
+pub const SOURCES_MAX: usize = 4_096;

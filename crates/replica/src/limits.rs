@@ -1,19 +1,6 @@
-//! Bounds of the Raft group, its log and its snapshots.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
-
-/// Memory for pages of a master's log file.
-pub const LOG_CACHE_BYTES: usize = 16 * 1024 * 1024;
-
-/// Snapshots that a master keeps on disk: the newest, and the one before in case the newest is damaged. The log on the disk
-/// reaches back to that one.
-pub const SNAPSHOTS_KEPT: usize = 2;
-
-/// Size of the pieces in which a snapshot is written and synced.
-pub const SNAPSHOT_PIECE_BYTES: usize = 4 * 1024 * 1024;
-
-/// How often the thread that writes the log looks whether a snapshot is written beside it.
-pub const SNAPSHOT_LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// Entries in one message of Raft; a larger entry travels alone.
 pub const RAFT_MESSAGE_BYTES_MAX: u64 = 1024 * 1024;
@@ -58,32 +45,5 @@ pub const RAFT_TAIL_BYTES: usize = 32 * 1024 * 1024;
 /// How far a follower may be behind to count as caught up, in entries.
 pub const RAFT_CAUGHT_UP_ENTRIES: u64 = 100;
 
-/// How long a better master must have been healthy and caught up before it is given the lead.
-pub const FAIL_BACK_STEADY: Duration = Duration::from_secs(30);
-
-/// Least time between two such transfers.
-pub const FAIL_BACK_REST: Duration = Duration::from_secs(5 * 60);
-
 /// How long a leader waits for its disk before it gives the lead to a master whose disk answers.
 pub const RAFT_DISK_PATIENCE: Duration = Duration::from_secs(3);
-
-/// What waits for the raft thread; more messages of other masters are lost, more proposals dropped.
-pub const RAFT_INBOX: usize = 2_048;
-
-/// Writes that wait for the disk. At half as many the raft thread takes no new work.
-pub const RAFT_WRITES_MAX: usize = 1_024;
-
-/// Work that the raft thread takes before it looks at the clock again.
-pub const RAFT_TURN: usize = 256;
-
-/// Least time between two looks at the group that others are shown.
-pub const RAFT_STATUS_EVERY: Duration = Duration::from_millis(100);
-
-/// How often a master without data asks the others.
-pub const FORMATION_STEP: Duration = Duration::from_millis(250);
-
-/// How often a master that waits says why.
-pub const FORMATION_SAYS_EVERY: Duration = Duration::from_secs(15);
-
-/// How long a master that waits to join is remembered after it was last heard.
-pub const JOINER_REMEMBERED: Duration = Duration::from_secs(10);

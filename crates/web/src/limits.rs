@@ -1,17 +1,42 @@
-//! Bounds of the web port of masters.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
 
-use super::scenario::BUNDLE_BYTES_MAX;
+/// Passwords that one master checks at once: each check takes 46 MiB.
+pub const PASSWORD_CHECKS_AT_ONCE_MAX: usize = 2;
+
+/// How long a password that was right need not be checked in full again, for programs that send it with each request.
+pub const PASSWORD_REMEMBERED: Duration = Duration::from_secs(5 * 60);
+
+/// How often a password may be wrong from one address before the next attempt has to wait.
+pub const WRONG_PASSWORDS_OF_ADDRESS_MAX: u32 = 10;
+
+/// How often that of one account may be wrong from all addresses that it was not signed in to from.
+pub const WRONG_PASSWORDS_OF_ACCOUNT_MAX: u32 = 50;
+
+/// How often one of these attempts is forgiven.
+pub const WRONG_PASSWORD_FORGIVEN_EVERY: Duration = Duration::from_secs(10);
+
+/// Addresses and accounts whose attempts one master counts.
+pub const WRONG_PASSWORDS_COUNTED_MAX: usize = 10_000;
+
+/// Chunks that are taken in at the same time by the web port of one master.
+pub const WEB_CHUNKS_AT_ONCE_MAX: usize = 16;
+
+/// Size of a list of chunks that the web port takes: those of all data files of a scenario.
+pub const WEB_CHUNK_LIST_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// Size of a scenario with those data files that go through the log with it.
+pub const BUNDLE_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Length of the notes that people write to a run, in characters.
+pub const RUN_NOTES_CHARS_MAX: usize = 2_000;
 
 /// Size of the body of a request to a master, other than one that starts a run.
 pub const WEB_BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// Size of the body of a request that starts a run: a scenario with its data files, and the options of the run.
 pub const WEB_START_BYTES_MAX: usize = BUNDLE_BYTES_MAX + 1024 * 1024;
-
-/// Size of an answer that a master passes on from the leader, or that a client reads.
-pub const WEB_ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Requests that start a run and are read or carried out at once by one master; further ones are told to come again.
 pub const WEB_STARTS_AT_ONCE_MAX: usize = 4;
@@ -25,20 +50,11 @@ pub const WEB_DOCUMENTS_AT_ONCE_MAX: usize = 2;
 /// How long a body may take to come.
 pub const WEB_BODY_WAIT: Duration = Duration::from_secs(30);
 
-/// How long a request waits for a leader before it is told to come again. Balancers wait longer than this.
-pub const WEB_HOLD: Duration = Duration::from_secs(5);
-
-/// How long `/stop` waits for the end of the run. Balancers wait as long as this and [`WEB_HOLD`] together.
-pub const WEB_END_WAIT: Duration = Duration::from_secs(3);
-
 /// How often a held request looks for a leader.
 pub const WEB_HOLD_STEP: Duration = Duration::from_millis(100);
 
 /// How often a master warns at most that the web port of the leader does not answer.
 pub const WEB_LOST_LEADER_WARNED_EVERY: Duration = Duration::from_secs(10);
-
-/// How long the leader may take to start a run: it reads a scenario and its data.
-pub const WEB_START_WAIT: Duration = Duration::from_secs(30);
 
 /// How long a master waits for the leader's view of the cluster before it tells its own.
 pub const WEB_STATUS_WAIT: Duration = Duration::from_secs(1);
@@ -95,11 +111,5 @@ pub const WEB_BACKLOG: u32 = 512;
 /// How long an idle connection to the web port is kept: longer than balancers keep theirs.
 pub const WEB_KEEP_ALIVE: Duration = Duration::from_secs(75);
 
-/// How long the head of a request to the web port may take to come.
-pub const WEB_HEAD_WAIT: Duration = Duration::from_secs(5);
-
 /// How long requests in flight get when the web port closes.
 pub const WEB_STOP_GRACE: Duration = Duration::from_secs(6);
-
-/// Characters of an idempotency key.
-pub const IDEMPOTENCY_KEY_CHARS_MAX: usize = 128;

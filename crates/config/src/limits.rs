@@ -1,18 +1,18 @@
-//! Bounds of the settings of masters and workers.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
+
+/// Length of the name of a person or API token.
+pub const USER_NAME_CHARS_MAX: usize = 100;
+
+/// People that a configuration lets in.
+pub const WEB_USERS_MAX: usize = 1_000;
 
 /// Size of a configuration file of a master or worker, and of a file with a secret.
 pub const CONFIG_BYTES_MAX: usize = 1024 * 1024;
 
-/// Masters of one cluster: each entry of the log goes to all of them.
-pub const MASTERS_MAX: usize = 9;
-
 /// Length of a host name.
 pub const HOST_NAME_CHARS_MAX: usize = 253;
-
-/// Addresses of masters that a worker may be given.
-pub const MASTER_ADDRESSES_MAX: usize = 32;
 
 /// Proxies that a master may be told to trust.
 pub const TRUSTED_PROXIES_MAX: usize = 256;
@@ -28,3 +28,9 @@ pub const TIMER_MIN: Duration = Duration::from_millis(20);
 
 /// Longest interval and time-out between masters and workers that can be configured.
 pub const TIMER_MAX: Duration = Duration::from_secs(24 * 3_600);
+
+/// How long a request waits for a leader before it is told to come again. Balancers wait longer than this.
+pub const WEB_HOLD: Duration = Duration::from_secs(5);
+
+/// How long the head of a request to the web port may take to come.
+pub const WEB_HEAD_WAIT: Duration = Duration::from_secs(5);

@@ -1,27 +1,42 @@
-//! Bounds of the links between masters and workers.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
 
-/// Largest body of a frame between masters and workers.
-pub const FRAME_BYTES_MAX: usize = 64 * 1024 * 1024;
+use akrida_cluster::limits::DELTAS_IN_FLIGHT_MAX;
+use akrida_state::limits::FRAME_BYTES_MAX;
 
-/// How often it is said again that callers of one address are refused for one reason.
-pub const REFUSED_SAID_EVERY: Duration = Duration::from_secs(10);
+/// Chunks that are sent to one master, or fetched by one process, at the same time.
+pub const CHUNKS_AT_ONCE: usize = 4;
 
-/// How long an operator is shown that callers were refused.
-pub const REFUSED_SHOWN: Duration = Duration::from_secs(60);
+/// How long an answer about chunks may take.
+pub const CHUNK_ANSWER_WAIT: Duration = Duration::from_secs(10);
 
-/// Addresses and reasons of refused callers that are told apart; further ones are counted together.
-pub const REFUSED_KINDS_MAX: usize = 256;
+/// How soon a worker asks its masters again for a chunk that none of them could give.
+pub const CHUNK_ASKED_AGAIN: Duration = Duration::from_millis(20);
 
-/// Refused callers that an operator is shown, each with its reason.
-pub const REFUSED_SHOWN_MAX: usize = 10;
+/// How long a worker looks for a chunk that no master gives it.
+pub const CHUNK_SEARCH_MAX: Duration = Duration::from_secs(60);
 
-/// Characters kept of what a caller that is refused says that its name is.
-pub const REFUSED_NAME_CHARS_MAX: usize = 64;
+/// How long chunks are kept that nothing needs: a run that is repeated finds its files.
+pub const CHUNKS_KEPT_UNUSED: Duration = Duration::from_secs(24 * 3_600);
 
-/// Largest body of a frame before the other side has proved who it is.
-pub const HANDSHAKE_FRAME_BYTES_MAX: usize = 4 * 1024;
+/// The same while the disk has less than twice the reserve free: longer than an upload takes.
+pub const CHUNKS_KEPT_UNUSED_SHORT_OF_ROOM: Duration = Duration::from_secs(10 * 60);
+
+/// What chunks of files leave free on a disk of this size: the log of a master must be able to grow.
+#[must_use]
+pub const fn disk_reserve_bytes(size_bytes: u64) -> u64 {
+    let of_small_disk = size_bytes / 4;
+    if of_small_disk < DISK_RESERVE_BYTES_MAX { of_small_disk } else { DISK_RESERVE_BYTES_MAX }
+}
+
+const DISK_RESERVE_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
+
+/// Disk for chunks of files, of one master or worker.
+pub const CHUNKS_STORED_BYTES_MAX: u64 = 32 * 1024 * 1024 * 1024;
+
+/// Disk for chunks that nothing needs; the ones that were used longest ago go first.
+pub const CHUNKS_UNUSED_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
 
 /// How long a handshake may take, TLS included.
 pub const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(5);
@@ -34,12 +49,6 @@ pub const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(1);
 
 /// How long a refused connection stays, so that the reason gets to the other side.
 pub const REFUSED_LINGER: Duration = Duration::from_secs(1);
-
-/// Longest name of a master or worker.
-pub const NODE_NAME_BYTES_MAX: usize = 255;
-
-/// Size of what a worker says of itself: its tags, its version and how much it can do.
-pub const WORKER_PROFILE_BYTES_MAX: u64 = 16 * 1024;
 
 /// Connections that a master takes unless the configuration says otherwise.
 pub const CONNECTIONS_MAX: usize = 10_000;
@@ -69,17 +78,11 @@ pub const RECONNECT_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// Shortest pause after a refusal.
 pub const REFUSED_RETRY: Duration = Duration::from_secs(15);
 
-/// Frames that wait to be written to a worker or master; if it does not keep up with them, its link ends.
-pub const LINK_QUEUE_FRAMES_MAX: usize = 1_024;
-
 /// Bytes that wait to be written to a worker or master.
 pub const LINK_QUEUE_BYTES_MAX: usize = FRAME_BYTES_MAX;
 
 /// Bytes that are read from a link, or put together for it, at once.
 pub const LINK_CHUNK_BYTES: usize = 64 * 1024;
-
-/// Largest message between masters: a snapshot of the state, which each of them has in memory.
-pub const PEER_MESSAGE_BYTES_MAX: usize = 2 * 1024 * 1024 * 1024;
 
 /// Size of the parts in which a longer message goes to another master.
 pub const PEER_PART_BYTES: usize = 1024 * 1024;
@@ -101,3 +104,7 @@ pub const LINK_CLOSE_WAIT: Duration = Duration::from_secs(2);
 
 /// Pause before a server accepts again after the system could not give it a connection.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+/// Messages of a worker that wait for its link: more than it may say at once, as what the link does not take is only said
+/// again after [`SAY_AGAIN`].
+pub const UPLINK_MAILBOX: usize = 2 * DELTAS_IN_FLIGHT_MAX;

@@ -1,9 +1,6 @@
-//! Bounds of the clients of masters.
+//! The limits and timers of this crate.
 
 use std::time::Duration;
-
-/// Masters that a client is told of.
-pub const CLIENT_MASTERS_MAX: usize = 16;
 
 /// How long a client repeats a request until a master answers it: longer than any election.
 pub const CLIENT_PATIENCE: Duration = Duration::from_secs(60);
@@ -23,9 +20,6 @@ pub const CLIENT_ANSWER_WAIT: Duration = Duration::from_secs(8);
 
 /// How long a client waits for the answer to a request that starts a run or reads a whole state.
 pub const CLIENT_LONG_ANSWER_WAIT: Duration = Duration::from_secs(40);
-
-/// How long a client waits for a connection to one master.
-pub const CLIENT_CONNECT_WAIT: Duration = Duration::from_secs(2);
 
 /// How often a client that follows a run asks for its figures.
 pub const CLIENT_VIEW_EVERY: Duration = Duration::from_secs(1);

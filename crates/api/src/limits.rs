@@ -1,0 +1,18 @@
+//! The limits and timers of this crate.
+
+use std::time::Duration;
+
+/// Masters that a client is told of.
+pub const CLIENT_MASTERS_MAX: usize = 16;
+
+/// How long a client waits for a connection to one master.
+pub const CLIENT_CONNECT_WAIT: Duration = Duration::from_secs(2);
+
+/// Size of an answer that a master passes on from the leader, or that a client reads.
+pub const WEB_ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// How long the leader may take to start a run: it reads a scenario and its data.
+pub const WEB_START_WAIT: Duration = Duration::from_secs(30);
+
+/// Characters of an idempotency key.
+pub const IDEMPOTENCY_KEY_CHARS_MAX: usize = 128;

@@ -1,0 +1,28 @@
+//! The limits and timers of this crate.
+
+/// Messages of a WebSocket that are kept until they are asked for; beyond it nothing is read.
+pub const WEBSOCKET_MESSAGES_KEPT_MAX: usize = 1_024;
+
+/// Bytes of a response body kept for checks and extractions; the rest is read, counted and dropped.
+pub const BODY_KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// Length of the head of a response, and of the trailers behind a chunked body.
+pub const RESPONSE_HEAD_BYTES_MAX: usize = 64 * 1024;
+
+/// Headers of one response.
+pub const RESPONSE_HEADERS_MAX: usize = 96;
+
+/// Cookies of one server that a user keeps: as many as browsers do.
+pub const COOKIES_OF_SERVER_MAX: usize = 180;
+
+/// Interim responses (1xx) to one request.
+pub const INTERIM_RESPONSES_MAX: u32 = 16;
+
+/// Length of the line before a chunk: its size and extensions.
+pub const CHUNK_LINE_BYTES_MAX: usize = 4_096;
+
+/// Servers to which one user keeps an idle connection unless the configuration says otherwise.
+pub const IDLE_SERVERS_MAX: usize = 8;
+
+/// Names whose addresses an arbiter remembers unless the configuration says otherwise; with one more it starts anew.
+pub const RESOLVED_NAMES_MAX: usize = 1_024;

@@ -1,0 +1,27 @@
+//! The limits and timers of this crate.
+
+use std::time::Duration;
+
+/// Chunks that one question is about.
+pub const CHUNKS_COMPARED_MAX: usize = 4_096;
+
+/// Questions of other masters about chunks that one master answers at the same time; further ones get no answer.
+pub const CHUNK_QUESTIONS_MAX: usize = 64;
+
+/// How often a master looks whether it has all chunks that the state names.
+pub const CHUNKS_LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// How often chunks are removed that nothing needs.
+pub const CHUNKS_TIDY_EVERY: Duration = Duration::from_secs(60);
+
+/// Refused callers that an operator is shown, each with its reason.
+pub const REFUSED_SHOWN_MAX: usize = 10;
+
+/// How long after the answer to its order a fault of a drill begins.
+pub const FAULT_AHEAD: Duration = Duration::from_millis(200);
+
+/// Longest fault of a drill that ends by itself.
+pub const FAULT_MAX: Duration = Duration::from_secs(60);
+
+/// How long `/stop` waits for the end of the run. Balancers wait as long as this and [`WEB_HOLD`] together.
+pub const WEB_END_WAIT: Duration = Duration::from_secs(3);

@@ -1,0 +1,97 @@
+//! The limits and timers of this crate.
+
+use std::time::Duration;
+
+/// People who are signed in at once.
+pub const SESSIONS_MAX: usize = 1_000;
+
+/// Of them, sessions of one person: one more ends the one that was not used for longest.
+pub const SESSIONS_OF_ONE_MAX: usize = 100;
+
+/// How long somebody who does nothing stays signed in.
+pub const SESSION_IDLE_MAX: Duration = Duration::from_secs(12 * 3_600);
+
+/// How long somebody stays signed in at most.
+pub const SESSION_AGE_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
+
+/// How often the log takes note that a session is used.
+pub const SESSION_NOTED_EVERY: Duration = Duration::from_secs(5 * 60);
+
+/// API tokens at once.
+pub const API_TOKENS_MAX: usize = 200;
+
+/// Actions and logins that masters remember.
+pub const AUDIT_KEPT_MAX: usize = 1_000;
+
+/// Logins that were refused and that masters remember.
+pub const AUDIT_NOT_LET_IN_MAX: usize = 200;
+
+/// Largest body of a frame between masters and workers.
+pub const FRAME_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// How long a leader waits for the last deltas of a run beyond the stop time-out before it ends the run without them.
+pub const LAST_DELTAS_WAIT: Duration = Duration::from_secs(15);
+
+/// How often workers that came later are taken into a run, at most, unless the configuration says otherwise.
+pub const REBALANCE_EVERY: Duration = Duration::from_secs(30);
+
+/// How far ahead the arrivals of slots change hands: long enough for all arbiters to hear of it, and more than the plan
+/// clocks of two workers differ.
+pub const HANDOVER_AHEAD: Duration = Duration::from_millis(100);
+
+/// How long a silent worker stays part of its run unless the configuration says otherwise.
+pub const LOST_AFTER: Duration = Duration::from_secs(60);
+
+/// How far ahead of its first user a leader launches a run, so that every worker has heard of it at 0.
+pub const LAUNCH_AHEAD: Duration = Duration::from_millis(200);
+
+/// Share of all slots below which evening out a load is not worth a move, as a divisor.
+pub const REBALANCE_SLOTS_DIVISOR: u64 = 50;
+
+/// Requests with an idempotency key that are remembered at least so long.
+pub const REQUESTS_KEPT: Duration = Duration::from_secs(120);
+
+/// Requests with an idempotency key that are remembered however old they seem: the clocks of two leaders may differ by
+/// hours, and then a request of a moment ago looks old.
+pub const REQUESTS_KEPT_MIN: usize = 1_000;
+
+/// Requests with an idempotency key that are remembered at most.
+pub const REQUESTS_KEPT_MAX: usize = 10_000;
+
+/// Runs of the past that are kept, if they are small: teams that share a cluster do dozens in a day.
+pub const RUNS_KEPT_MAX: usize = 500;
+
+/// Changes of the leader that are remembered.
+pub const ELECTIONS_KEPT_MAX: usize = 100;
+
+/// Size of the runs of the past that are kept, as they are written in a snapshot; the oldest go first, and the newest stays
+/// even if it alone is larger. Every master has all of them in memory.
+pub const HISTORY_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// Workers that are known, present or not. When one more registers, one that is gone is forgotten.
+pub const WORKERS_MAX: usize = 10_000;
+
+/// Participants of one run, those counted again that came back.
+pub const PARTICIPANTS_MAX: usize = 20_000;
+
+/// Workers lost in one run that are kept by name, and changes of leader; further ones are not kept.
+pub const INCIDENTS_KEPT_MAX: usize = 500;
+
+/// How long nobody may run in mid-run, after a loss of the leader or of workers, before the run is degraded.
+pub const IDLE_DEGRADED: Duration = Duration::from_secs(3);
+
+/// How long a target that has answered may be silent at the end of a run, while requests are under way, before the run is
+/// degraded.
+pub const SILENCE_DEGRADED: Duration = Duration::from_secs(5);
+
+/// Requests that must be missing in such a silence, going by the rate before it: a few users may all pause.
+pub const SILENCE_REQUESTS_MIN: f64 = 10.0;
+
+/// Seconds without a break of CPU use above 80 % from which a run is degraded.
+pub const BUSY_DEGRADED_S: u32 = 10;
+
+/// Seconds without a break of CPU use above 95 % from which a run is invalid.
+pub const SATURATED_INVALID_S: u32 = 30;
+
+/// Generator errors per thousand requests above which a run is invalid; any makes it degraded.
+pub const GENERATOR_ERRORS_INVALID_PERMILLE: u64 = 10;
