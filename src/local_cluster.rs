@@ -11,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use akrida_api::MasterUrl;
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_scenario::Format;
 use anyhow::{Context, bail};
@@ -150,7 +150,7 @@ impl LocalCluster {
     }
 
     async fn await_workers(&self) -> anyhow::Result<()> {
-        let patience = Patience::default();
+        let patience = RetryPolicy::default();
         let client = ClusterClient::new(self.masters(), patience);
         let since = Instant::now();
         while since.elapsed() < START_WAIT {

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use akrida_os::not_now::NotNow;
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_os::transient_error::TransientError;
 use akrida_run::runnable::Origin;
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation};
@@ -37,7 +37,7 @@ pub(crate) fn refused(error: &CliError) -> ExitCode {
 fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {
     let exit = exit.unwrap_or_else(|error| {
         print_to_stderr(&format!("akrida: {error:#}\n"));
-        if error.is::<NotNow>() { Exit::Failed { code: 1 } } else { Exit::Usage }
+        if error.is::<TransientError>() { Exit::Failed { code: 1 } } else { Exit::Usage }
     });
     exit.into()
 }

@@ -20,7 +20,7 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
-use akrida_transport::{Downlink, Heard, LinkEvent, LinkId, Says};
+use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 
 /// How long deltas waited, of all workers.
 type Waits = Rc<RefCell<Histogram>>;
@@ -32,7 +32,7 @@ struct Stub {
     core: WorkerCore,
     origin: Instant,
     /// Up links, and since which term their masters lead.
-    links: BTreeMap<LinkId, (Recipient<Says>, Option<u64>)>,
+    links: BTreeMap<LinkId, (Recipient<SendToMaster>, Option<u64>)>,
     leader: Option<(u64, LinkId)>,
     timer: Option<SpawnHandle>,
     run: Option<RunId>,
@@ -45,10 +45,10 @@ impl Actor for Stub {
     type Context = Context<Self>;
 }
 
-impl Handler<Heard> for Stub {
+impl Handler<LinkMessage> for Stub {
     type Result = ();
 
-    fn handle(&mut self, Heard { link, event }: Heard, context: &mut Self::Context) {
+    fn handle(&mut self, LinkMessage { link, event }: LinkMessage, context: &mut Self::Context) {
         match event {
             LinkEvent::Up { uplink, .. } => _ = self.links.insert(link, (uplink, None)),
             LinkEvent::Down | LinkEvent::GivenUp { .. } => _ = self.links.remove(&link),
@@ -135,7 +135,7 @@ impl Stub {
         }
         if let Some((uplink, _)) = self.leader.and_then(|(_, link)| self.links.get(&link)) {
             // What a full link does not take is said again.
-            let _ = uplink.try_send(Says(message));
+            let _ = uplink.try_send(SendToMaster(message));
         }
     }
 }

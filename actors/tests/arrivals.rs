@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use akrida_actors::clock::PlanClock;
-use akrida_actors::engine::fleet::Fleet;
+use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_actors::user::actor::Stop;
 use akrida_actors::user::context::{ArbiterContext, StopMode};
@@ -111,10 +111,10 @@ async fn an_arrival_that_a_user_gets_as_it_is_told_to_stop_is_left_to_others() {
     let scenario = scenario_with_data(&VISIT.replace("HOST", "http://localhost:1"), functions::register, "");
     let context = ArbiterContext::new(scenario, HttpOptions::default(), PlanClock::anchored_at(Instant::now()), 1);
     let users = Users::in_context(context.open());
-    let (desk, user) = (users.context.desk.as_ref().unwrap(), users.start());
-    until(|| desk.offer(0, Arrival { index: 0, due_us: 0 })).await;
+    let (dispatcher, user) = (users.context.dispatcher.as_ref().unwrap(), users.start());
+    until(|| dispatcher.offer(0, Arrival { index: 0, due_us: 0 })).await;
     user.do_send(Stop(StopMode::Now));
-    assert_eq!((users.end().await.arrivals.started, desk.has_waiting()), (0, true));
+    assert_eq!((users.end().await.arrivals.started, dispatcher.has_waiting()), (0, true));
 }
 
 const SLOW_AND_FAST: &str = "\
@@ -143,7 +143,7 @@ fn times_read(server: &Served, line: &str) -> usize {
     server.lines().iter().filter(|read| *read == line).count()
 }
 
-async fn stops_with_all_arrivals_counted(users: &impl AsRef<dyn Fleet>) {
+async fn stops_with_all_arrivals_counted(users: &impl AsRef<dyn UserPool>) {
     users.as_ref().stop_all(StopMode::Now).await;
     let Arrivals { due, started, dropped, .. } = users.as_ref().drain().await.measurements.arrivals;
     assert_eq!(due, started + dropped, "{started} started, {dropped} dropped");

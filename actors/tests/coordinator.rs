@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler, Recipient};
-use akrida_actors::coordinator::log::{Committed, LogEvent, ReplicatedLog, Told};
-use akrida_actors::coordinator::messages::{Give, Look, ProveLeadership};
-use akrida_actors::coordinator::{CoordinatorActor, LocalLog, OpenLog, OrderError, Outcome, Published};
-use akrida_cluster::coordinator::{Order, Settings};
+use akrida_actors::coordinator::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
+use akrida_actors::coordinator::messages::{Inspect, ProveLeadership, Submit};
+use akrida_actors::coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Outcome, Published};
+use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 #[derive(Default)]
 struct Group {
     entries: Vec<Bytes>,
-    masters: Vec<Recipient<Told>>,
+    masters: Vec<Recipient<LogMessage>>,
     leader: Option<usize>,
     term: u64,
     /// Proposals are neither committed nor dropped.
@@ -50,7 +50,7 @@ impl Group {
         self.entries.push(record.clone());
         let index = LogIndex(self.entries.len() as u64);
         for master in &self.masters {
-            master.do_send(Told(LogEvent::Committed(vec![Committed { index, record: record.clone() }])));
+            master.do_send(LogMessage(LogEvent::Committed(vec![Committed { index, record: record.clone() }])));
         }
     }
 
@@ -60,11 +60,11 @@ impl Group {
         for (at, master) in self.masters.iter().enumerate().filter(|(at, _)| *at != leader) {
             let (term, leader) = (self.term, Some(RaftId(leader as u64 + 1)));
             if Some(at) == old || old.is_none() {
-                master.do_send(Told(LogEvent::Follows { term, leader }));
+                master.do_send(LogMessage(LogEvent::Follows { term, leader }));
             }
         }
         self.commit(Bytes::new());
-        self.masters[leader].do_send(Told(LogEvent::Leads { term: self.term }));
+        self.masters[leader].do_send(LogMessage(LogEvent::Leads { term: self.term }));
     }
 }
 
@@ -72,7 +72,7 @@ impl ReplicatedLog for TestLog {
     fn propose(&mut self, proposal: ProposalId, record: Bytes) {
         let mut group = self.group.lock().unwrap();
         if group.leader != Some(self.own) {
-            group.masters[self.own].do_send(Told(LogEvent::Dropped(proposal)));
+            group.masters[self.own].do_send(LogMessage(LogEvent::Dropped(proposal)));
         } else if !group.holds {
             group.commit(record);
         }
@@ -84,7 +84,7 @@ impl ReplicatedLog for TestLog {
             return;
         }
         let index = LogIndex(group.entries.len() as u64);
-        group.masters[self.own].do_send(Told(LogEvent::Readable { read, index }));
+        group.masters[self.own].do_send(LogMessage(LogEvent::Readable { read, index }));
     }
 
     fn applied(&mut self, _: LogIndex) {}
@@ -133,9 +133,9 @@ impl Masters {
         self.group.lock().unwrap().holds = holds;
     }
 
-    async fn give(&self, master: usize, order: Order, key: Option<&str>) -> Outcome {
+    async fn give(&self, master: usize, order: OperatorCommand, key: Option<&str>) -> Outcome {
         let request = key.map(|key| RequestKey { key: key.into(), fingerprint: 1, author: None });
-        in_time(self.masters[master].send(Give { order, request })).await.unwrap()
+        in_time(self.masters[master].send(Submit { order, request })).await.unwrap()
     }
 
     async fn digests(&self) -> Vec<Vec<u8>> {
@@ -163,7 +163,7 @@ async fn in_time<T>(future: impl Future<Output = T>) -> T {
 }
 
 async fn digest(master: &Addr<CoordinatorActor>) -> Vec<u8> {
-    master.send(Look(Box::new(|sight| sight.state.to_bytes()))).await.unwrap()
+    master.send(Inspect(Box::new(|sight| sight.state.to_bytes()))).await.unwrap()
 }
 
 /// A worker that notes what it hears.
@@ -194,17 +194,17 @@ fn delta(seq: u64) -> Delta {
     Delta { run: RunId(7), worker, incarnation, seq: Seq(seq), interval, last: false, exchanges_so_far: 0 }
 }
 
-fn start(run: u64) -> Order {
+fn start(run: u64) -> OperatorCommand {
     let plan = Plan::new(1, SpawnRate::per_second(1.0).unwrap(), None);
     let spec = RunSpec::of_one_class("test", "A", plan);
-    Order::Start(RunId(run), Box::new(spec))
+    OperatorCommand::Start(RunId(run), Box::new(spec))
 }
 
 #[actix_rt::test]
 async fn what_the_leader_is_told_all_masters_apply_and_followers_refuse() {
     let masters = Masters::start().await;
     masters.register_worker(0).await;
-    assert_eq!(masters.give(1, start(7), None).await, Err(OrderError::NotLeading));
+    assert_eq!(masters.give(1, start(7), None).await, Err(CommandError::NotLeading));
     assert_eq!(masters.give(0, start(7), None).await, Ok(Reply::Run(RunId(7))));
     let digests = masters.digests().await;
     assert!(digests.iter().all(|digest| *digest == digests[0]));
@@ -217,11 +217,11 @@ async fn an_order_whose_leader_is_deposed_is_unknown_and_its_repeat_is_carried_o
     masters.hold(true);
     let held = masters.give(0, start(7), Some("key"));
     let deposed = async {
-        assert_eq!(masters.masters[0].send(Look(Box::new(|sight| sight.pending))).await.unwrap(), 1);
+        assert_eq!(masters.masters[0].send(Inspect(Box::new(|sight| sight.pending))).await.unwrap(), 1);
         masters.elect(1);
     };
     let (outcome, ()) = tokio::join!(held, deposed);
-    assert_eq!(outcome, Err(OrderError::Unknown));
+    assert_eq!(outcome, Err(CommandError::Unknown));
     masters.hold(false);
     masters.register_worker(1).await;
     let first = masters.give(1, start(8), Some("key")).await;
@@ -266,8 +266,8 @@ async fn say(master: &Addr<CoordinatorActor>, message: FromWorker) {
 #[actix_rt::test]
 async fn whoever_is_answered_finds_in_the_views_what_was_done() {
     let (master, published) = alone().await;
-    for (order, status) in [(start(7), Status::Spawning), (Order::Stop, Status::Stopped)] {
-        assert!(in_time(master.send(Give { order, request: None })).await.unwrap().is_ok());
+    for (order, status) in [(start(7), Status::Spawning), (OperatorCommand::Stop, Status::Stopped)] {
+        assert!(in_time(master.send(Submit { order, request: None })).await.unwrap().is_ok());
         in_time(published.catch_up()).await.unwrap();
         assert_eq!(published.views.borrow().as_ref().map(|view| view.status), Some(status));
     }
@@ -276,13 +276,15 @@ async fn whoever_is_answered_finds_in_the_views_what_was_done() {
 #[actix_rt::test]
 async fn nobody_waits_for_a_view_of_rows_that_were_leased() {
     let (master, published) = alone().await;
-    let Order::Start(run, mut spec) = start(7) else { unreachable!("it starts a run") };
+    let OperatorCommand::Start(run, mut spec) = start(7) else { unreachable!("it starts a run") };
     let feeder = UniqueFeeder { rows: 1_000, recycles: false, ends_with_last_row: false };
     spec.distribution.unique_rows = vec![Some(feeder)];
-    assert!(in_time(master.send(Give { order: Order::Start(run, spec), request: None })).await.unwrap().is_ok());
+    assert!(
+        in_time(master.send(Submit { order: OperatorCommand::Start(run, spec), request: None })).await.unwrap().is_ok()
+    );
     say(&master, FromWorker::Ready { run }).await;
     in_time(published.catch_up()).await.unwrap();
-    let applied = async || master.send(Look(Box::new(|sight| sight.state.applied().0))).await.unwrap();
+    let applied = async || master.send(Inspect(Box::new(|sight| sight.state.applied().0))).await.unwrap();
     let before = applied().await;
     for request in 1..=5 {
         say(&master, FromWorker::LeaseRows { run, feeder: 0, request, used: Vec::new(), want: 10 }).await;
@@ -295,7 +297,7 @@ async fn nobody_waits_for_a_view_of_rows_that_were_leased() {
 async fn only_a_leader_proves_that_it_leads() {
     let masters = Masters::start().await;
     assert_eq!(in_time(masters.masters[0].send(ProveLeadership)).await.unwrap(), Ok(()));
-    assert_eq!(in_time(masters.masters[1].send(ProveLeadership)).await.unwrap(), Err(OrderError::NotLeading));
+    assert_eq!(in_time(masters.masters[1].send(ProveLeadership)).await.unwrap(), Err(CommandError::NotLeading));
 }
 
 #[actix_rt::test]
@@ -368,11 +370,11 @@ async fn a_master_restored_from_a_snapshot_is_equal_to_the_others() {
     let masters = Masters::start().await;
     masters.register_worker(0).await;
     assert!(masters.give(0, start(7), None).await.is_ok());
-    masters.masters[0].send(Told(LogEvent::SnapshotWanted)).await.unwrap();
+    masters.masters[0].send(LogMessage(LogEvent::SnapshotWanted)).await.unwrap();
     let (index, state) = masters.group.lock().unwrap().snapshots.pop().unwrap();
     let newcomer = Masters::start_one(3, &masters.group, &Settings::default());
-    newcomer.send(Told(LogEvent::Restored { index, state })).await.unwrap();
+    newcomer.send(LogMessage(LogEvent::Restored { index, state })).await.unwrap();
     assert_eq!(digest(&newcomer).await, digest(&masters.masters[0]).await);
-    assert!(masters.give(0, Order::Stop, None).await.is_ok());
+    assert!(masters.give(0, OperatorCommand::Stop, None).await.is_ok());
     assert_eq!(digest(&newcomer).await, digest(&masters.masters[0]).await);
 }

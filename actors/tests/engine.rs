@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::clock::PlanClock;
-use akrida_actors::engine::fleet::Fleet;
+use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::exhausted::RunExhausted;
@@ -62,7 +62,7 @@ impl Handler<AskRows> for Told {
 
 pub(super) struct Prepared {
     _engine: Engine,
-    pub(super) users: Box<dyn Fleet>,
+    pub(super) users: Box<dyn UserPool>,
     exhausted: Rc<Cell<u64>>,
     pub(super) asked: Rc<RefCell<Vec<AskRows>>>,
     pub(super) permit: Arc<SendPermit>,
@@ -73,7 +73,7 @@ pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> Engin
         scenario,
         natives: Arc::default(),
         http: HttpOptions::default(),
-        guests: None,
+        external_runner: None,
         arbiters,
         seed: 1,
         compile: None,
@@ -107,7 +107,7 @@ fn first_user() -> Vec<UserSpec> {
     vec![UserSpec { index: UserIndex(0), class: 0, intended_start_us: 0 }]
 }
 
-async fn live(users: &impl AsRef<dyn Fleet>) -> u64 {
+async fn live(users: &impl AsRef<dyn UserPool>) -> u64 {
     users.as_ref().drain().await.users.iter().sum()
 }
 
@@ -363,7 +363,7 @@ fn compiling() -> EngineOptions {
             return Err("the scenario is empty".to_owned());
         }
         let scenario = scenario_with_data(&bundle.text, functions::register, &rows(9));
-        Ok(Compiled { scenario, http: HttpOptions::default(), guests: None })
+        Ok(Compiled { scenario, http: HttpOptions::default(), external_runner: None })
     };
     EngineOptions { compile: Some(Compile(Arc::new(compile))), row_origin: RowOrigin::Leader, ..options(None, 2) }
 }

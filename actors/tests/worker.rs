@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::clock::PlanClock;
-use akrida_actors::engine::fleet::{Fleet, Guests, Taken};
+use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineOptions, RowOrigin, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::functions;
@@ -24,7 +24,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
 use akrida_scenario::model::Scenario;
-use akrida_transport::{Downlink, Heard, LinkEvent, LinkId, Says};
+use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 use futures_util::future::LocalBoxFuture;
 
 use crate::support::{Reply, Served, in_time, response, scenario_with_data, until};
@@ -46,10 +46,10 @@ impl Actor for Master {
     type Context = Context<Self>;
 }
 
-impl Handler<Says> for Master {
+impl Handler<SendToMaster> for Master {
     type Result = ();
 
-    fn handle(&mut self, Says(message): Says, _: &mut Self::Context) {
+    fn handle(&mut self, SendToMaster(message): SendToMaster, _: &mut Self::Context) {
         if let (FromWorker::Heartbeat { sent_us, .. }, true) = (&message, self.answers.get()) {
             self.worker.do_send(
                 self.heard(LinkEvent::Says(Downlink::Message(ToWorker::HeartbeatHeard {
@@ -81,8 +81,8 @@ impl Master {
         master
     }
 
-    fn heard(&self, event: LinkEvent) -> Heard {
-        Heard { link: self.link, event }
+    fn heard(&self, event: LinkEvent) -> LinkMessage {
+        LinkMessage { link: self.link, event }
     }
 
     async fn tell(&self, event: LinkEvent) {
@@ -142,7 +142,7 @@ fn options(host: &str) -> EngineOptions {
         scenario: Some(scenario),
         natives: Arc::default(),
         http: HttpOptions::default(),
-        guests: None,
+        external_runner: None,
         arbiters: 2,
         seed: 1,
         compile: None,
@@ -168,19 +168,19 @@ impl Elsewhere {
     }
 }
 
-impl Guests for Elsewhere {
+impl ExternalRunner for Elsewhere {
     fn prepare(
         &self,
         _: &Scenario,
         _: &Assignment,
         _: &RunLinks,
-    ) -> LocalBoxFuture<'static, Result<Box<dyn Fleet>, Arc<str>>> {
-        let users: Box<dyn Fleet> = Box::new(self.clone());
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
+        let users: Box<dyn UserPool> = Box::new(self.clone());
         Box::pin(ready(Ok(users)))
     }
 }
 
-impl Fleet for Elsewhere {
+impl UserPool for Elsewhere {
     fn launch(&mut self, _: PlanClock, _: SlotSet, _: u64) -> Taken {
         Box::pin(ready(()))
     }
@@ -236,13 +236,13 @@ impl Stuck {
     }
 }
 
-impl Guests for Stuck {
+impl ExternalRunner for Stuck {
     fn prepare(
         &self,
         _: &Scenario,
         assignment: &Assignment,
         _: &RunLinks,
-    ) -> LocalBoxFuture<'static, Result<Box<dyn Fleet>, Arc<str>>> {
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (course, run) = (Arc::clone(&self.0), assignment.run);
         Box::pin(async move {
             course.lock().unwrap().push((run, "begins"));
@@ -250,7 +250,7 @@ impl Guests for Stuck {
             if run == RUN {
                 pending::<()>().await;
             }
-            Ok(Box::new(Elsewhere::default()) as Box<dyn Fleet>)
+            Ok(Box::new(Elsewhere::default()) as Box<dyn UserPool>)
         })
     }
 }
@@ -370,13 +370,14 @@ async fn one_run_follows_another() {
 
 #[actix_rt::test]
 async fn a_run_waits_for_the_users_of_one_that_was_given_up_although_another_came_between() {
-    let guests = Elsewhere::default();
-    let options = EngineOptions { guests: Some(Arc::new(guests.clone())), ..options("http://127.0.0.1:9") };
+    let external_runner = Elsewhere::default();
+    let options =
+        EngineOptions { external_runner: Some(Arc::new(external_runner.clone())), ..options("http://127.0.0.1:9") };
     let worker = WorkerActor::new(WorkerId("w".into()), Incarnation(1), options);
     let master = Master::leading(0, &worker.with_masters(1).start(), None).await;
     master.runs(1).await;
-    until(|| guests.started() > 0).await;
-    guests.stay.store(true, Ordering::Relaxed);
+    until(|| external_runner.started() > 0).await;
+    external_runner.stay.store(true, Ordering::Relaxed);
     master.said.borrow_mut().clear();
     for run in [RunId(2), RunId(3)] {
         master.say(ToWorker::Begin(Box::new(Assignment { run, ..assignment(1) }))).await;
@@ -385,40 +386,42 @@ async fn a_run_waits_for_the_users_of_one_that_was_given_up_although_another_cam
     until(|| beats() >= 10).await;
     let is_ready = |said: &FromWorker| *said == FromWorker::Ready { run: RunId(3) };
     assert!(!master.said.borrow().iter().any(is_ready), "the users of the first are still there");
-    guests.stay.store(false, Ordering::Relaxed);
+    external_runner.stay.store(false, Ordering::Relaxed);
     master.hears(is_ready).await;
 }
 
 #[actix_rt::test]
 async fn a_run_that_is_given_up_before_it_is_ready_is_over_when_the_next_one_is_prepared() {
-    let guests = Stuck::default();
-    let options = EngineOptions { guests: Some(Arc::new(guests.clone())), ..options("http://127.0.0.1:9") };
+    let external_runner = Stuck::default();
+    let options =
+        EngineOptions { external_runner: Some(Arc::new(external_runner.clone())), ..options("http://127.0.0.1:9") };
     let worker = WorkerActor::new(WorkerId("w".into()), Incarnation(1), options);
     let master = Master::leading(0, &worker.with_masters(1).start(), None).await;
     master.say(ToWorker::Begin(Box::new(assignment(1)))).await;
-    until(|| !guests.course().is_empty()).await;
+    until(|| !external_runner.course().is_empty()).await;
     let next = RunId(2);
     master.say(ToWorker::Begin(Box::new(Assignment { run: next, ..assignment(1) }))).await;
     master.hears(|said| *said == FromWorker::Ready { run: next }).await;
-    assert_eq!(guests.course(), [(RUN, "begins"), (RUN, "is over"), (next, "begins"), (next, "is over")]);
+    assert_eq!(external_runner.course(), [(RUN, "begins"), (RUN, "is over"), (next, "begins"), (next, "is over")]);
 }
 
 #[actix_rt::test]
 async fn no_more_users_start_while_those_in_other_processes_use_up_the_memory() {
     const LIMIT_BYTES: u64 = 1 << 40;
-    let guests = Elsewhere::default();
-    let options = EngineOptions { guests: Some(Arc::new(guests.clone())), ..options("http://127.0.0.1:9") };
+    let external_runner = Elsewhere::default();
+    let options =
+        EngineOptions { external_runner: Some(Arc::new(external_runner.clone())), ..options("http://127.0.0.1:9") };
     let worker = WorkerActor::new(WorkerId("w".into()), Incarnation(1), options).with_memory_limit(Some(LIMIT_BYTES));
     let master = Master::leading(0, &worker.with_masters(1).start(), None).await;
     // More than can start before the test is over.
     master.runs(1_000_000).await;
-    until(|| guests.started() > 0).await;
-    guests.memory_bytes.store(LIMIT_BYTES, Ordering::Relaxed);
+    until(|| external_runner.started() > 0).await;
+    external_runner.memory_bytes.store(LIMIT_BYTES, Ordering::Relaxed);
     let is_short = |delta: &Delta| delta.interval.measurements.generator_errors.contains_key(NO_MEMORY_FOR_USERS);
     master.hears(|said| matches!(said, FromWorker::Delta(delta) if is_short(delta))).await;
-    let (started, deltas) = (guests.started(), master.deltas().len());
+    let (started, deltas) = (external_runner.started(), master.deltas().len());
     until(|| master.deltas().len() > deltas).await;
-    assert_eq!(guests.started(), started, "those that run go on, and no more start");
-    guests.memory_bytes.store(0, Ordering::Relaxed);
-    until(|| guests.started() > started).await;
+    assert_eq!(external_runner.started(), started, "those that run go on, and no more start");
+    external_runner.memory_bytes.store(0, Ordering::Relaxed);
+    until(|| external_runner.started() > started).await;
 }

@@ -3,12 +3,12 @@
 use std::io;
 use std::path::Path;
 
-use akrida::config::{ConfigFile, MasterOverrides, Surroundings, WorkerOverrides, read};
+use akrida::config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides, read};
 
 /// A configuration is understood, or has problems; what is understood can be printed.
 pub fn config(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else { return };
-    let surroundings = Surroundings {
+    let surroundings = ConfigContext {
         variable: &|name| (name == "A").then(|| "1".to_owned()),
         read_file: &|_| Err(io::ErrorKind::NotFound.into()),
         host_name: "machine",

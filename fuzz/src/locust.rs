@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use akrida_locust::message::from_worker::read;
 use akrida_locust::message::to_worker::ToWorker;
-use akrida_locust::session::{Manners, Run, Send, Session};
+use akrida_locust::session::{Run, Send, Session, SessionOptions};
 use akrida_locust::zmtp::frame;
 use akrida_locust::zmtp::router::ConnectionId;
 
@@ -18,7 +18,7 @@ pub fn locust_talk(bytes: &[u8]) {
     let Some((kind, mut bytes)) = bytes.split_first() else { return };
     let absence_max = Duration::from_secs(5);
     let mut session =
-        Session::new(Manners { end_with_run: kind & 1 == 1, absence_max, began_s: 1_000.0, files: Vec::new() });
+        Session::new(SessionOptions { end_with_run: kind & 1 == 1, absence_max, began_s: 1_000.0, files: Vec::new() });
     let (mut now, mut orders) = (Duration::ZERO, Orders::default());
     for number in 0..2 {
         session.join(&format!("host_{number}"), ConnectionId::of(number), now);

@@ -6,7 +6,7 @@ use akrida_cluster::limits;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::{Decoder, Frame, FrameError};
 use akrida_cluster::wire::handshake::{Grant, Hello};
-use akrida_cluster::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
+use akrida_cluster::wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use akrida_scenario::{Format, Source, load};
 use akrida_state::ClusterState;
 use akrida_state::record::Record;
@@ -49,7 +49,7 @@ pub fn messages(bytes: &[u8]) {
         2 => said_again::<Hello>(body),
         3 => said_again::<Grant>(body),
         4 => said_again::<Leadership>(body),
-        _ => said_again::<Vec<MasterPlace>>(body),
+        _ => said_again::<Vec<MasterEndpoint>>(body),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use akrida_cluster::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
+use akrida_cluster::coordinator::{Coordinator, Input, Now, OperatorCommand, Output, Settings};
 use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::unpack;
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
@@ -60,7 +60,7 @@ impl Leader {
         leader.hear(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 });
         leader.commit_all();
         let plan = Plan::new(10, SpawnRate::ONE_PER_SECOND, None);
-        let order = Order::Start(RUN, Box::new(RunSpec::of_one_class("f", "A", plan)));
+        let order = OperatorCommand::Start(RUN, Box::new(RunSpec::of_one_class("f", "A", plan)));
         let start = leader.core.order(order, leader.now, &leader.state).expect("it starts");
         leader.proposals.push_back(start);
         leader.commit_all();

@@ -9,7 +9,7 @@ use akrida_model::line_break::without_line_break;
 use akrida_state::command::LossPolicy;
 use akrida_tls::master_client;
 
-use super::{Environment, span};
+use super::{Environment, duration};
 
 /// The variable that names the masters of a cluster.
 pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
@@ -122,7 +122,7 @@ pub(crate) struct ClusterRunArgs {
     #[arg(long, value_name = "POLICY")]
     pub(crate) on_worker_loss: Option<OnWorkerLoss>,
     /// Wait for the end of another run, but no longer than this [default: give up at once]
-    #[arg(long, value_name = "SPAN", value_parser = span::parse)]
+    #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
     pub(crate) wait_for_turn: Option<Duration>,
     /// Start nothing, but have the masters keep the scenario for runs from their web pages and /swarm
     #[arg(long)]

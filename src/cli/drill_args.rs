@@ -7,7 +7,7 @@ use akrida_api::{Drill, MasterUrl};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::cluster_args::share;
-use super::{Environment, span};
+use super::{Environment, duration};
 
 /// What `akrida drill` takes beside the masters.
 #[derive(clap::Args, Clone, Debug, PartialEq)]
@@ -25,7 +25,7 @@ pub(crate) struct DrillArgs {
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
     /// Longest time without a leader that is good enough
-    #[arg(long, value_name = "SPAN", default_value = "2s", value_parser = span::parse_positive)]
+    #[arg(long, value_name = "SPAN", default_value = "2s", value_parser = duration::parse_positive)]
     leader_within: Duration,
     /// Least load during the drill that is good enough, of that before it
     #[arg(long, value_name = "SHARE", default_value = "98%", value_parser = share)]

@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use akrida_config::Surroundings;
+use akrida_config::ConfigContext;
 use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use nix::unistd::{AccessFlags, access};
@@ -56,10 +56,10 @@ impl Environment {
     }
 
     /// What configurations depend on, for `use_it`.
-    pub fn with_surroundings<T>(&self, use_it: impl FnOnce(&Surroundings<'_>) -> T) -> T {
+    pub fn with_surroundings<T>(&self, use_it: impl FnOnce(&ConfigContext<'_>) -> T) -> T {
         let variable = |name: &str| self.variable(name).and_then(OsStr::to_str).map(str::to_owned);
         let read_file = |path: &Path| read_up_to(&self.current_dir.join(path), CONFIG_BYTES_MAX);
-        use_it(&Surroundings {
+        use_it(&ConfigContext {
             variable: &variable,
             read_file: &read_file,
             host_name: &self.host_name,

@@ -9,7 +9,7 @@ use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
 use url::Url;
 
-use super::span;
+use super::duration;
 
 /// The most arbiters that `--processes` accepts.
 pub(crate) const PROCESSES_MAX: usize = 1_024;
@@ -111,7 +111,7 @@ pub(crate) fn autoquit(text: &str) -> Result<Autoquit, String> {
     if text == "-1" {
         return Ok(Autoquit::Never);
     }
-    span::parse(text).map(Autoquit::After).map_err(|message| format!("{message}, or -1 to stay"))
+    duration::parse(text).map(Autoquit::After).map_err(|message| format!("{message}, or -1 to stay"))
 }
 
 /// A base URL of any protocol, kept as it was written.

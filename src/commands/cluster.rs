@@ -1,7 +1,7 @@
 //! `akrida cluster`: shows a cluster, changes its masters, and lets workers in again.
 
 use akrida_api::{AddMember, MasterUrl};
-use akrida_client::{ClusterClient, Patience, limits, status_text};
+use akrida_client::{ClusterClient, RetryPolicy, limits, status_text};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
 use akrida_state::ClusterState;
@@ -17,8 +17,10 @@ pub(super) const WITHOUT_FILES: &str =
 /// Does what was asked of a cluster.
 pub(super) fn carry_out(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
     let patience = match command {
-        ClusterCommand::Status { .. } => Patience { total: limits::CLIENT_STATUS_PATIENCE, ..Patience::default() },
-        _ => Patience::default(),
+        ClusterCommand::Status { .. } => {
+            RetryPolicy { total: limits::CLIENT_STATUS_PATIENCE, ..RetryPolicy::default() }
+        }
+        _ => RetryPolicy::default(),
     };
     ask(masters, patience, async |client| done(client, command).await)
 }

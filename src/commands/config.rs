@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use akrida_config::{ConfigFile, MasterOverrides, Surroundings, WorkerOverrides};
+use akrida_config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
 
@@ -44,7 +44,7 @@ fn settings(file: &Path, node: Option<&str>, environment: &Environment) -> Resul
         .map_err(|message| vec![format!("{}: {message}", file.display())])
 }
 
-fn resolved(written: ConfigFile, node: Option<&str>, surroundings: &Surroundings<'_>) -> Result<Settings, String> {
+fn resolved(written: ConfigFile, node: Option<&str>, surroundings: &ConfigContext<'_>) -> Result<Settings, String> {
     match written {
         ConfigFile::Master(written) => {
             let node = node.map(str::to_owned).or_else(|| written.names().first().cloned());

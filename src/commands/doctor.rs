@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use akrida_api::MasterUrl;
 use akrida_api::masters::Trust;
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
 use akrida_os::preflight;
@@ -14,7 +14,7 @@ use akrida_run::exit::Exit;
 use akrida_tls::master_client;
 
 use crate::cli::{CliError, DoctorArgs, Environment, roles};
-use crate::doctor::cluster::{self, Heard};
+use crate::doctor::cluster::{self, MasterReport};
 use crate::doctor::{Finding, certificate, disk, host, listing, network};
 
 /// Users that a worker without a limit of its own is checked for.
@@ -39,8 +39,8 @@ pub(super) fn examine(arguments: &DoctorArgs) -> anyhow::Result<Exit> {
     };
     let masters = masters(arguments, node.as_ref());
     let heard =
-        actix_rt::System::new().block_on(async { ClusterClient::new(masters, Patience::default()).each().await });
-    let heard: Vec<Heard> = heard.into_iter().map(|(address, said)| Heard { address, said }).collect();
+        actix_rt::System::new().block_on(async { ClusterClient::new(masters, RetryPolicy::default()).each().await });
+    let heard: Vec<MasterReport> = heard.into_iter().map(|(address, said)| MasterReport { address, said }).collect();
     let mut findings = match &node {
         Some(Node::Master(config)) => of_master(config, &heard),
         Some(Node::Worker(config)) => of_worker(config, &heard),
@@ -108,7 +108,7 @@ fn of_host(users: u64) -> Vec<Finding> {
     vec![host::open_files(users, files), host::local_ports(users, preflight::local_ports())]
 }
 
-fn of_master(config: &MasterConfig, heard: &[Heard]) -> Vec<Finding> {
+fn of_master(config: &MasterConfig, heard: &[MasterReport]) -> Vec<Finding> {
     let files = preflight::raise_descriptor_limit().unwrap_or(0);
     let mut findings = vec![host::open_files(config.resources.max_connections.into(), files)];
     let runs = heard.iter().any(|one| one.said.as_ref().is_ok_and(|(status, _)| status.name == config.node.name));
@@ -132,7 +132,7 @@ fn observed(monitoring: &MonitoringConfig, runs: bool) -> Vec<Finding> {
     ports.map(|(what, port)| network::free_port(what, "0.0.0.0", port, runs)).collect()
 }
 
-fn of_worker(config: &WorkerConfig, heard: &[Heard]) -> Vec<Finding> {
+fn of_worker(config: &WorkerConfig, heard: &[MasterReport]) -> Vec<Finding> {
     let mut findings = of_host(config.max_users.unwrap_or(USERS));
     let mut workers = heard.iter().filter_map(|one| one.said.as_ref().ok()).flat_map(|(status, _)| &status.workers);
     let runs = workers.any(|worker| worker.name == config.node_id && worker.is_present());

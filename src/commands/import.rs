@@ -6,8 +6,8 @@ use std::process::{Command, Stdio};
 
 use akrida_actors::user::functions;
 use akrida_import::limits::IMPORT_BYTES_MAX;
-use akrida_import::{Imported, Tool, Wishes, decoded, import, locust};
-use akrida_locust::python::interpreter::Places;
+use akrida_import::{ImportOptions, Imported, Tool, decoded, import, locust};
+use akrida_locust::python::interpreter::SearchPaths;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
@@ -28,7 +28,7 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
         Some(Tool::Locust) => (Some(Tool::Locust), parsed_by_python(arguments.python.clone(), &bytes)?),
         tool => (tool, decoded(bytes).map_err(|line| anyhow!("{name}:{line}: not UTF-8 text"))?),
     };
-    let wishes = Wishes {
+    let wishes = ImportOptions {
         secrets: arguments.with_secrets,
         static_files: arguments.with_static,
         hosts: arguments.include_host.clone(),
@@ -77,7 +77,7 @@ fn refusal(file: &Path) -> Option<String> {
 
 /// The syntax tree of a locustfile, by Python's own parser. Nothing of the file is run, and no site packages are loaded.
 fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<String> {
-    let python = Places::of_process(asked).python();
+    let python = SearchPaths::of_process(asked).python();
     let python = python.context("a locustfile is read by Python 3, and there is none here (--python names one)")?;
     let program = python.display();
     let mut command = Command::new(&python);

@@ -16,7 +16,7 @@ mod runs;
 mod target;
 
 use akrida_api::MasterUrl;
-use akrida_client::{ClientError, ClusterClient, Patience};
+use akrida_client::{ClientError, ClusterClient, RetryPolicy};
 use akrida_node::{master, worker};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
@@ -68,7 +68,7 @@ pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Resu
 /// Asks something of a cluster. A refusal is printed to standard error and decides the exit code.
 fn ask(
     masters: Vec<MasterUrl>,
-    patience: Patience,
+    patience: RetryPolicy,
     asked: impl AsyncFnOnce(&ClusterClient) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;

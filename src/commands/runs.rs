@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use akrida_api::{MasterUrl, run_id};
-use akrida_client::{ClusterClient, Patience, runs_text};
+use akrida_client::{ClusterClient, RetryPolicy, runs_text};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_all;
 use akrida_report::compare::Comparison;
@@ -22,7 +22,7 @@ use crate::cli::{ExportTo, RunsCommand};
 
 /// Does what was asked of the runs of a cluster.
 pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &RunsCommand) -> anyhow::Result<Exit> {
-    ask(masters, Patience::default(), async |client| done(client, command).await)
+    ask(masters, RetryPolicy::default(), async |client| done(client, command).await)
 }
 
 async fn done(client: &ClusterClient, command: &RunsCommand) -> anyhow::Result<Exit> {

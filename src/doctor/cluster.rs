@@ -11,7 +11,7 @@ const CLOCKS_APART_MS: i64 = 1_000;
 
 /// What a master said of itself and of the cluster.
 #[derive(Clone, Debug)]
-pub struct Heard {
+pub struct MasterReport {
     /// Its address.
     pub address: String,
     /// What it said, and how far its clock is ahead of this host's, in milliseconds; or why it said nothing of the kind.
@@ -20,7 +20,7 @@ pub struct Heard {
 
 /// What is to be said of a cluster.
 #[must_use]
-pub fn check(heard: &[Heard]) -> Vec<Finding> {
+pub fn check(heard: &[MasterReport]) -> Vec<Finding> {
     let mut findings: Vec<Finding> = heard.iter().map(answers).collect();
     let said: Vec<&(ClusterStatus, i64)> = heard.iter().filter_map(|one| one.said.as_ref().ok()).collect();
     if said.is_empty() {
@@ -35,7 +35,7 @@ pub fn check(heard: &[Heard]) -> Vec<Finding> {
 
 /// Whether a worker is to connect to a port that is the web port of a master: something answers there, but takes no workers.
 #[must_use]
-pub fn web_port_called(heard: &[Heard], host: &str, port: u16) -> Option<Finding> {
+pub fn web_port_called(heard: &[MasterReport], host: &str, port: u16) -> Option<Finding> {
     let statuses = heard.iter().filter_map(|one| one.said.as_ref().ok());
     let members: Vec<_> = statuses.flat_map(|(status, _)| &status.members).collect();
     let right = members.iter().find(|member| member.web_port == port && member.port != port)?;
@@ -46,7 +46,7 @@ pub fn web_port_called(heard: &[Heard], host: &str, port: u16) -> Option<Finding
     Some(Finding::fail("port", format!("{host}:{port} is a web port, and takes no workers"), advice))
 }
 
-fn answers(heard: &Heard) -> Finding {
+fn answers(heard: &MasterReport) -> Finding {
     match &heard.said {
         Ok((status, _)) => {
             let (name, role) = (&status.name, status.role.as_str());
@@ -67,9 +67,9 @@ fn answers(heard: &Heard) -> Finding {
 }
 
 /// Whether those that answer belong to more than one cluster.
-fn strays(heard: &[Heard]) -> Option<Finding> {
+fn strays(heard: &[MasterReport]) -> Option<Finding> {
     let mut by_cluster: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for Heard { address, said } in heard {
+    for MasterReport { address, said } in heard {
         if let Ok((status, _)) = said
             && !status.cluster_id.is_empty()
         {
@@ -171,12 +171,12 @@ mod tests {
         }
     }
 
-    fn heard(name: &str, leads: bool, up: usize, ahead_ms: i64) -> Heard {
+    fn heard(name: &str, leads: bool, up: usize, ahead_ms: i64) -> MasterReport {
         let members = (0..3).map(|at| member(&format!("m{at}"), at < up)).collect();
         let role = if leads { MasterRole::Leader } else { MasterRole::Follower };
         let (name, version) = (name.to_owned(), "1".to_owned());
         let status = ClusterStatus { name, version, role, ready: true, members, ..ClusterStatus::default() };
-        Heard { address: "a:1".to_owned(), said: Ok((status, ahead_ms)) }
+        MasterReport { address: "a:1".to_owned(), said: Ok((status, ahead_ms)) }
     }
 
     fn verdict(findings: &[Finding], check: &str) -> Verdict {
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     fn what_differs_or_is_missing_is_found() {
-        let lost = Heard { address: "b:1".to_owned(), said: Err(ApiError::new("no_answer", "refused")) };
+        let lost = MasterReport { address: "b:1".to_owned(), said: Err(ApiError::new("no_answer", "refused")) };
         let findings = check(&[heard("m0", true, 2, 0), heard("m1", false, 2, 60_000), lost.clone()]);
         assert_eq!(verdict(&findings, "quorum"), Verdict::Warn, "one more loss would stop it: {findings:?}");
         assert_eq!(verdict(&findings, "clocks"), Verdict::Warn);
@@ -210,11 +210,11 @@ mod tests {
 
     #[test]
     fn a_master_of_another_cluster_is_found_and_does_not_speak_for_this_one() {
-        let of = |cluster: &str, term: u64, heard: Heard| {
+        let of = |cluster: &str, term: u64, heard: MasterReport| {
             let said = heard
                 .said
                 .map(|(status, ahead_ms)| (ClusterStatus { cluster_id: cluster.to_owned(), term, ..status }, ahead_ms));
-            Heard { said, ..heard }
+            MasterReport { said, ..heard }
         };
         let ours = [of("1", 3, heard("m0", true, 3, 0)), of("1", 3, heard("m1", false, 3, 0))];
         assert!(check(&ours).iter().all(|finding| finding.verdict == Verdict::Ok));
@@ -235,14 +235,16 @@ mod tests {
 
     #[test]
     fn whoever_has_to_sign_in_is_told_how() {
-        let findings = check(&[Heard { address: "b:1".to_owned(), said: Err(ApiError::new(NOT_LET_IN, "b:1: no")) }]);
+        let findings =
+            check(&[MasterReport { address: "b:1".to_owned(), said: Err(ApiError::new(NOT_LET_IN, "b:1: no")) }]);
         assert_eq!((findings.len(), findings[0].verdict), (1, Verdict::Fail));
         assert!(findings[0].advice.contains("AKRIDA_WEB_AUTH"), "{findings:?}");
     }
 
     #[test]
     fn a_master_that_is_not_trusted_runs_all_the_same() {
-        let findings = check(&[Heard { address: "b:1".to_owned(), said: Err(ApiError::new(INSECURE, "b:1: no")) }]);
+        let findings =
+            check(&[MasterReport { address: "b:1".to_owned(), said: Err(ApiError::new(INSECURE, "b:1: no")) }]);
         assert_eq!((findings.len(), findings[0].verdict), (1, Verdict::Fail));
         assert!(findings[0].advice.contains("--masters-ca"), "{findings:?}");
     }

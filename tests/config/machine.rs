@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use akrida::config::master::resolve::MasterError;
-use akrida::config::{ConfigFile, MasterConfig, MasterOverrides, Surroundings, WorkerConfig, WorkerOverrides, read};
+use akrida::config::{ConfigContext, ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides, read};
 
 /// A machine named `machine`.
 #[derive(Default)]
@@ -25,8 +25,8 @@ impl Machine {
         self
     }
 
-    pub(crate) fn with<T>(&self, use_it: impl FnOnce(&Surroundings<'_>) -> T) -> T {
-        use_it(&Surroundings {
+    pub(crate) fn with<T>(&self, use_it: impl FnOnce(&ConfigContext<'_>) -> T) -> T {
+        use_it(&ConfigContext {
             variable: &|name| self.variables.get(name).cloned(),
             read_file: &|path| {
                 let content = self.files.get(&path.display().to_string()).cloned();

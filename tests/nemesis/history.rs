@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use akrida::api::run_id;
-use akrida::client::{ClusterClient, Patience};
+use akrida::client::{ClusterClient, RetryPolicy};
 use akrida_state::drill::DrillNote;
 use akrida_state::limits::INCIDENTS_KEPT_MAX;
 
@@ -45,7 +45,7 @@ impl History {
         let (ends, id) = (Arc::clone(&is_over), run_id(&run).expect("an id"));
         let acting = thread::spawn(move || {
             actix_rt::System::new().block_on(async {
-                let client = ClusterClient::new(masters, Patience::default());
+                let client = ClusterClient::new(masters, RetryPolicy::default());
                 let mut acts = Vec::new();
                 // A run keeps no more of them, and a busy machine takes its time.
                 while !ends.load(Ordering::Relaxed) && acts.len() < INCIDENTS_KEPT_MAX {

@@ -8,8 +8,8 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use akrida::api::{EditRun, MasterUrl, StartRun};
-use akrida::client::{ClientError, ClusterClient, Patience, follow};
-use akrida_cluster::coordinator::Order;
+use akrida::client::{ClientError, ClusterClient, RetryPolicy, follow};
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::view::{RunView, Status};
 use futures_util::future::join;
@@ -17,9 +17,9 @@ use futures_util::future::join;
 use super::fake_master::{Master, bundle};
 use crate::support::cluster::free_ports;
 
-fn patient(seconds: u64) -> Patience {
+fn patient(seconds: u64) -> RetryPolicy {
     let pause = Duration::from_millis(20);
-    Patience { total: Duration::from_secs(seconds), pause_min: pause, pause_max: pause }
+    RetryPolicy { total: Duration::from_secs(seconds), pause_min: pause, pause_max: pause }
 }
 
 fn client(ports: &[u16], seconds: u64) -> ClusterClient {
@@ -151,8 +151,8 @@ async fn a_run_is_followed_through_the_loss_of_its_leader() {
     first.fake.follows(None);
     second.fake.follows(None);
     let rate = SpawnRate::per_second(2.0).unwrap();
-    followed.order(Order::Edit { users: 8, rate }).unwrap();
-    followed.order(Order::Stop).unwrap();
+    followed.order(OperatorCommand::Edit { users: 8, rate }).unwrap();
+    followed.order(OperatorCommand::Stop).unwrap();
     first.fake.leads();
     second.fake.follows(Some(first.port));
     views.wait_for(|view| is(view, Status::Stopping)).await.unwrap();

@@ -12,7 +12,7 @@ use akrida::web::{
     WebAddress, WebServer, WebSetup, start,
 };
 use akrida_actors::coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
@@ -104,9 +104,9 @@ impl FakeMaster {
         Ok(Reply::Done)
     }
 
-    fn ordered(&self, order: Order, key: Option<RequestKey>) -> Result<Reply, ControlError> {
+    fn ordered(&self, order: OperatorCommand, key: Option<RequestKey>) -> Result<Reply, ControlError> {
         let (wanted, order) = match order {
-            Order::To(run, order) => (Some(run), *order),
+            OperatorCommand::To(run, order) => (Some(run), *order),
             order => (None, order),
         };
         let mut behind = self.behind();
@@ -124,14 +124,20 @@ impl FakeMaster {
         }
         let run = run.ok_or(Refusal::NoSuchRun);
         let (command, reply) = match order {
-            Order::Start(run, spec) => (Command::StartRun { run, spec }, Reply::Run(run)),
-            Order::Edit { users, rate } => (Command::EditRun { run: run?, at_us: 1, users, rate }, Reply::Done),
-            Order::Reset => (Command::ResetStatistics { run: run?, at_us: 1, keep_series: false }, Reply::Done),
-            Order::Stop => (Command::StopRun { run: run?, at_us: 1, reason: StopReason::Requested }, Reply::Done),
-            Order::SetScenario(bundle) => (Command::SetScenario { bundle, replaces: true }, Reply::Done),
-            Order::Describe(run, words) => (Command::DescribeRun { run, words }, Reply::Done),
-            Order::Readmit(worker) => (Command::ReadmitWorker { worker }, Reply::Done),
-            Order::To(..) => return Err(Refusal::NoSuchRun.into()),
+            OperatorCommand::Start(run, spec) => (Command::StartRun { run, spec }, Reply::Run(run)),
+            OperatorCommand::Edit { users, rate } => {
+                (Command::EditRun { run: run?, at_us: 1, users, rate }, Reply::Done)
+            }
+            OperatorCommand::Reset => {
+                (Command::ResetStatistics { run: run?, at_us: 1, keep_series: false }, Reply::Done)
+            }
+            OperatorCommand::Stop => {
+                (Command::StopRun { run: run?, at_us: 1, reason: StopReason::Requested }, Reply::Done)
+            }
+            OperatorCommand::SetScenario(bundle) => (Command::SetScenario { bundle, replaces: true }, Reply::Done),
+            OperatorCommand::Describe(run, words) => (Command::DescribeRun { run, words }, Reply::Done),
+            OperatorCommand::Readmit(worker) => (Command::ReadmitWorker { worker }, Reply::Done),
+            OperatorCommand::To(..) => return Err(Refusal::NoSuchRun.into()),
         };
         self.apply_to(&mut behind, command)?;
         if let Reply::Run(run) = reply {
@@ -193,7 +199,7 @@ impl MasterControl for FakeMaster {
         Box::pin(async move { Ok(status) })
     }
 
-    fn order(&self, order: Order, key: Option<RequestKey>) -> Answering<'_, Reply> {
+    fn order(&self, order: OperatorCommand, key: Option<RequestKey>) -> Answering<'_, Reply> {
         Box::pin(async move { self.ordered(order, key) })
     }
 

@@ -7,9 +7,9 @@ use std::time::Instant;
 
 use actix::{Actor, AsyncContext, Context, Recipient};
 use akrida_cluster::coordinator::{Now, Settings};
-use akrida_cluster::master::{Deed, Done, Master, Outcome};
+use akrida_cluster::master::{Action, Done, Master, Outcome};
 use akrida_cluster::wire::refused::RefusedCallers;
-use akrida_cluster::wire::{Leadership, MasterPlace, ToWorker};
+use akrida_cluster::wire::{Leadership, MasterEndpoint, ToWorker};
 use akrida_model::ids::{RaftId, WorkerId};
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::cluster_version;
@@ -17,7 +17,7 @@ use akrida_state::command::Command;
 use akrida_transport::Downlink;
 use tokio::sync::oneshot;
 
-use super::log::{Committed, LogEvent, ReplicatedLog, Told};
+use super::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
 use super::published::{Published, Publisher};
 use super::sessions::Sessions;
 use super::worker_logs::WorkerLogs;
@@ -25,7 +25,7 @@ use super::{changes, counters};
 use crate::limits;
 
 /// Opens a log that tells its events to this recipient.
-pub type OpenLog = Box<dyn FnOnce(Recipient<Told>) -> Box<dyn ReplicatedLog> + Send>;
+pub type OpenLog = Box<dyn FnOnce(Recipient<LogMessage>) -> Box<dyn ReplicatedLog> + Send>;
 
 /// Where an answer goes.
 pub(super) type Asker = oneshot::Sender<Outcome>;
@@ -73,22 +73,22 @@ impl CoordinatorActor {
     pub(super) fn act(&mut self, act: impl FnOnce(&mut Master<Asker>, Now)) {
         let now = self.now();
         act(&mut self.master, now);
-        for deed in self.master.take() {
-            self.carry_out(deed);
+        for action in self.master.take() {
+            self.carry_out(action);
         }
     }
 
-    fn carry_out(&mut self, deed: Deed<Asker>) {
-        match deed {
-            Deed::Propose(proposal, record) => self.log().propose(proposal, record),
-            Deed::Read(read) => self.log().read(read),
-            Deed::Tell(worker, life, message) => {
+    fn carry_out(&mut self, action: Action<Asker>) {
+        match action {
+            Action::Propose(proposal, record) => self.log().propose(proposal, record),
+            Action::Read(read) => self.log().read(read),
+            Action::Tell(worker, life, message) => {
                 self.log_refusal(&worker, &message);
                 self.sessions.send(&worker, life, Downlink::Message(message));
             }
-            Deed::Announce => self.announce(),
+            Action::Announce => self.announce(),
             // Whoever stopped waiting has no use for the answer.
-            Deed::Answer(asker, outcome) => _ = asker.send(outcome),
+            Action::Answer(asker, outcome) => _ = asker.send(outcome),
         }
     }
 
@@ -106,8 +106,8 @@ impl CoordinatorActor {
     /// Where the masters are that belong to the group; `None` if none is known, as on one machine.
     pub(super) fn masters(&self) -> Option<Downlink> {
         let members = self.master.state().members().iter().filter(|member| member.id != RaftId(0));
-        let places: Vec<MasterPlace> = members
-            .map(|member| MasterPlace {
+        let places: Vec<MasterEndpoint> = members
+            .map(|member| MasterEndpoint {
                 name: Arc::clone(&member.name),
                 host: Arc::clone(&member.host),
                 port: member.port,

@@ -24,4 +24,4 @@ pub trait ReplicatedLog: Send {
 /// An event of the log, for its coordinator.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
-pub struct Told(pub LogEvent);
+pub struct LogMessage(pub LogEvent);

@@ -1,8 +1,8 @@
 //! The messages that other parts of the process send to a coordinator.
 
 use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
-use akrida_cluster::coordinator::{Coordinator, Now, Order};
-use akrida_cluster::master::{Master, OrderError, Outcome};
+use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
+use akrida_cluster::master::{CommandError, Master, Outcome};
 use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_model::ids::{RaftId, WorkerId};
 use akrida_state::ClusterState;
@@ -13,22 +13,22 @@ use tokio::sync::oneshot;
 
 use super::actor::{Asker, CoordinatorActor};
 use super::counters;
-use super::log::Told;
+use super::log::LogMessage;
 use super::worker_logs::WorkerLogs;
 
 /// An operator's order; answered when it is applied.
 #[derive(Debug, Message)]
-#[rtype(result = "Result<Reply, OrderError>")]
-pub struct Give {
+#[rtype(result = "Result<Reply, CommandError>")]
+pub struct Submit {
     /// What is wanted.
-    pub order: Order,
+    pub order: OperatorCommand,
     /// What makes a repeat of it harmless.
     pub request: Option<RequestKey>,
 }
 
 /// Proposes a command as it is; answered when it is applied.
 #[derive(Debug, Message)]
-#[rtype(result = "Result<Reply, OrderError>")]
+#[rtype(result = "Result<Reply, CommandError>")]
 pub struct Propose {
     /// What is to be done.
     pub command: Command,
@@ -62,15 +62,15 @@ pub enum Spared {
 
 /// Waits until this master has proved that it leads, and has applied everything that was committed before the question.
 #[derive(Debug, Message)]
-#[rtype(result = "Result<(), OrderError>")]
+#[rtype(result = "Result<(), CommandError>")]
 pub struct ProveLeadership;
 
 /// Looks at the state, and at the leader's part if this master leads.
-pub struct Look<T>(pub Box<dyn FnOnce(Sight<'_>) -> T + Send>);
+pub struct Inspect<T>(pub Box<dyn FnOnce(CoordinatorSnapshot<'_>) -> T + Send>);
 
 /// What there is to see.
 #[derive(Debug)]
-pub struct Sight<'a> {
+pub struct CoordinatorSnapshot<'a> {
     /// The state as it is applied here.
     pub state: &'a ClusterState,
     /// The leader's part, if this master leads.
@@ -85,20 +85,20 @@ pub struct Sight<'a> {
     pub worker_logs: &'a WorkerLogs,
 }
 
-impl<T> std::fmt::Debug for Look<T> {
+impl<T> std::fmt::Debug for Inspect<T> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Look").finish_non_exhaustive()
     }
 }
 
-impl<T: Send + 'static> Message for Look<T> {
+impl<T: Send + 'static> Message for Inspect<T> {
     type Result = T;
 }
 
-impl Handler<Told> for CoordinatorActor {
+impl Handler<LogMessage> for CoordinatorActor {
     type Result = ();
 
-    fn handle(&mut self, Told(event): Told, _: &mut Context<Self>) {
+    fn handle(&mut self, LogMessage(event): LogMessage, _: &mut Context<Self>) {
         self.hear_log(event);
     }
 }
@@ -138,10 +138,10 @@ impl Handler<Uplink> for CoordinatorActor {
     }
 }
 
-impl Handler<Give> for CoordinatorActor {
+impl Handler<Submit> for CoordinatorActor {
     type Result = ResponseFuture<Outcome>;
 
-    fn handle(&mut self, Give { order, request }: Give, _: &mut Context<Self>) -> Self::Result {
+    fn handle(&mut self, Submit { order, request }: Submit, _: &mut Context<Self>) -> Self::Result {
         let master = self.master();
         if master.coordinator().is_some() && request.as_ref().is_some_and(|request| master.has_answered(request)) {
             counters::repeated();
@@ -159,7 +159,7 @@ impl Handler<Propose> for CoordinatorActor {
 }
 
 impl Handler<ProveLeadership> for CoordinatorActor {
-    type Result = ResponseFuture<Result<(), OrderError>>;
+    type Result = ResponseFuture<Result<(), CommandError>>;
 
     fn handle(&mut self, _: ProveLeadership, _: &mut Context<Self>) -> Self::Result {
         let proved = self.ask(Master::prove);
@@ -172,7 +172,7 @@ impl CoordinatorActor {
     fn ask(&mut self, ask: impl FnOnce(&mut Master<Asker>, Asker, Now)) -> ResponseFuture<Outcome> {
         let (asker, outcome) = oneshot::channel();
         self.act(|master, now| ask(master, asker, now));
-        Box::pin(async { outcome.await.unwrap_or(Err(OrderError::Unknown)) })
+        Box::pin(async { outcome.await.unwrap_or(Err(CommandError::Unknown)) })
     }
 }
 
@@ -204,12 +204,12 @@ impl Handler<KillWorker> for CoordinatorActor {
     }
 }
 
-impl<T: Send + 'static> Handler<Look<T>> for CoordinatorActor {
-    type Result = MessageResult<Look<T>>;
+impl<T: Send + 'static> Handler<Inspect<T>> for CoordinatorActor {
+    type Result = MessageResult<Inspect<T>>;
 
-    fn handle(&mut self, Look(look): Look<T>, _: &mut Context<Self>) -> Self::Result {
+    fn handle(&mut self, Inspect(look): Inspect<T>, _: &mut Context<Self>) -> Self::Result {
         let master = self.master();
-        MessageResult(look(Sight {
+        MessageResult(look(CoordinatorSnapshot {
             state: master.state(),
             core: master.coordinator(),
             leader: master.leader(),

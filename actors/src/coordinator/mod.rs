@@ -19,7 +19,7 @@ mod sessions;
 mod view_maker;
 mod worker_logs;
 
-pub use akrida_cluster::master::{OrderError, Outcome};
+pub use akrida_cluster::master::{CommandError, Outcome};
 
 pub use actor::{CoordinatorActor, OpenLog};
 pub use local_log::LocalLog;

@@ -15,13 +15,13 @@ use super::published::{PlacedView, PlacedViewReceiver, ViewReceiver};
 /// Has views made, in the order of the log. The thread ends with it, once it has made the last one.
 #[derive(Debug)]
 pub(super) struct ViewMaker {
-    wanted: Sender<Wanted>,
+    wanted: Sender<ViewRequest>,
     made: PlacedViewReceiver,
     last: LogIndex,
 }
 
 /// The run as it was at an entry of the log.
-struct Wanted {
+struct ViewRequest {
     index: LogIndex,
     run: Option<Arc<Run>>,
 }
@@ -39,7 +39,7 @@ impl ViewMaker {
     /// Has a view made of the run as it is at this entry.
     pub(super) fn make(&mut self, index: LogIndex, run: Option<Arc<Run>>) {
         self.last = index;
-        self.wanted.send(Wanted { index, run }).expect("the thread ends after this, or by a panic");
+        self.wanted.send(ViewRequest { index, run }).expect("the thread ends after this, or by a panic");
     }
 
     /// The entry of the last view that was wanted.
@@ -54,12 +54,12 @@ impl ViewMaker {
 }
 
 fn make_all(
-    asked: &Receiver<Wanted>,
+    asked: &Receiver<ViewRequest>,
     views: &watch::Sender<Option<Arc<RunView>>>,
     placed_views: &watch::Sender<PlacedView>,
 ) {
     while let Ok(oldest) = asked.recv() {
-        let Wanted { index, run } = asked.try_iter().last().unwrap_or(oldest);
+        let ViewRequest { index, run } = asked.try_iter().last().unwrap_or(oldest);
         let view = run.map(|run| Arc::new(RunView::of(&run)));
         views.send_replace(view.clone());
         // Whoever waits for an entry looks at either.

@@ -55,8 +55,8 @@ impl UserHost {
     }
 
     pub(super) fn start_user(&mut self, spec: UserSpec, context: &mut Context<Self>) {
-        if let Some(desk) = &self.context.desk {
-            desk.expect(spec.class, spec.index);
+        if let Some(dispatcher) = &self.context.dispatcher {
+            dispatcher.expect(spec.class, spec.index);
         }
         let ended = context.address().recipient();
         let address = start_user(&self.context, &self.program, spec, ended);
@@ -80,7 +80,7 @@ impl UserHost {
         let Some(address) = self.users.get(&user) else { return };
         Self::stop(address, mode);
         self.leaving.insert(user);
-        self.context.desk.iter().for_each(|desk| desk.expect_no_more(user));
+        self.context.dispatcher.iter().for_each(|dispatcher| dispatcher.expect_no_more(user));
     }
 
     /// Lets users go for which slots that were lost leave no room, idle ones first, and says when the others fit.
@@ -90,7 +90,7 @@ impl UserHost {
         };
         let shared = Rc::clone(&self.context);
         while self.staying() > users_max
-            && let Some(user) = shared.desk.as_ref().and_then(|desk| desk.spare(None))
+            && let Some(user) = shared.dispatcher.as_ref().and_then(|dispatcher| dispatcher.spare(None))
         {
             self.let_go(user, StopMode::Now);
         }
@@ -147,7 +147,7 @@ impl Handler<UserEnded> for UserHost {
         } else {
             self.replaced.retain(|(_, user)| *user != ended.user);
         }
-        let left_its_place = self.context.desk.as_ref().is_some_and(|desk| desk.ended(ended.index));
+        let left_its_place = self.context.dispatcher.as_ref().is_some_and(|dispatcher| dispatcher.ended(ended.index));
         // Whoever gets a place that was left for it needs no more memory than there was.
         self.start_for_waiting(left_its_place || self.context.permit.may_start(), context);
         self.waiting.user_ended(ended.index);

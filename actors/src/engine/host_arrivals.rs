@@ -12,7 +12,7 @@ use akrida_model::plan::arrivals::{Arrival, LatePolicy};
 use super::host::UserHost;
 use crate::limits;
 use crate::user::context::UserSpec;
-use crate::user::desk::ArrivalDesk;
+use crate::user::dispatcher::ArrivalDispatcher;
 
 impl UserHost {
     /// Comes back when the next arrival is due, and now and then while others wait.
@@ -22,7 +22,7 @@ impl UserHost {
         }
         let Some(load) = self.load.as_ref().filter(|_| !self.is_suspended) else { return };
         // Without a further arrival, too, they are to be dropped in time, or to get a user that has become idle.
-        let has_waiting = self.context.desk.as_ref().is_some_and(ArrivalDesk::has_waiting);
+        let has_waiting = self.context.dispatcher.as_ref().is_some_and(ArrivalDispatcher::has_waiting);
         let look_us = has_waiting.then(|| self.context.clock.now_us() + CLASS_LAG_MAX.as_micros() as u64);
         if let Some(next_us) = load.next_due_us().into_iter().chain(look_us).min() {
             // Those that come soon after another are handed out together.
@@ -43,28 +43,34 @@ impl UserHost {
 
     fn hand_out_due(&mut self, context: &mut Context<Self>) {
         let shared = Rc::clone(&self.context);
-        let Some(desk) = &shared.desk else { return };
+        let Some(dispatcher) = &shared.dispatcher else { return };
         let now_us = shared.clock.now_us();
-        shared.recorder.borrow_mut().count_arrivals_dropped(desk.expire(now_us));
+        shared.recorder.borrow_mut().count_arrivals_dropped(dispatcher.expire(now_us));
         for _ in 0..limits::ARRIVALS_PER_TURN_MAX {
             let due = self.load.as_mut().and_then(|load| load.take_due(now_us));
             let Some((arrival, class)) = due else { break };
             // What comes after this, such as the wait for a free user, is not the generator's lateness.
             shared.recorder.borrow_mut().record_schedule_lag(now_us.saturating_sub(arrival.due_us));
-            self.hand_out(arrival, class, desk, context);
+            self.hand_out(arrival, class, dispatcher, context);
         }
     }
 
-    fn hand_out(&mut self, arrival: Arrival, class: usize, desk: &ArrivalDesk, context: &mut Context<Self>) {
+    fn hand_out(
+        &mut self,
+        arrival: Arrival,
+        class: usize,
+        dispatcher: &ArrivalDispatcher,
+        context: &mut Context<Self>,
+    ) {
         self.context.recorder.borrow_mut().count_arrival_due();
-        if desk.offer(class, arrival) {
+        if dispatcher.offer(class, arrival) {
             return;
         }
         let has_place = self.context.permit.may_start() && self.has_free_place();
-        let gets_user = has_place || self.make_room(class, desk);
+        let gets_user = has_place || self.make_room(class, dispatcher);
         // It waits until its user has started, too; that is part of its latency.
         let may_wait = gets_user || self.load.as_ref().is_some_and(|load| load.late() == LatePolicy::Queue);
-        let waits = may_wait && desk.enqueue(class, arrival);
+        let waits = may_wait && dispatcher.enqueue(class, arrival);
         if gets_user {
             self.start_for(class, arrival.due_us, context);
         } else {
@@ -80,12 +86,12 @@ impl UserHost {
     pub(super) fn start_for_waiting(&mut self, may_take_free: bool, context: &mut Context<Self>) {
         let shared = Rc::clone(&self.context);
         let is_serving = self.load.is_some() && !self.is_suspended;
-        let Some(desk) = shared.desk.as_ref().filter(|_| is_serving) else { return };
+        let Some(dispatcher) = shared.dispatcher.as_ref().filter(|_| is_serving) else { return };
         let now_us = shared.clock.now_us();
         let class = if may_take_free && self.has_free_place() {
-            desk.short_of_users(now_us)
+            dispatcher.short_of_users(now_us)
         } else {
-            desk.in_need(now_us).filter(|class| self.make_room(*class, desk))
+            dispatcher.in_need(now_us).filter(|class| self.make_room(*class, dispatcher))
         };
         if let Some(class) = class {
             self.start_for(class, now_us, context);
@@ -103,8 +109,8 @@ impl UserHost {
     }
 
     /// Lets an idle user of another class go, for a new one that starts at once; false if there is none.
-    fn make_room(&mut self, class: usize, desk: &ArrivalDesk) -> bool {
-        let Some(user) = desk.spare(Some(class)) else { return false };
+    fn make_room(&mut self, class: usize, dispatcher: &ArrivalDispatcher) -> bool {
+        let Some(user) = dispatcher.spare(Some(class)) else { return false };
         self.replace(user);
         true
     }
@@ -116,8 +122,8 @@ impl UserHost {
             self.hand_out_due(context);
         }
         self.load = None;
-        if let Some(desk) = &self.context.desk {
-            desk.close();
+        if let Some(dispatcher) = &self.context.dispatcher {
+            dispatcher.close();
         }
         // Those that serve what was due stop with all others.
         self.waiting.has_room();
@@ -125,8 +131,8 @@ impl UserHost {
 
     /// Gives up the arrivals that wait.
     pub(super) fn drop_waiting_arrivals(&self) {
-        if let Some(desk) = &self.context.desk {
-            self.context.recorder.borrow_mut().count_arrivals_dropped(desk.clear());
+        if let Some(dispatcher) = &self.context.dispatcher {
+            self.context.recorder.borrow_mut().count_arrivals_dropped(dispatcher.clear());
         }
     }
 }

@@ -114,7 +114,7 @@ impl Handler<MoveSlots> for UserHost {
     type Result = ResponseFuture<()>;
 
     fn handle(&mut self, MoveSlots { slots, at_us, mode }: MoveSlots, context: &mut Context<Self>) -> Self::Result {
-        if self.context.desk.is_none() {
+        if self.context.dispatcher.is_none() {
             let all = self.users.iter().chain(self.replaced.iter().map(|(index, user)| (index, user)));
             let others = all.clone().filter(|(index, _)| !slots.owns_user(index.0));
             others.for_each(|(_, user)| Self::stop(user, mode));
@@ -187,7 +187,7 @@ impl Handler<StopAllUsers> for UserHost {
     fn handle(&mut self, order: StopAllUsers, context: &mut Context<Self>) -> Self::Result {
         let none_left = self.waiting.for_none();
         self.end_arrivals(context);
-        let mode = match (order.0, &self.context.desk) {
+        let mode = match (order.0, &self.context.dispatcher) {
             // What was due before the end is still served, in the time that requests in flight get.
             (StopMode::Now, Some(_)) => StopMode::AfterTask(limits::STOP_GRACE),
             (mode, _) => mode,

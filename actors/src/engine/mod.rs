@@ -4,20 +4,20 @@
 //! collector, which drains what they record; both share the arbiter's context and its thread.
 //!
 //! - [`Engine`]: gets a run ready, which may take its time: its scenario is compiled, once and then for each arbiter
-//! - [`fleet`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
+//! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
 //!   run them, too
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
 //!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
 
 mod alarm;
 mod cpu;
-pub mod fleet;
 mod host;
 mod host_arrivals;
 mod host_orders;
 mod options;
 mod running;
 mod stats_collector;
+pub mod user_pool;
 mod waiting;
 
 use std::rc::Rc;
@@ -26,7 +26,7 @@ use std::time::Instant;
 
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
 use akrida_cluster::wire::Assignment;
-use akrida_cluster::worker::open_load::{OpenLoad, Place};
+use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
 use akrida_scenario::data::Feeder;
 use futures_util::future::{LocalBoxFuture, join_all};
 use tokio::sync::oneshot;
@@ -34,14 +34,14 @@ use tokio::sync::oneshot;
 use crate::clock::PlanClock;
 use crate::user::context::ArbiterContext;
 use crate::user::exhausted::{ExhaustedNotice, RunExhausted};
-use crate::user::feeders::source::{AskRows, LeaderRows, OwnLeases, RowSource};
-use crate::user::feeders::{DrawPlace, RunFeeders};
+use crate::user::feeders::source::{AskRows, LeaderRows, LocalLeases, RowSource};
+use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
-use fleet::Fleet;
 use host::UserHost;
 pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
 use stats_collector::StatsCollector;
+use user_pool::UserPool;
 
 /// Arbiters that wait for users.
 #[derive(Debug)]
@@ -87,38 +87,38 @@ impl Engine {
         &self,
         assignment: &Assignment,
         links: RunLinks,
-    ) -> LocalBoxFuture<'static, Result<Box<dyn Fleet>, Arc<str>>> {
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (options, assignment) = (self.options.clone(), Arc::new(assignment.clone()));
         let arbiters: Vec<ArbiterHandle> = self.arbiters.iter().map(Arbiter::handle).collect();
         Box::pin(async move {
             let prepared = options.prepared(&assignment).await?;
-            if let Some(guests) = &prepared.guests {
-                return guests.prepare(&prepared.scenario, &assignment, &links).await;
+            if let Some(external_runner) = &prepared.external_runner {
+                return external_runner.prepare(&prepared.scenario, &assignment, &links).await;
             }
             let feeders = Arc::new(feeders(&prepared, &assignment, options.row_origin, &links));
             let slots = assignment.slots.clone();
             let permit = links.permit;
             let preparation = Preparation { options, prepared, assignment, feeders: Arc::clone(&feeders), permit };
             let ready = join_all(arbiters.iter().enumerate().map(|(at, arbiter)| {
-                let place = Place { arbiter: at as u64, arbiters: arbiters.len() as u64 };
+                let place = ArbiterPosition { arbiter: at as u64, arbiters: arbiters.len() as u64 };
                 preparation.clone().on(arbiter, place)
             }));
             let arbiters: Vec<_> = ready.await.into_iter().flatten().collect();
             if arbiters.is_empty() {
                 return Err("no arbiter is left".into());
             }
-            Ok(Box::new(RunningUsers::new(arbiters, feeders, slots)) as Box<dyn Fleet>)
+            Ok(Box::new(RunningUsers::new(arbiters, feeders, slots)) as Box<dyn UserPool>)
         })
     }
 }
 
 /// The feeders of a run, from which nothing was drawn.
 fn feeders(prepared: &Prepared, assignment: &Assignment, origin: RowOrigin, links: &RunLinks) -> RunFeeders {
-    let place = DrawPlace { position: assignment.position as u64, workers: assignment.workers as u64 };
+    let place = DrawPosition { position: assignment.position as u64, workers: assignment.workers as u64 };
     let notice = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
     let source_of = |at: usize, feeder: &Feeder| -> Box<dyn RowSource> {
         match origin {
-            RowOrigin::Own => Box::new(OwnLeases::of(feeder)),
+            RowOrigin::Own => Box::new(LocalLeases::of(feeder)),
             RowOrigin::Leader => Box::new(LeaderRows::new(assignment.run, at as u32, links.rows.clone())),
         }
     };
@@ -127,7 +127,7 @@ fn feeders(prepared: &Prepared, assignment: &Assignment, origin: RowOrigin, link
 
 impl Preparation {
     /// Gets an arbiter ready, on its thread.
-    fn on(self, arbiter: &ArbiterHandle, place: Place) -> oneshot::Receiver<ArbiterActors> {
+    fn on(self, arbiter: &ArbiterHandle, place: ArbiterPosition) -> oneshot::Receiver<ArbiterActors> {
         let (sender, ready) = oneshot::channel();
         let spawned = arbiter.spawn_fn(move || {
             // The run may have been given up meanwhile.
@@ -139,7 +139,7 @@ impl Preparation {
         ready
     }
 
-    fn start(self, place: Place) -> ArbiterActors {
+    fn start(self, place: ArbiterPosition) -> ArbiterActors {
         let Self { options, prepared, assignment, feeders, permit } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());

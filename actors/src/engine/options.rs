@@ -8,7 +8,7 @@ use akrida_http::HttpOptions;
 use akrida_model::bundle::Bundle;
 use akrida_scenario::model::Scenario;
 
-use super::fleet::Guests;
+use super::user_pool::ExternalRunner;
 use crate::user::native::registry::NativeUsers;
 
 /// What an engine runs, and on how many arbiters.
@@ -21,7 +21,7 @@ pub struct EngineOptions {
     /// How the users of `scenario` connect.
     pub http: HttpOptions,
     /// Runs the users of `scenario`, if the engine does not.
-    pub guests: Option<Arc<dyn Guests>>,
+    pub external_runner: Option<Arc<dyn ExternalRunner>>,
     /// Arbiters, each with a thread of its own; at least 1.
     pub arbiters: usize,
     /// Seed of all random choices of users.
@@ -40,7 +40,7 @@ pub struct Prepared {
     /// How they connect.
     pub http: HttpOptions,
     /// Runs the users, if the engine does not.
-    pub guests: Option<Arc<dyn Guests>>,
+    pub external_runner: Option<Arc<dyn ExternalRunner>>,
 }
 
 /// Makes a scenario of what a run brings. It may take its time, and gives the reason if it cannot.
@@ -80,8 +80,8 @@ impl EngineOptions {
                 Err(error) => Err(format!("the scenario could not be compiled: {error}").into()),
             };
         }
-        let (http, guests) = (self.http.clone(), self.guests.clone());
+        let (http, external_runner) = (self.http.clone(), self.external_runner.clone());
         let scenario = self.scenario.clone().ok_or("the run brings no scenario that this worker can run")?;
-        Ok(Prepared { scenario, http, guests })
+        Ok(Prepared { scenario, http, external_runner })
     }
 }

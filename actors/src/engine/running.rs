@@ -13,12 +13,12 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::measurements::Measurements;
 use futures_util::future::{LocalBoxFuture, join_all};
 
-use super::fleet::{Fleet, Taken};
 use super::host::UserHost;
 use super::host_orders::{
     ChangeArrivals, Launch, MoveSlots, Resume, StartUsers, StopAllUsers, StopUsers, SuspendUsers,
 };
 use super::stats_collector::{Drain, StatsCollector};
+use super::user_pool::{Taken, UserPool};
 use crate::clock::PlanClock;
 use crate::user::context::{StopMode, UserSpec};
 use crate::user::feeders::RunFeeders;
@@ -49,7 +49,7 @@ impl RunningUsers {
     }
 }
 
-impl Fleet for RunningUsers {
+impl UserPool for RunningUsers {
     fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken {
         self.slots = slots.clone();
         to_each(self.hosts(), std::iter::repeat_with(move || Launch { clock, slots: slots.clone(), from_us }))

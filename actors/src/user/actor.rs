@@ -108,7 +108,7 @@ impl Drop for LiveUser {
 async fn live_out(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
     let (context, spec) = (&live.context, live.spec);
     // In an open model arrivals are planned and not users: how late the host was is recorded there.
-    if context.desk.is_none() {
+    if context.dispatcher.is_none() {
         let lag_us = context.clock.now_us().saturating_sub(spec.intended_start_us);
         context.recorder.borrow_mut().record_schedule_lag(lag_us);
     }

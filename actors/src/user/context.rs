@@ -12,9 +12,9 @@ use akrida_model::stats::recorder::Recorder;
 use akrida_scenario::data::Feeder;
 use akrida_scenario::model::Scenario;
 
-use super::desk::ArrivalDesk;
-use super::feeders::source::OwnLeases;
-use super::feeders::{DrawPlace, RunFeeders};
+use super::dispatcher::ArrivalDispatcher;
+use super::feeders::source::LocalLeases;
+use super::feeders::{DrawPosition, RunFeeders};
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
 use crate::clock::{ArbiterClock, PlanClock};
@@ -37,7 +37,7 @@ pub struct ArbiterContext {
     /// Users that exist now, per class.
     pub live: Vec<Cell<u64>>,
     /// Where users wait for arrivals; `None` in the closed model.
-    pub desk: Option<ArrivalDesk>,
+    pub dispatcher: Option<ArrivalDispatcher>,
     /// Who watches the users; `None` but for a user that is debugged.
     pub observer: Option<Rc<dyn Observer>>,
     /// Where users draw rows from; shared with the other arbiters.
@@ -51,8 +51,8 @@ impl ArbiterContext {
     #[must_use]
     pub fn new(scenario: Arc<Scenario>, http: HttpOptions, clock: PlanClock, seed: u64) -> Self {
         let live = scenario.classes.iter().map(|_| Cell::new(0)).collect();
-        let source_of = |_: usize, feeder: &Feeder| Box::new(OwnLeases::of(feeder)) as _;
-        let feeders = Arc::new(RunFeeders::new(&scenario.feeders, DrawPlace::ALONE, None, source_of));
+        let source_of = |_: usize, feeder: &Feeder| Box::new(LocalLeases::of(feeder)) as _;
+        let feeders = Arc::new(RunFeeders::new(&scenario.feeders, DrawPosition::ALONE, None, source_of));
         Self {
             scenario,
             natives: Arc::default(),
@@ -61,7 +61,7 @@ impl ArbiterContext {
             permit: Arc::default(),
             http,
             live,
-            desk: None,
+            dispatcher: None,
             observer: None,
             feeders,
             seed,
@@ -89,8 +89,8 @@ impl ArbiterContext {
     /// The same for an open model: users wait for arrivals.
     #[must_use]
     pub fn open(self) -> Self {
-        let desk = Some(ArrivalDesk::new(self.live.len()));
-        Self { desk, ..self }
+        let dispatcher = Some(ArrivalDispatcher::new(self.live.len()));
+        Self { dispatcher, ..self }
     }
 
     /// The same with somebody who watches its users.

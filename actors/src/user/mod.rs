@@ -6,7 +6,7 @@
 //! - [`actor`]: a user from its start to its end; `stop` tells it to end
 //! - `runner`, `steps`, `request`, `websocket`: what it does in between; `session` is what it remembers,
 //!   `variables` what templates see of that
-//! - [`desk`]: where the arrivals of an open model meet the users that serve them
+//! - [`dispatcher`]: where the arrivals of an open model meet the users that serve them
 //! - [`permit`]: until when requests may be sent
 //! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
 //! - [`native`]: users that are code of the program; `recording` is what their requests share with those of steps
@@ -16,7 +16,7 @@
 
 pub mod actor;
 pub mod context;
-pub mod desk;
+pub mod dispatcher;
 pub mod exhausted;
 pub mod feeders;
 pub mod functions;

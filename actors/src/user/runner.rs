@@ -12,7 +12,7 @@ use akrida_scenario::model::{Iterations, WaitTime};
 use tokio::time::Instant;
 
 use super::context::{SharedContext, StopMode, UserSpec};
-use super::desk::ArrivalDesk;
+use super::dispatcher::ArrivalDispatcher;
 use super::feeders::HeldRows;
 use super::native::registry::Living;
 use super::program::{ClassProgram, Program, SetProgram, TaskProgram};
@@ -70,7 +70,7 @@ impl Runner {
         let session = Session::new(spec, Arc::clone(&class.name), context.seed, client);
         let rows = HeldRows::none(&context, spec.class);
         let polls = stop.polls();
-        let (task_due, lag_us) = (Instant::now(), context.desk.as_ref().map(|_| 0));
+        let (task_due, lag_us) = (Instant::now(), context.dispatcher.as_ref().map(|_| 0));
         Self {
             context,
             program,
@@ -95,7 +95,7 @@ impl Runner {
         match self.draw_rows().await {
             Flow::Continue => {}
             Flow::StopUser => {
-                self.context.desk.iter().for_each(|desk| desk.has_no_rows(self.spec.class));
+                self.context.dispatcher.iter().for_each(|dispatcher| dispatcher.has_no_rows(self.spec.class));
                 let dropped = u64::from(self.takes_arrival_along());
                 return self.context.recorder.borrow_mut().count_arrivals_dropped(dropped);
             }
@@ -117,7 +117,7 @@ impl Runner {
 
     async fn work(&mut self, tasks: &SetProgram) {
         self.task_due = Instant::now();
-        if self.context.desk.is_some() {
+        if self.context.dispatcher.is_some() {
             self.serve(tasks).await;
         } else {
             self.run_set(tasks, false).await;
@@ -137,7 +137,10 @@ impl Runner {
     /// Takes an arrival of an open model away, for which this user was started, since it ends by itself before it came for
     /// one. Otherwise one user after the other would be started for it. False if none waits.
     fn takes_arrival_along(&self) -> bool {
-        self.context.desk.as_ref().is_some_and(|desk| desk.take_along(self.spec.class, self.spec.index))
+        self.context
+            .dispatcher
+            .as_ref()
+            .is_some_and(|dispatcher| dispatcher.take_along(self.spec.class, self.spec.index))
     }
 
     pub(super) async fn start(&mut self, class: &ClassProgram) -> Flow {
@@ -178,8 +181,10 @@ impl Runner {
 
     /// Stops when another class is to have the place of this user.
     fn leave_if_others_need_it(&self) {
-        let Some(desk) = self.context.desk.as_ref().filter(|_| self.stop.phase() == Phase::Running) else { return };
-        if desk.lets_leave(self.spec.class, self.spec.index, self.context.clock.now_us()) {
+        let Some(dispatcher) = self.context.dispatcher.as_ref().filter(|_| self.stop.phase() == Phase::Running) else {
+            return;
+        };
+        if dispatcher.lets_leave(self.spec.class, self.spec.index, self.context.clock.now_us()) {
             // It has just ended a task, so it leaves as an idle user does, and the place is free soon.
             self.stop.order(StopMode::Now);
         }
@@ -201,11 +206,11 @@ impl Runner {
     /// The next arrival; `None` once the user is to stop. It leaves those that wait to others, and one that it was given at
     /// that moment, unless the load is over: then they are served in the time that is left.
     async fn next_arrival(&self) -> Option<Arrival> {
-        let desk = self.context.desk.as_ref()?;
+        let dispatcher = self.context.dispatcher.as_ref()?;
         tokio::select! {
             biased;
             () = self.is_to_end(Phase::Finishing) => None,
-            arrival = desk.next(self.spec.class, self.spec.index) => Some(arrival),
+            arrival = dispatcher.next(self.spec.class, self.spec.index) => Some(arrival),
             // The load is over, and nothing waits.
             () = self.stop.reaches(Phase::Finishing) => None,
         }
@@ -215,7 +220,7 @@ impl Runner {
     /// which arrivals that were due before it are served.
     pub(super) async fn is_to_end(&self, phase: Phase) {
         self.stop.reaches(phase).await;
-        if self.context.desk.as_ref().is_some_and(ArrivalDesk::is_closed) {
+        if self.context.dispatcher.as_ref().is_some_and(ArrivalDispatcher::is_closed) {
             self.stop.reaches(phase.max(Phase::Cut)).await;
         }
     }

@@ -19,7 +19,7 @@ use super::program::Action;
 use super::recording::{Exchanged, InFlight};
 use super::runner::{Flow, Runner};
 use super::steps::LOOP_INDEX;
-use super::websocket_program::{ExpectProgram, Said, SocketAction, WebSocketProgram};
+use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
 use crate::limits;
 
 /// A conversation under way.
@@ -169,7 +169,7 @@ impl Runner {
     }
 
     /// Sends a message. One that cannot be sent is a failure of the opening, for it is no sample of its own.
-    async fn say(&mut self, conversation: &mut Conversation, said: &Said) -> Result<(), Ended> {
+    async fn say(&mut self, conversation: &mut Conversation, said: &OutgoingMessage) -> Result<(), Ended> {
         let rendered = self.session.render(&self.program.templates, |renderer| message(said, renderer));
         let (kind, content) = rendered.map_err(|reason| self.exception(&reason))?;
         self.permitted().await?;
@@ -251,15 +251,15 @@ impl Runner {
 }
 
 /// What is sent, from the variables of a user.
-fn message(said: &Said, renderer: &Renderer<'_>) -> Result<(MessageKind, Vec<u8>), String> {
+fn message(said: &OutgoingMessage, renderer: &Renderer<'_>) -> Result<(MessageKind, Vec<u8>), String> {
     let text = |template| renderer.text(template).map_err(|error| error.to_string());
     Ok(match said {
-        Said::Text(template) => (MessageKind::Text, text(template)?.into_owned().into_bytes()),
-        Said::Json(value) => {
+        OutgoingMessage::Text(template) => (MessageKind::Text, text(template)?.into_owned().into_bytes()),
+        OutgoingMessage::Json(value) => {
             let value = renderer.value(value).map_err(|error| error.to_string())?;
             (MessageKind::Text, value.to_string().into_bytes())
         }
-        Said::Binary(template) => (MessageKind::Binary, bytes_of(&text(template)?)?),
+        OutgoingMessage::Binary(template) => (MessageKind::Binary, bytes_of(&text(template)?)?),
     })
 }
 

@@ -26,7 +26,7 @@ pub(super) struct WebSocketProgram {
 /// A compiled step of a conversation.
 #[derive(Debug)]
 pub(super) enum SocketAction {
-    Send(Said),
+    Send(OutgoingMessage),
     Expect(Box<ExpectProgram>),
     If { condition: Condition, then: Box<[SocketAction]>, otherwise: Box<[SocketAction]> },
     Repeat { times: Times, until: Option<Condition>, steps: Box<[SocketAction]> },
@@ -36,7 +36,7 @@ pub(super) enum SocketAction {
 
 /// A message that is sent.
 #[derive(Debug)]
-pub(super) enum Said {
+pub(super) enum OutgoingMessage {
     Text(Template),
     Json(ValueTemplate),
     /// In base64.
@@ -74,9 +74,9 @@ fn actions(compiler: &mut Compiler<'_>, steps: &[WebSocketStep]) -> Box<[SocketA
 
 fn action(compiler: &mut Compiler<'_>, step: &WebSocketStep) -> SocketAction {
     match step {
-        WebSocketStep::Send(text) => SocketAction::Send(Said::Text(text.clone())),
-        WebSocketStep::SendJson(value) => SocketAction::Send(Said::Json(value.clone())),
-        WebSocketStep::SendBinary(text) => SocketAction::Send(Said::Binary(text.clone())),
+        WebSocketStep::Send(text) => SocketAction::Send(OutgoingMessage::Text(text.clone())),
+        WebSocketStep::SendJson(value) => SocketAction::Send(OutgoingMessage::Json(value.clone())),
+        WebSocketStep::SendBinary(text) => SocketAction::Send(OutgoingMessage::Binary(text.clone())),
         WebSocketStep::Expect(expected) => SocketAction::Expect(Box::new(ExpectProgram::compile(compiler, expected))),
         WebSocketStep::If { condition, then, otherwise } => SocketAction::If {
             condition: condition.clone(),

@@ -16,8 +16,8 @@ use super::load::{Done, Load};
 use super::log_tail::{LogTail, ReadLog};
 use super::masters::Masters;
 use super::measured::Measured;
-use super::orders::WorkerEnd;
-use super::sight::WorkerSight;
+use super::messages::WorkerEnd;
+use super::snapshot::WorkerSnapshot;
 use crate::engine::{Engine, EngineOptions, RunLinks};
 use crate::limits;
 use crate::user::permit::SendPermit;
@@ -110,8 +110,8 @@ impl WorkerActor {
     }
 
     /// How the worker is at this moment.
-    pub(super) fn sight(&self) -> WorkerSight {
-        WorkerSight {
+    pub(super) fn sight(&self) -> WorkerSnapshot {
+        WorkerSnapshot {
             is_welcomed: self.core.is_welcomed(),
             masters_linked: self.masters.linked(),
             reconnects: self.masters.reconnects(),

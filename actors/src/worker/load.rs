@@ -11,7 +11,7 @@ use akrida_model::plan::slots::SlotSet;
 use futures_util::future::LocalBoxFuture;
 
 use crate::clock::PlanClock;
-use crate::engine::fleet::Fleet;
+use crate::engine::user_pool::UserPool;
 use crate::limits;
 use crate::user::context::{StopMode, UserSpec};
 
@@ -19,7 +19,7 @@ use crate::user::context::{StopMode, UserSpec};
 #[derive(Debug)]
 pub(super) struct Load {
     pub(super) run: RunId,
-    users: Box<dyn Fleet>,
+    users: Box<dyn UserPool>,
     stop_mode: StopMode,
     clock: PlanClock,
 }
@@ -29,7 +29,7 @@ pub(super) type Done<T = ()> = LocalBoxFuture<'static, T>;
 
 impl Load {
     /// A run that is ready.
-    pub(super) fn new(run: RunId, users: Box<dyn Fleet>, stop_timeout_ms: u64) -> Self {
+    pub(super) fn new(run: RunId, users: Box<dyn UserPool>, stop_timeout_ms: u64) -> Self {
         let stop_mode = match stop_timeout_ms {
             0 => StopMode::Now,
             timeout_ms => StopMode::AfterTask(Duration::from_millis(timeout_ms)),

@@ -8,7 +8,7 @@ use akrida_cluster::wire::FromWorker;
 use akrida_cluster::worker::Input;
 use akrida_cluster::worker::leader::Leader;
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_transport::{Downlink, Heard, LinkEvent, LinkId, Says, Uplink};
+use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster, Uplink};
 
 /// The link to a master in the same process.
 pub(super) const LOCAL: LinkId = LinkId(u16::MAX);
@@ -36,7 +36,7 @@ struct Link {
 #[derive(Debug)]
 pub(super) enum Way {
     /// To a link actor.
-    Link(Recipient<Says>),
+    Link(Recipient<SendToMaster>),
     /// To a coordinator in the same process.
     Local(Recipient<Uplink>),
 }
@@ -48,7 +48,7 @@ impl Masters {
     }
 
     /// What an event on a link means.
-    pub(super) fn hear(&mut self, Heard { link, event }: Heard) -> Vec<Input> {
+    pub(super) fn hear(&mut self, LinkMessage { link, event }: LinkMessage) -> Vec<Input> {
         match event {
             LinkEvent::Up { master, uplink } => {
                 tracing::info!(%master, "connected");
@@ -103,7 +103,7 @@ impl Masters {
         let link = self.leader.link().and_then(|leader| self.links.get(&leader));
         let sent = match link.and_then(|link| link.way.as_ref()) {
             None => return,
-            Some(Way::Link(uplink)) => uplink.try_send(Says(message)).map_err(|error| error.to_string()),
+            Some(Way::Link(uplink)) => uplink.try_send(SendToMaster(message)).map_err(|error| error.to_string()),
             Some(Way::Local(uplink)) => {
                 let uplinked = Uplink { worker: worker.clone(), incarnation, message };
                 uplink.try_send(uplinked).map_err(|error| error.to_string())
@@ -148,19 +148,19 @@ mod tests {
         type Context = Context<Self>;
     }
 
-    impl Handler<Says> for Sink {
+    impl Handler<SendToMaster> for Sink {
         type Result = ();
 
-        fn handle(&mut self, _: Says, _: &mut Self::Context) {}
+        fn handle(&mut self, _: SendToMaster, _: &mut Self::Context) {}
     }
 
     fn up(masters: &mut Masters, link: u16) -> Vec<Input> {
         let uplink = Sink.start().recipient();
-        masters.hear(Heard { link: LinkId(link), event: LinkEvent::Up { master: "m".into(), uplink } })
+        masters.hear(LinkMessage { link: LinkId(link), event: LinkEvent::Up { master: "m".into(), uplink } })
     }
 
     fn hear(masters: &mut Masters, link: u16, event: LinkEvent) -> Vec<Input> {
-        masters.hear(Heard { link: LinkId(link), event })
+        masters.hear(LinkMessage { link: LinkId(link), event })
     }
 
     fn leads(term: u64) -> LinkEvent {

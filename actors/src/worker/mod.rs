@@ -1,23 +1,23 @@
 //! The worker: the shell around `akrida_cluster::worker`.
 //!
 //! - [`WorkerActor`]: gives the core its messages and its time, and carries its decisions to the engine and the leader
-//! - `orders`: messages from other parts of the process
+//! - `messages`: messages from other parts of the process
 //! - `load`: the run that it has got ready, and its users
 //! - `log_tail`: sends the last lines of its log to the leader
 //! - `masters`: its links, and which master leads
 //! - `measured`: what it has measured since it started, in a few figures
-//! - `sight`: its status, for monitoring
+//! - `snapshot`: its status, for monitoring
 
 mod actor;
 mod load;
 mod log_tail;
 mod masters;
 mod measured;
-mod orders;
-mod sight;
+mod messages;
+mod snapshot;
 
 pub use actor::WorkerActor;
 pub use log_tail::ReadLog;
 pub use measured::Measured;
-pub use orders::{AwaitEnd, Connect, GiveUp, Retire, WorkerEnd};
-pub use sight::{Look, WorkerSight};
+pub use messages::{AwaitEnd, Connect, GiveUp, Retire, WorkerEnd};
+pub use snapshot::{Inspect, WorkerSnapshot};

@@ -15,8 +15,8 @@ pub mod limits;
 pub mod masters;
 pub mod openapi;
 pub mod paths;
+mod requested_bundle;
 pub mod runs;
-mod wanted_bundle;
 mod worker_policy;
 
 pub use access::{
@@ -31,7 +31,7 @@ pub use drills::{Drill, Fault, FaultBegins, FaultKind};
 pub use error::ApiError;
 pub use masters::MasterUrl;
 pub use runs::{
-    Chunks, ClassWish, DescribeRun, Done, EditRun, KeepScenario, OfferedLoad, RunListed, ScenarioText, StartRun,
+    Chunks, ClassRequest, DescribeRun, Done, EditRun, KeepScenario, OfferedLoad, RunListed, ScenarioText, StartRun,
     Started, run_id,
 };
 pub use worker_policy::{OnLoss, Strategy};

@@ -28,7 +28,7 @@ pub struct StartRun {
     pub host: Option<String>,
     /// The user classes that run; all that were selected if there are none.
     #[serde(default)]
-    pub classes: Vec<ClassWish>,
+    pub classes: Vec<ClassRequest>,
     /// The peak number of users.
     #[serde(default = "one")]
     pub users: u64,
@@ -133,7 +133,8 @@ impl Default for OfferedLoad {
 
 /// A user class of a run, and how much of it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct ClassWish {
+#[schema(as = ClassWish)]
+pub struct ClassRequest {
     /// Its name.
     pub name: String,
     /// Its share among the weighted classes; as the scenario says if `None`.

@@ -27,7 +27,7 @@ use serde_json::Value;
 use crate::error::ClientError;
 use crate::exchange::{Answer, Masters, NO_ANSWER, Request};
 use crate::limits;
-use crate::retry::Patience;
+use crate::retry::RetryPolicy;
 
 /// A client of a cluster. It stays on the thread of an actix system.
 pub struct ClusterClient {
@@ -43,7 +43,7 @@ impl fmt::Debug for ClusterClient {
 impl ClusterClient {
     /// A client of these masters; at least one.
     #[must_use]
-    pub fn new(masters: Vec<MasterUrl>, patience: Patience) -> Self {
+    pub fn new(masters: Vec<MasterUrl>, patience: RetryPolicy) -> Self {
         Self { masters: Masters::new(masters, patience) }
     }
 

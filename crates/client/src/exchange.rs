@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 use crate::error::ClientError;
 use crate::fault::Fault;
 use crate::http_client::http_client;
-use crate::retry::{self, Patience};
+use crate::retry::{self, RetryPolicy};
 
 /// The word for a master that has given no answer, or none that can be used.
 pub(super) const NO_ANSWER: &str = "no_answer";
@@ -47,7 +47,7 @@ pub(super) struct Masters {
     preferred: Cell<usize>,
     /// Whether any has ever answered.
     answered: Cell<bool>,
-    patience: Patience,
+    patience: RetryPolicy,
     http: awc::Client,
 }
 
@@ -61,7 +61,7 @@ enum Outcome {
 }
 
 impl Masters {
-    pub(super) fn new(all: Vec<MasterUrl>, patience: Patience) -> Self {
+    pub(super) fn new(all: Vec<MasterUrl>, patience: RetryPolicy) -> Self {
         let http = http_client(all.iter().find_map(MasterUrl::trust), None, None);
         Self { all, preferred: Cell::new(0), answered: Cell::new(false), patience, http }
     }

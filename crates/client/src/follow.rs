@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_api::EditRun;
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::ids::RunId;
 use akrida_state::view::{RunView, Status};
 use tokio::sync::{mpsc, watch};
@@ -19,7 +19,7 @@ use crate::limits;
 #[derive(Debug)]
 pub struct FollowedRun {
     views: watch::Receiver<Option<Arc<RunView>>>,
-    orders: mpsc::Sender<Order>,
+    orders: mpsc::Sender<OperatorCommand>,
     is_stopped_from_here: Cell<bool>,
     lost: Rc<RefCell<Option<String>>>,
 }
@@ -54,8 +54,8 @@ impl FollowedRun {
     ///
     /// # Errors
     /// When too many orders wait.
-    pub fn order(&self, order: Order) -> Result<(), String> {
-        let is_stop = matches!(order, Order::Stop);
+    pub fn order(&self, order: OperatorCommand) -> Result<(), String> {
+        let is_stop = matches!(order, OperatorCommand::Stop);
         self.orders.try_send(order).map_err(|_| "too many orders wait for the cluster".to_owned())?;
         self.is_stopped_from_here.set(is_stop || self.is_stopped_from_here.get());
         Ok(())
@@ -105,17 +105,19 @@ async fn publish(
 }
 
 /// Passes orders on, one after the other.
-async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Receiver<Order>) {
+async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Receiver<OperatorCommand>) {
     while let Some(order) = orders.recv().await {
         let done = match order {
-            Order::Stop => client.stop(run).await,
-            Order::Reset => client.reset(run).await,
-            Order::Edit { users, rate } => {
+            OperatorCommand::Stop => client.stop(run).await,
+            OperatorCommand::Reset => client.reset(run).await,
+            OperatorCommand::Edit { users, rate } => {
                 client.edit(run, &EditRun { users, spawn_rate_per_s: rate.as_per_second() }).await
             }
-            Order::Start(..) | Order::SetScenario(_) | Order::Describe(..) | Order::Readmit(_) | Order::To(..) => {
-                Ok(())
-            }
+            OperatorCommand::Start(..)
+            | OperatorCommand::SetScenario(_)
+            | OperatorCommand::Describe(..)
+            | OperatorCommand::Readmit(_)
+            | OperatorCommand::To(..) => Ok(()),
         };
         if let Err(error) = done {
             tracing::warn!("{error}");

@@ -20,4 +20,4 @@ pub use cluster_client::ClusterClient;
 pub use error::ClientError;
 pub use follow::{FollowedRun, follow};
 pub use http_client::http_client;
-pub use retry::Patience;
+pub use retry::RetryPolicy;

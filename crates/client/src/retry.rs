@@ -6,7 +6,7 @@ use crate::limits;
 
 /// How patient a client is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Patience {
+pub struct RetryPolicy {
     /// How long a request is repeated until a master answers it.
     pub total: Duration,
     /// How long to wait first before all masters are asked again; the pauses double.
@@ -15,7 +15,7 @@ pub struct Patience {
     pub pause_max: Duration,
 }
 
-impl Default for Patience {
+impl Default for RetryPolicy {
     fn default() -> Self {
         Self {
             total: limits::CLIENT_PATIENCE,
@@ -25,7 +25,7 @@ impl Default for Patience {
     }
 }
 
-impl Patience {
+impl RetryPolicy {
     /// How long to wait after all masters were asked `rounds` times, at least once; `chance` is from 0 to 1. Half of each
     /// pause is chance, so that clients do not come all at once.
     pub(super) fn pause(&self, rounds: u32, chance: f64) -> Duration {
@@ -46,7 +46,7 @@ mod tests {
 
     #[test]
     fn pauses_grow_to_a_bound_and_are_never_less_than_half_of_it() {
-        let patience = Patience::default();
+        let patience = RetryPolicy::default();
         let ms = |rounds, chance| patience.pause(rounds, chance).as_millis();
         assert_eq!([1, 2, 3, 4, 5, u32::MAX].map(|rounds| ms(rounds, 1.0)), [200, 400, 800, 1_600, 2_000, 2_000]);
         assert_eq!([ms(1, 0.0), ms(9, 0.0)], [100, 1_000]);

@@ -17,7 +17,7 @@ use akrida_scenario::model::{TaskOrder, WaitTime};
 use akrida_scenario::native::{NativeClass, NativeTask};
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};
 use akrida_state::command::{LossPolicy, Refusal, StopReason, Strategy};
-use akrida_state::intended::Fate;
+use akrida_state::intended::IntentStatus;
 use akrida_state::participant::ParticipantState;
 use akrida_state::request::Reply;
 use akrida_state::view::workers::WorkerState;
@@ -106,7 +106,10 @@ fn of_runs() -> Vec<Sample> {
     ];
     [
         samples_of("stop-reason", &stop_reasons),
-        samples_of("intent-status", &[Fate::Waiting, Fate::Started, Fate::Cancelled { reason: "too late".into() }]),
+        samples_of(
+            "intent-status",
+            &[IntentStatus::Waiting, IntentStatus::Started, IntentStatus::Cancelled { reason: "too late".into() }],
+        ),
         samples_of("participant-state", &participants),
         samples_of("worker-state", &workers),
         samples_of("loss-reason", &[LossReason::Goodbye, LossReason::Silence, LossReason::Died]),

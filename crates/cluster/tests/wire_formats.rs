@@ -7,7 +7,7 @@ use akrida_cluster::wire::handshake::initiator::{self, Initiator};
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::{Secret, Secrets};
 use akrida_cluster::wire::handshake::{Hello, PeerHello, ProtocolRange, Role, WorkerHello};
-use akrida_cluster::wire::{Leadership, MasterPlace};
+use akrida_cluster::wire::{Leadership, MasterEndpoint};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{ClusterId, Incarnation, RaftId, WorkerId};
 use akrida_replica::formation::FormationMessage;
@@ -157,7 +157,7 @@ fn chunks() -> Vec<Sample> {
 fn messages_of_masters_keep_their_bytes() {
     let member = NamedMember { id: RaftId(7), name: "a".into() };
     let snapshot = Stored::begun_anew(&member, 5, 2, b"state").snapshot.unwrap();
-    let masters = vec![MasterPlace { name: "a".into(), host: "10.0.1.10".into(), port: 5557 }];
+    let masters = vec![MasterEndpoint { name: "a".into(), host: "10.0.1.10".into(), port: 5557 }];
     let samples = [
         samples_of("leadership", &[Leadership::Leads { term: 2 }, Leadership::Follows { term: 3 }]),
         vec![sample_of("masters", &masters), ("raft-snapshot".to_owned(), snapshot.data.to_vec())],

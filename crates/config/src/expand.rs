@@ -6,14 +6,14 @@ use akrida_model::document::problem::{Problems, shown};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::line_break::without_line_break;
 
-use crate::{Surroundings, keys};
+use crate::{ConfigContext, keys};
 
 /// Replaces the variables in every text of a document. A text that is a number or a switch afterwards becomes one, so
 /// that `port: ${PORT}` works, but for secrets: nobody could put quotes around one that has only digits. A missing
 /// variable is a problem, and its text stays as it is.
 ///
 /// No message repeats a text: it may be a secret.
-pub(super) fn expand(node: &mut Node, path: &str, surroundings: &Surroundings<'_>, problems: &mut Problems) {
+pub(super) fn expand(node: &mut Node, path: &str, surroundings: &ConfigContext<'_>, problems: &mut Problems) {
     match &mut node.value {
         NodeValue::Text(text) => match expanded(text, surroundings) {
             Ok(None) => {}
@@ -42,7 +42,7 @@ pub(super) fn expand(node: &mut Node, path: &str, surroundings: &Surroundings<'_
 }
 
 /// The text with its variables replaced; `None` if it has none.
-fn expanded(text: &str, surroundings: &Surroundings<'_>) -> Result<Option<String>, String> {
+fn expanded(text: &str, surroundings: &ConfigContext<'_>) -> Result<Option<String>, String> {
     if !text.contains("${") {
         return Ok(None);
     }
@@ -65,7 +65,7 @@ fn expanded(text: &str, surroundings: &Surroundings<'_>) -> Result<Option<String
 }
 
 /// What stands for the inside of one `${...}`. An empty variable counts as not set.
-fn value(inside: &str, surroundings: &Surroundings<'_>) -> Result<String, String> {
+fn value(inside: &str, surroundings: &ConfigContext<'_>) -> Result<String, String> {
     let Some(EnvironmentVariable { name, default }) = EnvironmentVariable::named(inside) else {
         return Err("between `${` and `}` stands no name of a variable; write `$${` for the characters".to_owned());
     };

@@ -4,7 +4,7 @@
 //! [`WorkerConfig`]).
 //!
 //! Everything here is plain data and functions of it. Files, variables and the machine come in through
-//! [`Surroundings`]; what stands on the command line comes in as [`MasterOverrides`] and [`WorkerOverrides`].
+//! [`ConfigContext`]; what stands on the command line comes in as [`MasterOverrides`] and [`WorkerOverrides`].
 
 pub mod base_path;
 pub mod credentials;
@@ -35,7 +35,7 @@ pub use worker::{WorkerConfig, WorkerOverrides};
 use written::{MasterFile, WorkerFile};
 
 /// What a configuration depends on beside its text.
-pub struct Surroundings<'a> {
+pub struct ConfigContext<'a> {
     /// The value of an environment variable.
     pub variable: &'a dyn Fn(&str) -> Option<String>,
     /// Reads a file that a configuration names, up to [`CONFIG_BYTES_MAX`] bytes. It is given the path as written if
@@ -66,7 +66,7 @@ pub enum ConfigFile {
 ///
 /// # Errors
 /// Every problem of the file, in the order of its lines.
-pub fn read(file: &Path, text: &str, surroundings: &Surroundings<'_>) -> Result<ConfigFile, Vec<Problem>> {
+pub fn read(file: &Path, text: &str, surroundings: &ConfigContext<'_>) -> Result<ConfigFile, Vec<Problem>> {
     let name = file.display().to_string();
     let mut problems = Problems::of(&name);
     if text.len() > CONFIG_BYTES_MAX {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::Surroundings;
+use crate::ConfigContext;
 use crate::credentials::TlsFiles;
 use crate::logging::{LoggingConfig, LoggingOverrides};
 use crate::master::defaults;
@@ -109,7 +109,7 @@ impl WorkerFile {
     pub fn resolve(
         self,
         overrides: WorkerOverrides,
-        surroundings: &Surroundings<'_>,
+        surroundings: &ConfigContext<'_>,
     ) -> Result<WorkerConfig, WorkerError> {
         let written = if overrides.masters.is_empty() { self.masters } else { overrides.masters };
         let port = overrides.port.or(self.port).unwrap_or(defaults::PORT);

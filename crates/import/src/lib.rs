@@ -34,7 +34,7 @@ pub use tool::Tool;
 
 /// What of a file is wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Wishes {
+pub struct ImportOptions {
     /// Credentials, cookies and passwords too.
     pub secrets: bool,
     /// Images, styles, scripts and fonts of a recording too.
@@ -80,7 +80,7 @@ fn lines(problems: &[Problem]) -> String {
 ///
 /// # Errors
 /// When the text is broken, which is said with line and column, or holds no requests.
-pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &Wishes) -> Result<Imported, ImportError> {
+pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &ImportOptions) -> Result<Imported, ImportError> {
     let refused = |at, message: String| {
         let mut problems = Problems::of(file);
         problems.add(at, "", message);

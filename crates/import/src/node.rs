@@ -4,7 +4,7 @@ use akrida_model::document::node::{Entry, Node, NodeValue};
 use serde_json::Value;
 
 /// Looks at a node without asking whether it is as it should be.
-pub(crate) trait Look {
+pub(crate) trait NodeExt {
     /// The value of a key, unless it is `null`.
     fn field(&self, key: &str) -> Option<&Node>;
     /// The value of a key in an object in an object.
@@ -27,7 +27,7 @@ pub(crate) trait Look {
     fn json(&self) -> Value;
 }
 
-impl Look for Node {
+impl NodeExt for Node {
     fn field(&self, key: &str) -> Option<&Node> {
         let entry = self.entries().iter().find(|entry| entry.key == key)?;
         (entry.node.value != NodeValue::Null).then_some(&entry.node)

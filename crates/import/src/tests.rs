@@ -9,7 +9,7 @@ use akrida_model::document::{Format, Source};
 use akrida_scenario::load;
 use minijinja::{Environment, Value};
 
-use crate::{Imported, Tool, Wishes, decoded, import, locust};
+use crate::{ImportOptions, Imported, Tool, decoded, import, locust};
 
 /// The functions of templates by their names; what they give does not matter here.
 fn functions(environment: &mut Environment<'static>) {
@@ -28,7 +28,7 @@ fn text_of(name: &str) -> String {
 }
 
 /// Imports a text and holds the scenario by what `akrida check` does.
-fn imported(name: &str, text: &str, wishes: &Wishes) -> Imported {
+fn imported(name: &str, text: &str, wishes: &ImportOptions) -> Imported {
     let tool = name.ends_with(".py").then_some(Tool::Locust);
     let imported = import(name, text, tool, wishes).unwrap_or_else(|error| panic!("{error}"));
     let source = Source { name: "made.yml", text: &imported.scenario, format: Format::Yaml };
@@ -54,7 +54,7 @@ fn samples_become_these_scenarios() {
         if name.ends_with(".py") {
             text = parsed_by_python(&text);
         }
-        let imported = imported(name, &text, &Wishes::default());
+        let imported = imported(name, &text, &ImportOptions::default());
         let notes: String =
             imported.notes.iter().map(|note| format!("{name}:{}: {}\n", note.at.line, note.message)).collect();
         for (file, made) in [(format!("{name}.akrida.yml"), imported.scenario), (format!("{name}.notes"), notes)] {
@@ -87,7 +87,7 @@ class Visitor(HttpUser):
     def browse(self):
         self.client.get('/', headers=self.extra)
 ";
-    let made = imported("locustfile.py", &parsed_by_python(file), &Wishes::default());
+    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
     assert!(made.notes.is_empty(), "{:?}", made.notes);
     let (login, browse) = made.scenario.split_once("tasks:").expect("tasks");
     assert!(login.contains("Accept: application/json") && login.contains("form:\n          user: ann"), "{login}");
@@ -116,7 +116,7 @@ class Shopping(TaskSet):
 class Shopper(HttpUser):
     tasks = [Shopping]
 ";
-    let made = imported("locustfile.py", &parsed_by_python(shopper), &Wishes::default());
+    let made = imported("locustfile.py", &parsed_by_python(shopper), &ImportOptions::default());
     assert!(made.notes.is_empty(), "{:?}", made.notes);
     let (start, stop) = made.scenario.split_once("on_stop:").expect("both");
     assert!(start.contains("on_start:") && start.contains("post: /login"), "{start}");
@@ -127,7 +127,8 @@ class Shopper(HttpUser):
     def look(self):
         self.client.get('/look')
 ";
-    let made = imported("locustfile.py", &parsed_by_python(&format!("{shopper}{other_task}")), &Wishes::default());
+    let made =
+        imported("locustfile.py", &parsed_by_python(&format!("{shopper}{other_task}")), &ImportOptions::default());
     assert!(!made.scenario.contains("post: /login"), "the set begins again and again: {}", made.scenario);
     assert!(made.notes.iter().any(|note| note.message.contains("`on_start` of a set")), "{:?}", made.notes);
 }
@@ -144,7 +145,7 @@ class Visitor(HttpUser):
             for j in range(2):
                 self.client.get(f'/{i}/{j}')
 ";
-    let made = imported("locustfile.py", &parsed_by_python(file), &Wishes::default());
+    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
     let expected = [
         "- repeat: 3",
         "steps:",
@@ -175,7 +176,7 @@ class Visitor(HttpUser):
     def browse(self):
         self.client.get('/')
 ";
-    let made = imported("locustfile.py", &parsed_by_python(file), &Wishes::default());
+    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
     let (start, stop) = made.scenario.split_once("on_stop:").expect("both");
     assert!(start.contains("token: $.token") && start.contains("self.prepare()"), "{start}");
     assert!(stop.contains("token: \"{{ token }}\"") && !stop.contains("prepare"), "{stop}");
@@ -192,7 +193,7 @@ class Visitor(HttpUser):
         page = 2
         self.client.get('/search?q=a%%20b&page=%s&of=5%%' % page, name='{{all}} {}{{}}'.format(page))
 ";
-    let made = imported("locustfile.py", &parsed_by_python(file), &Wishes::default()).scenario;
+    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default()).scenario;
     assert!(made.contains(r#"- get: "/search?q=a%20b&page={{ page }}&of=5%""#), "{made}");
     assert!(made.contains(r#"name: "{all} {{ page }}{}""#), "{made}");
 }
@@ -214,7 +215,7 @@ class Visitor(Calm, Hasty):
     def browse(self):
         self.client.get('/')
 ";
-    let made = imported("locustfile.py", &parsed_by_python(file), &Wishes::default()).scenario;
+    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default()).scenario;
     assert!(made.contains("wait_time: 5s") && made.contains("weight: 2"), "{made}");
 }
 
@@ -231,7 +232,7 @@ fn schemas_that_refer_to_many_others_are_cut_short_with_a_note() {
         reference(0),
         schemas.collect::<String>()
     );
-    let notes = imported("api.yml", &text, &Wishes::default()).notes;
+    let notes = imported("api.yml", &text, &ImportOptions::default()).notes;
     let cut = notes.iter().filter(|note| note.message.contains("cut short after 1000 schemas"));
     assert_eq!(cut.count(), 1, "{notes:?}");
 }
@@ -251,7 +252,7 @@ fn a_request_has_the_credentials_of_the_innermost_part_that_says_any() {
             }
         ]
     }"#;
-    let made = imported("collection.json", text, &Wishes::default()).scenario;
+    let made = imported("collection.json", text, &ImportOptions::default()).scenario;
     let (open, rest) = made.split_once("keyed:").expect("a task");
     let (keyed, inner) = rest.split_once("folder:").expect("another task");
     let (key, token) = ("X-Key: \"{{ key }}\"", "bearer: \"{{ token }}\"");
@@ -266,7 +267,8 @@ fn each_password_that_is_left_out_has_a_variable_of_its_own() {
         format!(r#"{{ "name": "{url}", "request": {{ "url": "http://a.test/{url}", "auth": {auth} }} }}"#)
     };
     let items = [request("a", "one"), request("b", "two"), request("c", "one")].join(",");
-    let made = imported("collection.json", &format!(r#"{{ "info": {{}}, "item": [{items}] }}"#), &Wishes::default());
+    let made =
+        imported("collection.json", &format!(r#"{{ "info": {{}}, "item": [{items}] }}"#), &ImportOptions::default());
     let tokens = made.scenario.lines().filter_map(|line| line.trim().strip_prefix("bearer: "));
     assert_eq!(tokens.collect::<Vec<_>>(), [r#""{{ password }}""#, r#""{{ password_2 }}""#, r#""{{ password }}""#]);
 }
@@ -285,14 +287,14 @@ paths:
             schema:
               properties: { photo: { type: string, format: binary }, title: { type: string } }
 ";
-    let made = imported("api.yml", text, &Wishes::default()).scenario;
+    let made = imported("api.yml", text, &ImportOptions::default()).scenario;
     assert!(made.contains("file_name: photo") && made.contains("title: text"), "{made}");
 }
 
 #[test]
 fn the_path_of_a_server_is_in_front_of_all_paths() {
     let text = "openapi: 3.0.0\nservers: [{ url: /api/v3/ }]\npaths: { /pets: { get: {} } }";
-    let made = imported("api.yml", text, &Wishes::default());
+    let made = imported("api.yml", text, &ImportOptions::default());
     assert!(made.scenario.contains("get: /api/v3/pets") && !made.scenario.contains("host:"), "{}", made.scenario);
     assert!(made.notes[0].message.contains("-H names the server"), "{:?}", made.notes);
 }
@@ -302,7 +304,7 @@ fn what_postman_makes_anew_at_each_use_is_no_variable() {
     let text = r#"{ "info": { "name": "a" }, "variable": [ { "key": "once-key", "value": "k-{{$guid}}" } ],
         "item": [ { "name": "buy", "request": { "method": "POST", "url": "http://a.test/buy",
                     "header": [ { "key": "X-Once", "value": "{{once-key}}" } ] } } ] }"#;
-    let made = imported("a.json", text, &Wishes::default()).scenario;
+    let made = imported("a.json", text, &ImportOptions::default()).scenario;
     assert!(made.contains("X-Once: \"k-{{ uuid() }}\"") && !made.contains("variables:"), "{made}");
 }
 
@@ -318,7 +320,7 @@ fn a_body_that_nests_deeper_than_a_scenario_may_is_sent_as_text() {
              "postData": {{ "mimeType": "application/json", "text": "{body}" }} }}, "response": {{ "status": 200 }} }} ] }} }}"#
     );
     for (name, text) in [("a.json", collection), ("a.har", recording)] {
-        let made = imported(name, &text, &Wishes::default()).scenario;
+        let made = imported(name, &text, &ImportOptions::default()).scenario;
         assert!(made.contains(&format!("body: \"{body}\"")), "{made}");
     }
 }
@@ -327,11 +329,11 @@ fn a_body_that_nests_deeper_than_a_scenario_may_is_sent_as_text() {
 fn json_in_a_text_is_sent_as_it_was_recorded_or_as_an_example_means_it() {
     let recording = r#"{ "log": { "entries": [ { "request": { "method": "POST", "url": "http://a.test/", "headers": [],
         "postData": { "mimeType": "application/json", "text": "\"[[1]]\"" } }, "response": { "status": 200 } } ] } }"#;
-    let made = imported("a.har", recording, &Wishes::default()).scenario;
+    let made = imported("a.har", recording, &ImportOptions::default()).scenario;
     assert!(made.contains("body: ") && made.contains("[[1]]"), "{made}");
     let description = r#"{ "openapi": "3.0.0", "servers": [ { "url": "http://a.test" } ], "paths": { "/": { "post":
         { "requestBody": { "content": { "application/json": { "example": "{\"id\": 7}" } } } } } } }"#;
-    let made = imported("a.json", description, &Wishes::default()).scenario;
+    let made = imported("a.json", description, &ImportOptions::default()).scenario;
     assert!(made.contains("id: 7"), "{made}");
 }
 
@@ -340,7 +342,7 @@ fn requests_of_graphql_are_named_by_what_they_ask_for() {
     let text = r#"{ "log": { "entries": [ { "request": { "method": "POST", "url": "http://a.test/graphql", "headers": [],
         "postData": { "mimeType": "application/json", "text": "{\"operationName\": \"GetCart\", \"query\": \"{ a }\"}" } },
         "response": { "status": 200 } } ] } }"#;
-    let made = imported("graphql.har", text, &Wishes::default()).scenario;
+    let made = imported("graphql.har", text, &ImportOptions::default()).scenario;
     assert!(made.contains("- post: /graphql\n") && made.contains("name: /graphql GetCart\n"), "{made}");
 }
 
@@ -368,7 +370,7 @@ paths:
   /login:
     post: { operationId: enter, parameters: [ { name: user, in: formData, type: string, enum: [ann] } ] }
 "#;
-    let made = imported("swagger.yml", text, &Wishes::default()).scenario;
+    let made = imported("swagger.yml", text, &ImportOptions::default()).scenario;
     for line in [
         "host: http://shop.test/v2",
         "get: /pets/1",
@@ -385,7 +387,7 @@ paths:
 }
 
 fn refused(text: &str) -> String {
-    import("file", text, None, &Wishes::default()).expect_err("refused").to_string()
+    import("file", text, None, &ImportOptions::default()).expect_err("refused").to_string()
 }
 
 #[test]
@@ -411,11 +413,11 @@ fn what_is_broken_or_unknown_is_named_with_its_place() {
 #[test]
 fn wishes_bring_what_is_left_out_otherwise() {
     let text = text_of("shop.har");
-    let plain = imported("shop.har", &text, &Wishes::default()).scenario;
+    let plain = imported("shop.har", &text, &ImportOptions::default()).scenario;
     for hidden in ["hunter2", "4f9a1c77", "eyJhbGci", "app.css", "metrics.example/"] {
         assert!(!without_comments(&plain).contains(hidden), "{hidden} is in\n{plain}");
     }
-    let wishes = Wishes { secrets: true, static_files: true, hosts: vec!["metrics.example".into()] };
+    let wishes = ImportOptions { secrets: true, static_files: true, hosts: vec!["metrics.example".into()] };
     let all = imported("shop.har", &text, &wishes).scenario;
     for wished in ["password: hunter2", "4f9a1c77", "get: /static/app.css", "https://metrics.example/collect"] {
         assert!(all.contains(wished), "{wished} is missing in\n{all}");
@@ -432,9 +434,9 @@ fn files_of_windows_are_as_good_as_others() {
         let text = text_of(name);
         let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         let wide: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let expected = imported(name, &text, &Wishes::default());
+        let expected = imported(name, &text, &ImportOptions::default());
         for bytes in [windows.into_bytes(), wide] {
-            assert_eq!(imported(name, &decoded(bytes).expect("text"), &Wishes::default()), expected, "{name}");
+            assert_eq!(imported(name, &decoded(bytes).expect("text"), &ImportOptions::default()), expected, "{name}");
         }
     }
 }
@@ -458,7 +460,7 @@ fn nothing_that_documents_hold_breaks_the_import() {
                 let changed = format!("{key}: {other}{comma}");
                 let mut lines = lines.clone();
                 lines[place] = &changed;
-                if let Ok(made) = import(name, &lines.join("\n"), None, &Wishes::default()) {
+                if let Ok(made) = import(name, &lines.join("\n"), None, &ImportOptions::default()) {
                     let source = Source { name: "made.yml", text: &made.scenario, format: Format::Yaml };
                     let problems = load(&source, functions).err().unwrap_or_default();
                     broken.extend(problems.into_iter().map(|problem| (problem.message, format!("{name}: {changed}"))));

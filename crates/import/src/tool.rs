@@ -2,7 +2,7 @@
 
 use akrida_model::document::node::Node;
 
-use crate::node::Look;
+use crate::node::NodeExt;
 
 /// What a file is of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -181,7 +181,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::node::Look;
+    use crate::node::NodeExt;
 
     #[test]
     fn what_is_written_is_read_again() {

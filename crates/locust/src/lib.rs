@@ -5,7 +5,7 @@
 //! To its masters the bridge is a worker like any other, with the same shares, leases and numbered deltas. To Locust's own
 //! worker processes it is a Locust master: it tells them how many users of which class to have, and takes their reports.
 //!
-//! - [`guests`]: the users of a run, as the worker sees them; [`chosen_classes`]: those of a load shape
+//! - [`external_runner`]: the users of a run, as the worker sees them; [`chosen_classes`]: those of a load shape
 //! - [`bridge`]: the actor between the two
 //! - [`session`]: the master half of Locust's protocol, without clock and socket
 //! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
@@ -15,7 +15,7 @@
 
 pub mod bridge;
 pub mod chosen_classes;
-pub mod guests;
+pub mod external_runner;
 pub mod limits;
 pub mod log_line;
 pub mod master_half;

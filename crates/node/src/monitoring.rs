@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use akrida_config::credentials::TlsFiles;
 use akrida_config::monitoring::MonitoringConfig;
-use akrida_os::not_now::NotNow;
+use akrida_os::transient_error::TransientError;
 use akrida_telemetry::logging;
-use akrida_telemetry::monitoring::figures::ProcessFigures;
+use akrida_telemetry::monitoring::metrics::ProcessMetrics;
 use akrida_telemetry::monitoring::{self, Endpoint, MonitoringServer, ServiceReports, Watched};
 use anyhow::Context;
 
@@ -25,7 +25,7 @@ pub(crate) fn start(name: &str, config: &MonitoringConfig, watched: &Arc<dyn Wat
     let metrics = config.metrics_enabled.then_some((Endpoint::Metrics, config.metrics_port));
     let health = config.health_check_port.map(|port| (Endpoint::Health, port));
     let ports = monitoring::start(name, metrics.into_iter().chain(health), watched);
-    let ports = ports.context(NotNow::new("monitoring does not start"))?;
+    let ports = ports.context(TransientError::new("monitoring does not start"))?;
     Ok(Monitoring { _ports: ports, _reports: ServiceReports::start(Arc::clone(watched)) })
 }
 
@@ -40,8 +40,8 @@ pub(crate) fn process_figures(
     memory_limit_bytes: Option<u64>,
     limits_near: usize,
     certificate_expires_unix_s: Option<i64>,
-) -> ProcessFigures {
-    ProcessFigures {
+) -> ProcessMetrics {
+    ProcessMetrics {
         memory_limit_bytes,
         limits_near: limits_near as u64,
         log_lines: logging::lines_written(),

@@ -5,11 +5,11 @@
 pub mod durable_folder;
 pub mod file;
 pub mod memory;
-pub mod not_now;
 pub mod preflight;
 pub mod shutdown;
 pub mod stdio;
 pub mod supervisor;
+pub mod transient_error;
 pub mod wall_clock;
 
 /// The exit code of a process that was killed, as shells tell it.

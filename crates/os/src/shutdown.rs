@@ -2,7 +2,7 @@
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::not_now::NotNow;
+use crate::transient_error::TransientError;
 
 /// SIGINT and SIGTERM.
 #[derive(Debug, Default)]
@@ -75,7 +75,7 @@ pub async fn unless_told_to_end<T>(work: impl Future<Output = anyhow::Result<T>>
     tokio::select! {
         done = work => done,
         () = signals.next() => {
-            Err(anyhow::Error::msg(NotNow::new(format!("cut off by {}", signals.last().unwrap_or("a signal")))))
+            Err(anyhow::Error::msg(TransientError::new(format!("cut off by {}", signals.last().unwrap_or("a signal")))))
         }
     }
 }

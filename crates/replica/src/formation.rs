@@ -150,13 +150,13 @@ pub enum Waiting {
 pub struct Formation {
     config: FormationConfig,
     step: u64,
-    said: BTreeMap<Arc<str>, (u64, Said)>,
+    said: BTreeMap<Arc<str>, (u64, PeerState)>,
     is_done: bool,
 }
 
 /// What another master last said.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Said {
+enum PeerState {
     Empty(RaftId),
     Member(ClusterId),
     OtherMasters,
@@ -190,12 +190,12 @@ impl Formation {
         }
         match message {
             FormationMessage::Empty { id, masters } => {
-                let said = if masters == self.config.masters { Said::Empty(id) } else { Said::OtherMasters };
+                let said = if masters == self.config.masters { PeerState::Empty(id) } else { PeerState::OtherMasters };
                 self.said.insert(from, (self.step, said));
                 self.found()
             }
             FormationMessage::Member { cluster, .. } => {
-                self.said.insert(from, (self.step, Said::Member(cluster)));
+                self.said.insert(from, (self.step, PeerState::Member(cluster)));
                 Vec::new()
             }
             FormationMessage::Found { cluster, voters } if self.is_founding(&from, &voters) => {
@@ -216,11 +216,11 @@ impl Formation {
         let mut unanswered = Vec::new();
         for name in self.others() {
             match self.fresh(name) {
-                Some(Said::Member(cluster)) => {
+                Some(PeerState::Member(cluster)) => {
                     return Waiting::ClusterExists { cluster, master: name.clone(), name: self.config.name.clone() };
                 }
-                Some(Said::OtherMasters) => return Waiting::OtherMasters(name.clone()),
-                Some(Said::Empty(_)) => {}
+                Some(PeerState::OtherMasters) => return Waiting::OtherMasters(name.clone()),
+                Some(PeerState::Empty(_)) => {}
                 None => unanswered.push(name.clone()),
             }
         }
@@ -238,7 +238,7 @@ impl Formation {
         for name in &self.config.masters {
             let id = match self.fresh(name) {
                 _ if *name == self.config.name => self.config.id,
-                Some(Said::Empty(id)) => id,
+                Some(PeerState::Empty(id)) => id,
                 _ => return Vec::new(),
             };
             voters.push(NamedMember { id, name: name.clone() });
@@ -260,7 +260,7 @@ impl Formation {
             && voters.iter().any(is_own)
     }
 
-    fn fresh(&self, name: &Arc<str>) -> Option<Said> {
+    fn fresh(&self, name: &Arc<str>) -> Option<PeerState> {
         let (step, said) = self.said.get(name)?;
         (self.step - step <= FRESH_STEPS).then_some(*said)
     }

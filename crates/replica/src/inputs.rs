@@ -13,12 +13,12 @@ use crate::change::MemberChange;
 use crate::config::{ReplicaConfig, ReplicaError};
 use crate::event::LogEvent;
 use crate::fail_back::FailBack;
-use crate::farewell::Farewell;
-use crate::leadership::{Heard, Leadership, TransferReason};
+use crate::leadership::{Leadership, PeerReport, TransferReason};
 use crate::members::{Members, contains};
 use crate::mirror::Mirror;
 use crate::output::{Output, Write};
 use crate::ready::Writes;
+use crate::removal_notice::RemovalNotice;
 use crate::screen::{Refused, screen};
 use crate::stored::{Stored, StoredSnapshot};
 use crate::timeouts::Timeouts;
@@ -40,9 +40,9 @@ pub struct Replica {
     pub(super) change: Option<MemberChange>,
     pub(super) fail_back: FailBack,
     /// Members that were removed and may not know it.
-    pub(super) farewells: Vec<Farewell>,
+    pub(super) farewells: Vec<RemovalNotice>,
     /// When each member was last heard, and what it said of itself.
-    pub(super) heard: BTreeMap<u64, Heard>,
+    pub(super) heard: BTreeMap<u64, PeerReport>,
     /// Since when each follower has been without an answer to a snapshot.
     pub(super) snapshots_sent: BTreeMap<u64, u64>,
     pub(super) reads: BTreeMap<u64, u64>,

@@ -17,7 +17,7 @@ const OPERATOR: &[u8] = b"operator";
 /// What is known of the lead.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
-    said: Option<Said>,
+    said: Option<ReportedState>,
     /// The term in which this replica leads, and the index of its first entry.
     own_first: Option<(u64, u64)>,
     transfer: Option<TransferReason>,
@@ -27,7 +27,7 @@ pub(super) struct Leadership {
 
 /// What the shell was told last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Said {
+enum ReportedState {
     Leads(u64),
     Follows(u64, u64),
 }
@@ -42,7 +42,7 @@ pub(super) enum TransferReason {
 
 /// What another master last said of itself.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Heard {
+pub(super) struct PeerReport {
     pub(super) tick: u64,
     /// Its priority, once it has answered as a follower.
     pub(super) priority: Option<i64>,
@@ -52,7 +52,7 @@ impl Replica {
     /// Whether this replica leads and has handed out the first entry of its term.
     #[must_use]
     pub fn leads(&self) -> bool {
-        !self.removed && self.is_leader() && self.leadership.said == Some(Said::Leads(self.node.raft.term))
+        !self.removed && self.is_leader() && self.leadership.said == Some(ReportedState::Leads(self.node.raft.term))
     }
 
     /// Notes a change of role. Comes before entries of the next leader are handed out.
@@ -65,7 +65,7 @@ impl Replica {
             }
             return;
         }
-        let said = Said::Follows(term, raft.leader_id);
+        let said = ReportedState::Follows(term, raft.leader_id);
         if self.leadership.said != Some(said) {
             let leader = Some(RaftId(raft.leader_id)).filter(|leader| leader.0 != 0);
             self.leadership.said = Some(said);
@@ -83,7 +83,7 @@ impl Replica {
     pub(super) fn announce_lead(&mut self) {
         let Some((term, index)) = self.leadership.own_first else { return };
         if !self.removed && self.is_leader() && !self.leads() && self.window.handed() >= index {
-            self.leadership.said = Some(Said::Leads(term));
+            self.leadership.said = Some(ReportedState::Leads(term));
             self.out.push(Output::Tell(LogEvent::Leads { term }));
         }
     }
@@ -134,14 +134,14 @@ impl Replica {
         let answers = matches!(kind, MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse);
         let before = self.heard.get(&message.from).and_then(|heard| heard.priority);
         let priority = if answers { Some(message.priority) } else { before };
-        self.heard.insert(message.from, Heard { tick: self.ticks, priority });
+        self.heard.insert(message.from, PeerReport { tick: self.ticks, priority });
         let prs = self.node.raft.prs();
         self.heard.retain(|member, _| prs.get(*member).is_some());
     }
 
     /// Whether a member was heard within an election time-out, and did not only ask for votes.
     pub(super) fn is_healthy(&self, member: u64) -> bool {
-        let since = |heard: &Heard| self.ticks - heard.tick;
+        let since = |heard: &PeerReport| self.ticks - heard.tick;
         self.heard.get(&member).is_some_and(|heard| since(heard) <= self.config.election_ticks as u64)
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_actors::coordinator::ViewReceiver;
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_os::shutdown::Signals;
 use akrida_report::live::{KeyAction, LiveView, edit_of};
@@ -42,7 +42,7 @@ pub enum Display {
 }
 
 /// What an operator wants.
-enum Wish {
+enum OperatorRequest {
     Stop,
     LeaveAtOnce,
     AddUsers(i64),
@@ -69,14 +69,14 @@ pub async fn follow(
                 latest(&views).into_iter().for_each(|view| progress.print(view));
             }
             wish = next_wish(&mut signals, &mut display) => match wish {
-                Wish::LeaveAtOnce => break None,
-                Wish::Stop if stopping => break None,
-                Wish::Stop => {
+                OperatorRequest::LeaveAtOnce => break None,
+                OperatorRequest::Stop if stopping => break None,
+                OperatorRequest::Stop => {
                     stopping = true;
                     tracing::info!("stopping the run; once more leaves at once");
-                    give(group, Order::Stop).await?;
+                    give(group, OperatorCommand::Stop).await?;
                 }
-                Wish::AddUsers(delta) => add_users(group, &views, &display, delta).await?,
+                OperatorRequest::AddUsers(delta) => add_users(group, &views, &display, delta).await?,
             },
         }
     };
@@ -100,22 +100,22 @@ fn latest(views: &ViewReceiver) -> Option<Arc<RunView>> {
 }
 
 /// The next wish. A live view listens to signals itself and passes them on as keys; without one they come from here.
-async fn next_wish(signals: &mut Signals, display: &mut Display) -> Wish {
+async fn next_wish(signals: &mut Signals, display: &mut Display) -> OperatorRequest {
     if let Display::Live { keys, .. } = display {
         match keys.recv().await {
-            Some(KeyAction::AddUsers(delta)) => return Wish::AddUsers(delta),
-            Some(KeyAction::Stop) => return Wish::Stop,
-            Some(KeyAction::Quit) => return Wish::LeaveAtOnce,
+            Some(KeyAction::AddUsers(delta)) => return OperatorRequest::AddUsers(delta),
+            Some(KeyAction::Stop) => return OperatorRequest::Stop,
+            Some(KeyAction::Quit) => return OperatorRequest::LeaveAtOnce,
             None => tracing::warn!("the live view has ended; the run goes on without it"),
         }
         *display = Display::Nothing;
     }
     signals.next().await;
-    Wish::Stop
+    OperatorRequest::Stop
 }
 
 /// Gives an order. One that is refused changes nothing, and the operator is told.
-async fn give(group: &impl RunGroup, order: Order) -> anyhow::Result<()> {
+async fn give(group: &impl RunGroup, order: OperatorCommand) -> anyhow::Result<()> {
     if let Err(refusal) = group.order(order).await? {
         tracing::warn!("{refusal}");
     }
@@ -132,7 +132,7 @@ async fn add_users(group: &impl RunGroup, views: &ViewReceiver, display: &Displa
     match edit_of(&view, delta) {
         Ok(edit) => {
             let rate = SpawnRate::per_second(edit.spawn_rate_per_s).context("the rate of an edit is valid")?;
-            give(group, Order::Edit { users: edit.users, rate }).await
+            give(group, OperatorCommand::Edit { users: edit.users, rate }).await
         }
         Err(refused) => {
             tracing::warn!("{refused}");

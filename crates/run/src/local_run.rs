@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_actors::coordinator::ViewReceiver;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_http::HttpOptions;
 use akrida_locust::python::outline::Outline;
 use akrida_model::ids::{RunId, WorkerId};
@@ -49,18 +49,18 @@ pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
 /// Runs a scenario to its end, prints, writes and judges the result; `None` if the operator left at once. Needs a running
 /// actix system.
 async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Result<Option<Exit>> {
-    let Runnable { scenario, natives, guests, outline, judgement } = runnable;
+    let Runnable { scenario, natives, external_runner, outline, judgement } = runnable;
     let mut outputs = Outputs::open(options)?;
     let spec = run_spec::of(scenario, &run_spec::asked_for(options)?)?;
     let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
     run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));
     warn_of_limits(spec.plan.users_max());
     let engine = EngineOptions {
-        http: match guests {
+        http: match external_runner {
             Some(_) => HttpOptions::default(),
             None => http_setup::http_options(scenario, options).await?,
         },
-        guests: guests.clone(),
+        external_runner: external_runner.clone(),
         scenario: Some(Arc::clone(scenario)),
         natives: Arc::clone(natives),
         arbiters: options.processes.get(),
@@ -72,7 +72,7 @@ async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Resu
     let shape = outline.as_ref().and_then(Outline::shape);
     let display = display(options, group.views(), shape)?;
     hangup::listen_in_run(&display)?;
-    group.order(Order::Start(RunId(fastrand::u64(..)), Box::new(spec))).await??;
+    group.order(OperatorCommand::Start(RunId(fastrand::u64(..)), Box::new(spec))).await??;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
     let said = locustfile::verdict::of(judgement.as_ref(), outline.as_ref(), options, &view).await;
     // Nobody else knows of the run.

@@ -3,14 +3,14 @@
 use std::io::Write;
 
 use akrida_config::logging::LogLevel;
-use akrida_os::not_now::NotNow;
+use akrida_os::transient_error::TransientError;
 use akrida_telemetry::logging::{self, LoggingError};
 
 use crate::options::Log;
 
 /// Leaves out what the master of a run on one machine says of itself and of who did what, but for what becomes of runs.
 const OF_ONE_MACHINE: [&str; 4] =
-    ["akrida_storage=warn", "akrida::audit=warn", "akrida_node::master=warn", "akrida_node::master::diary=info"];
+    ["akrida_storage=warn", "akrida::audit=warn", "akrida_node::master=warn", "akrida_node::master::event_log=info"];
 
 /// Starts logging as the options say; `fallback` takes the lines when no file is named. Called once.
 pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result<()> {
@@ -21,7 +21,7 @@ pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result
     let is_quiet = log.is_for_one_machine && log.config.level == LogLevel::Info;
     let started = logging::start(&log.config, if is_quiet { &OF_ONE_MACHINE[..] } else { &[] }, fallback);
     started.map_err(|error| match error {
-        LoggingError::Thread(_) => anyhow::Error::from(error).context(NotNow::new("logging does not start")),
+        LoggingError::Thread(_) => anyhow::Error::from(error).context(TransientError::new("logging does not start")),
         LoggingError::File { .. } | LoggingError::Started(_) => error.into(),
     })
 }

@@ -2,7 +2,7 @@
 
 use akrida_actors::coordinator::ViewReceiver;
 use akrida_client::FollowedRun;
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 
 use crate::standalone::Standalone;
 
@@ -14,7 +14,7 @@ pub trait RunGroup {
 
     /// Gives an order; the inner error is what the group has against it. An order that travels far may be refused later,
     /// which is then logged.
-    async fn order(&self, order: Order) -> anyhow::Result<Result<(), String>>;
+    async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>>;
 }
 
 impl RunGroup for Standalone {
@@ -22,7 +22,7 @@ impl RunGroup for Standalone {
         self.views()
     }
 
-    async fn order(&self, order: Order) -> anyhow::Result<Result<(), String>> {
+    async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
         Ok(self.order(order).await?.map(|_| ()).map_err(|refusal| refusal.to_string()))
     }
 }
@@ -32,7 +32,7 @@ impl RunGroup for FollowedRun {
         self.views()
     }
 
-    async fn order(&self, order: Order) -> anyhow::Result<Result<(), String>> {
+    async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
         Ok(self.order(order))
     }
 }

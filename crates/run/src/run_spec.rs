@@ -22,8 +22,8 @@ use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use anyhow::{Context, anyhow, ensure};
 
-use crate::locustfile::own_options;
-use crate::locustfile::shapes::OwnFile;
+use crate::locustfile::custom_options;
+use crate::locustfile::shapes::LocalLocustfile;
 use crate::options::{RunOptions, SPAN_MAX};
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
@@ -133,10 +133,10 @@ pub fn of_start(
     start: &StartRun,
     defaults: &WorkerPolicy,
     read_large: &ReadLarge,
-    own_file: &OwnFile,
+    own_file: &LocalLocustfile,
 ) -> anyhow::Result<RunSpec> {
     let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
-    let bundle = own_options::changed(bundle, &start.options)?;
+    let bundle = custom_options::changed(bundle, &start.options)?;
     ensure!((1..=limits::USERS_MAX).contains(&start.users), "a run has 1 to {} users", limits::USERS_MAX);
     let run_time = start.run_time_ms.map(Duration::from_millis);
     ensure!(

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_actors::engine::fleet::Guests;
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::user::native::registry::NativeUsers;
 use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::Outline;
@@ -28,7 +28,7 @@ pub struct Runnable {
     /// The code of users in Rust.
     pub natives: Arc<NativeUsers>,
     /// Runs the users, if another program does.
-    pub guests: Option<Arc<dyn Guests>>,
+    pub external_runner: Option<Arc<dyn ExternalRunner>>,
     /// What Locust says of the locustfile, if it is one.
     pub outline: Option<Outline>,
     /// Hears what the locustfile says of the run, if one process has all users.
@@ -63,7 +63,7 @@ impl Origin {
                 Arc::new(users.outline.scenario(&name, &|data| read_data(Path::new(data)))?)
             }
         };
-        Ok(Runnable { scenario, natives: self.natives(), guests: None, outline: None, judgement: None })
+        Ok(Runnable { scenario, natives: self.natives(), external_runner: None, outline: None, judgement: None })
     }
 
     /// What the options ask for, and the classes that their tags left without tasks.
@@ -72,9 +72,10 @@ impl Origin {
             let outline = locustfile::read(options)?;
             let Selected { scenario, without_tasks } = locustfile::selected(&outline, options)?;
             let judgement = locustfile::verdict::judgement(options);
-            let guests = Some(locustfile::guests(options, &outline, &selection(options), None, judgement.clone())?);
+            let external_runner =
+                Some(locustfile::external_runner(options, &outline, &selection(options), None, judgement.clone())?);
             let (scenario, natives, outline) = (Arc::new(scenario), Arc::default(), Some(outline));
-            return Ok((Runnable { scenario, natives, guests, outline, judgement }, without_tasks));
+            return Ok((Runnable { scenario, natives, external_runner, outline, judgement }, without_tasks));
         }
         let all = self.all(options)?;
         let selection = selection(options);

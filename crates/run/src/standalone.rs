@@ -1,11 +1,11 @@
 //! One process that is master and worker: a group of one voter and one worker, joined by actor messages.
 
 use actix::{Actor, Addr, Arbiter};
-use akrida_actors::coordinator::messages::Give;
-use akrida_actors::coordinator::{CoordinatorActor, LocalLog, OpenLog, OrderError, Published, ViewReceiver};
+use akrida_actors::coordinator::messages::Submit;
+use akrida_actors::coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Published, ViewReceiver};
 use akrida_actors::engine::EngineOptions;
 use akrida_actors::worker::{Connect, WorkerActor};
-use akrida_cluster::coordinator::{Order, Settings};
+use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::request::Reply;
 use akrida_telemetry::monitoring::container;
@@ -43,8 +43,8 @@ impl Standalone {
     }
 
     /// Gives an order and waits until it is applied or refused.
-    pub(crate) async fn order(&self, order: Order) -> anyhow::Result<Result<Reply, OrderError>> {
-        self.coordinator.send(Give { order, request: None }).await.context("the coordinator has ended")
+    pub(crate) async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<Reply, CommandError>> {
+        self.coordinator.send(Submit { order, request: None }).await.context("the coordinator has ended")
     }
 
     /// Where the views of the run appear.

@@ -73,7 +73,7 @@ pub fn load_with(
     let mut problems = Problems::of(source.name);
     let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let Some(document) = include::joined(document, read_file, &mut problems) else { return Err(problems.in_order()) };
-    let outside = decode::Outside { file: source.name, templates: template::Templates::new(register), read_file };
+    let outside = decode::DecodeContext { file: source.name, templates: template::Templates::new(register), read_file };
     let (scenario, problems) = decode::decode(&document, outside, problems);
     scenario.map(Arc::new).ok_or_else(|| problems.in_order())
 }

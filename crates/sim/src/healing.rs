@@ -15,7 +15,7 @@ use crate::invariants::Invariant;
 use crate::invariants::rows::RowWatch;
 use crate::master;
 use crate::worker::{Process, Worker};
-use crate::workload::{ActionId, Wish, spec};
+use crate::workload::{ActionId, OperatorRequest, spec};
 use crate::world::World;
 
 /// How often the world looks.
@@ -112,7 +112,7 @@ impl World {
             Stage::Recovering { .. } => self.has_recovered().then(|| {
                 let was_asked = self.phase() == Some(Some(RunPhase::Active));
                 if was_asked {
-                    self.want(Wish::Stop);
+                    self.want(OperatorRequest::Stop);
                 }
                 Stage::Stopping { since_us: now_us, was_asked }
             }),
@@ -120,12 +120,12 @@ impl World {
                 self.check_ended_run(was_asked);
                 let users = self.random.u64(2..self.pace.users_max.max(3));
                 let spec = self.load_kind.shape(spec(users, 50, None));
-                let action = self.want(Wish::Start(Box::new(spec)));
+                let action = self.want(OperatorRequest::Start(Box::new(spec)));
                 Stage::Starting { since_us: now_us, action }
             }),
             Stage::Starting { action, .. } => self.started(action).map(|run| Stage::Serving { since_us: now_us, run }),
             Stage::Serving { since_us, run } => (now_us - since_us > SERVED_US && self.has_recovered()).then(|| {
-                self.want(Wish::Stop);
+                self.want(OperatorRequest::Stop);
                 Stage::Ending { since_us: now_us, run }
             }),
             Stage::Ending { run, .. } => self.is_over().then(|| {

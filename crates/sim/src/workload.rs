@@ -1,8 +1,8 @@
 //! The clients of the cluster: they start, edit, reset and stop runs, through any master, and try again with the same key
 //! until they are told what came of it.
 
-use akrida_cluster::coordinator::Order;
-use akrida_cluster::master::{OrderError, Outcome};
+use akrida_cluster::coordinator::OperatorCommand;
+use akrida_cluster::master::{CommandError, Outcome};
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -21,7 +21,7 @@ pub(crate) struct ActionId(pub(crate) usize);
 
 /// What is wanted.
 #[derive(Clone, Debug)]
-pub(crate) enum Wish {
+pub(crate) enum OperatorRequest {
     Start(Box<RunSpec>),
     Edit { users: u64, per_s: u32 },
     Reset,
@@ -31,7 +31,7 @@ pub(crate) enum Wish {
 /// An action and what came of it.
 #[derive(Debug)]
 struct Action {
-    wish: Wish,
+    wish: OperatorRequest,
     /// How often it was tried.
     attempts: u64,
     /// The answer that counts.
@@ -60,7 +60,7 @@ impl Clients {
 
 impl World {
     /// A client wants something.
-    pub(crate) fn want(&mut self, wish: Wish) -> ActionId {
+    pub(crate) fn want(&mut self, wish: OperatorRequest) -> ActionId {
         let id = ActionId(self.clients.actions.len());
         self.note(format_args!("{id:?} is to {wish:?}"));
         self.clients.actions.push(Action { wish, attempts: 0, outcome: None });
@@ -78,15 +78,17 @@ impl World {
         let runs = self.oracle.log.run.is_some_and(|(_, phase)| phase != RunPhase::Ended);
         let wish = match self.random.u32(..100) {
             chance if chance < 5 || (!runs && chance < 70) => self.some_run(),
-            0..70 => Wish::Edit { users: self.random.u64(1..self.pace.users_max), per_s: self.random.u32(2..60) },
-            70..85 => Wish::Reset,
-            _ => Wish::Stop,
+            0..70 => {
+                OperatorRequest::Edit { users: self.random.u64(1..self.pace.users_max), per_s: self.random.u32(2..60) }
+            }
+            70..85 => OperatorRequest::Reset,
+            _ => OperatorRequest::Stop,
         };
         self.want(wish);
     }
 
     /// A run of any kind.
-    fn some_run(&mut self) -> Wish {
+    fn some_run(&mut self) -> OperatorRequest {
         let users = self.random.u64(1..self.pace.users_max);
         let run_time_s = self.random.bool().then(|| self.random.u64(5..60));
         let mut spec = spec(users, self.random.u32(2..60), run_time_s.map(|s| s * SECOND));
@@ -103,7 +105,7 @@ impl World {
             1 => Strategy::LeastLoaded,
             _ => Strategy::RoundRobin,
         };
-        Wish::Start(Box::new(self.load_kind.shape(spec)))
+        OperatorRequest::Start(Box::new(self.load_kind.shape(spec)))
     }
 
     /// A client tries, with any master, and will try again; unless it has tried since this was planned.
@@ -126,10 +128,10 @@ impl World {
         let request =
             RequestKey { key: format!("key-{}", action.0).into(), fingerprint: action.0 as u64, author: None };
         let order = match &self.clients.actions[action.0].wish {
-            Wish::Start(spec) => Order::Start(RunId(self.random.u64(1..)), spec.clone()),
-            Wish::Edit { users, per_s } => Order::Edit { users: *users, rate: rate(*per_s) },
-            Wish::Reset => Order::Reset,
-            Wish::Stop => Order::Stop,
+            OperatorRequest::Start(spec) => OperatorCommand::Start(RunId(self.random.u64(1..)), spec.clone()),
+            OperatorRequest::Edit { users, per_s } => OperatorCommand::Edit { users: *users, rate: rate(*per_s) },
+            OperatorRequest::Reset => OperatorCommand::Reset,
+            OperatorRequest::Stop => OperatorCommand::Stop,
         };
         let request = (self.bug != Some(Bug::NoKey)).then_some(request);
         self.with_shell(at, |shell, now| shell.master.order(order, request, action, now));
@@ -156,11 +158,11 @@ impl World {
             return;
         }
         match outcome {
-            Err(OrderError::NotLeading | OrderError::Unknown) => {
+            Err(CommandError::NotLeading | CommandError::Unknown) => {
                 let (wait_us, attempts) = (self.random.u64(50 * MS..500 * MS), action.attempts);
                 self.schedule.after(wait_us, Event::Attempt(id, attempts));
             }
-            Ok(_) | Err(OrderError::Refused(_)) => {
+            Ok(_) | Err(CommandError::Refused(_)) => {
                 self.oracle.counts.actions += u64::from(outcome.is_ok());
                 action.outcome = Some(outcome);
             }

@@ -37,7 +37,7 @@ const EVENTS_MAX: u64 = 5_000_000;
 
 /// How much of everything there is in a seed.
 #[derive(Debug)]
-pub(crate) struct Pace {
+pub(crate) struct Intensity {
     pub(crate) chaos_us: u64,
     pub(crate) users_max: u64,
     pub(crate) request_every_us: u64,
@@ -67,7 +67,7 @@ pub(crate) struct World {
     pub(crate) faults: Faults,
     pub(crate) oracle: Oracle,
     pub(crate) settings: Settings,
-    pub(crate) pace: Pace,
+    pub(crate) pace: Intensity,
     pub(crate) load_kind: LoadKind,
     pub(crate) stage: Stage,
     pub(crate) bug: Option<Bug>,
@@ -75,7 +75,7 @@ pub(crate) struct World {
     tokens: u64,
 }
 
-impl Pace {
+impl Intensity {
     fn some(random: &mut Rng) -> Self {
         let fail_back = random.bool().then(|| FailBackRule { steady_ticks: random.u64(20..200), rest_ticks: 300 });
         Self {
@@ -111,7 +111,7 @@ impl World {
             faults: Faults::some(&mut random),
             oracle: Oracle::default(),
             settings: some_settings(&mut random),
-            pace: Pace::some(&mut random),
+            pace: Intensity::some(&mut random),
             load_kind: LoadKind::of(seed),
             stage: Stage::Chaos,
             bug,

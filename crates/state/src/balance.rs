@@ -5,7 +5,7 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use crate::command::{LossPolicy, Refusal, Strategy};
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
-use crate::slots::{Adopts, Moves, Share};
+use crate::slots::{AdoptionPolicy, Moves, Share};
 use crate::{ClusterState, Effect, limits};
 
 /// CPU use of all workers together, in thousandths, below which nobody counts as busier than the others.
@@ -158,16 +158,16 @@ impl Run {
     /// What has to move so that everybody has its share.
     fn uneven(&self) -> Moves {
         let adopts = match self.spec.distribution.on_loss {
-            LossPolicy::Replace => Adopts::Everybody,
-            LossPolicy::Continue | LossPolicy::Fail => Adopts::Nobody,
+            LossPolicy::Replace => AdoptionPolicy::Everybody,
+            LossPolicy::Continue | LossPolicy::Fail => AdoptionPolicy::Nobody,
         };
         self.slots.moves(&self.shares_by_load(), adopts, self.plan().users_max())
     }
 
     fn moves_for_joiner(&self, position: usize) -> Moves {
         let adopts = match self.spec.distribution.on_loss {
-            LossPolicy::Replace => Adopts::Everybody,
-            LossPolicy::Continue | LossPolicy::Fail => Adopts::Only(position as u16),
+            LossPolicy::Replace => AdoptionPolicy::Everybody,
+            LossPolicy::Continue | LossPolicy::Fail => AdoptionPolicy::Only(position as u16),
         };
         self.slots.moves(&self.shares_by_load(), adopts, self.plan().users_max())
     }

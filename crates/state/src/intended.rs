@@ -27,14 +27,14 @@ pub struct IntendedRun {
     /// A hash of what is to be run: masters that were told something else do not take part in it.
     pub command: u64,
     /// What has become of it.
-    pub fate: Fate,
+    pub fate: IntentStatus,
     /// The masters that take part: those that were there when it was written down or later.
     pub present: Present,
 }
 
 /// What has become of a run that masters start by themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Fate {
+pub enum IntentStatus {
     /// It waits for its workers.
     Waiting,
     /// It was started.
@@ -93,9 +93,9 @@ impl ClusterState {
         let active = self.run().filter(|_| self.has_active_run()).map(crate::run::Run::id);
         if let Some(known) = self.intended.as_mut().filter(|known| known.command == command) {
             let goes_on = match known.fate {
-                Fate::Waiting => active.is_none(),
-                Fate::Started => active == Some(known.run),
-                Fate::Cancelled { .. } => false,
+                IntentStatus::Waiting => active.is_none(),
+                IntentStatus::Started => active == Some(known.run),
+                IntentStatus::Cancelled { .. } => false,
             };
             if goes_on || known.is_of_one_of(present) {
                 known.present.extend(present.iter().map(|(master, life)| (Arc::clone(master), *life)));
@@ -103,16 +103,18 @@ impl ClusterState {
             }
         }
         let fate = match active {
-            Some(other) => Fate::Cancelled { reason: format!("run {other} goes on in this cluster").into() },
-            None => Fate::Waiting,
+            Some(other) => IntentStatus::Cancelled { reason: format!("run {other} goes on in this cluster").into() },
+            None => IntentStatus::Waiting,
         };
         self.intended = Some(IntendedRun { run, command, fate, present: present.clone() });
     }
 
     /// Gives up a run that masters were to start, unless it was started.
     pub(super) fn cancel_intended(&mut self, run: RunId, reason: &Arc<str>) {
-        if let Some(intended) = self.intended.as_mut().filter(|known| known.run == run && known.fate == Fate::Waiting) {
-            intended.fate = Fate::Cancelled { reason: Arc::clone(reason) };
+        if let Some(intended) =
+            self.intended.as_mut().filter(|known| known.run == run && known.fate == IntentStatus::Waiting)
+        {
+            intended.fate = IntentStatus::Cancelled { reason: Arc::clone(reason) };
         }
     }
 
@@ -122,15 +124,15 @@ impl ClusterState {
     /// When it was given up, or was started before.
     pub(super) fn may_start_intended(&self, run: RunId) -> Result<(), Refusal> {
         match self.intended.as_ref().filter(|known| known.run == run).map(|known| &known.fate) {
-            Some(Fate::Cancelled { .. }) => Err(Refusal::RunIsCancelled),
-            Some(Fate::Started) => Err(Refusal::RunWasStarted),
-            Some(Fate::Waiting) | None => Ok(()),
+            Some(IntentStatus::Cancelled { .. }) => Err(Refusal::RunIsCancelled),
+            Some(IntentStatus::Started) => Err(Refusal::RunWasStarted),
+            Some(IntentStatus::Waiting) | None => Ok(()),
         }
     }
 
     pub(super) fn note_started(&mut self, run: RunId) {
         if let Some(intended) = self.intended.as_mut().filter(|known| known.run == run) {
-            intended.fate = Fate::Started;
+            intended.fate = IntentStatus::Started;
         }
     }
 }

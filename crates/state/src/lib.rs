@@ -55,7 +55,7 @@ use intended::IntendedRun;
 use member::Member;
 use request::{KnownRequests, Reply, RequestKey};
 use run::Run;
-use runs::RowWish;
+use runs::RowRequest;
 use worker::Worker;
 
 /// Everything that is replicated.
@@ -242,7 +242,7 @@ impl ClusterState {
             }
             Command::LeaseRows { run, worker, incarnation, feeder, request, used, want } => {
                 let (run, incarnation, feeder, request, want) = (*run, *incarnation, *feeder, *request, *want);
-                self.lease_rows(&RowWish { run, worker, incarnation, feeder, request, used, want })
+                self.lease_rows(&RowRequest { run, worker, incarnation, feeder, request, used, want })
             }
             Command::CloseRows { run, worker, incarnation, feeder, unused } => {
                 self.close_rows(*run, worker, *incarnation, *feeder, unused)

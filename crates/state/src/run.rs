@@ -6,7 +6,7 @@ use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::run::RunStats;
-use akrida_model::threshold::evaluate::{Figures, ThresholdWatch};
+use akrida_model::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -191,7 +191,7 @@ impl Run {
     #[must_use]
     pub fn threshold_results(&self) -> Vec<ThresholdResult> {
         let (until_us, missed_arrivals) = (self.measured_until_us(), self.missed_arrivals());
-        let figures = Figures { stats: &self.stats, until_us, missed_arrivals };
+        let figures = Observations { stats: &self.stats, until_us, missed_arrivals };
         let mut results = self.watch.results(&self.spec.thresholds, &figures);
         if self.stop_reason != Some(StopReason::Threshold) {
             // What fails when the run stops already has not aborted it.

@@ -96,8 +96,8 @@ impl ClusterState {
     }
 
     /// Leases rows of a `unique` feeder to a worker. What it asked for before is answered as before.
-    pub(super) fn lease_rows(&mut self, wish: &RowWish<'_>) -> Result<Vec<Effect>, Refusal> {
-        let RowWish { run, worker, incarnation, feeder, request, used, want } = *wish;
+    pub(super) fn lease_rows(&mut self, wish: &RowRequest<'_>) -> Result<Vec<Effect>, Refusal> {
+        let RowRequest { run, worker, incarnation, feeder, request, used, want } = *wish;
         let active = self.active_run(run)?;
         active.position_of(worker, incarnation, Participant::is_live)?;
         let rows = active.rows.get_mut(feeder as usize).and_then(Option::as_mut).ok_or(Refusal::NoSuchFeeder)?;
@@ -137,7 +137,7 @@ impl ClusterState {
 
 /// A worker's request for rows.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct RowWish<'a> {
+pub(super) struct RowRequest<'a> {
     pub(super) run: RunId,
     pub(super) worker: &'a WorkerId,
     pub(super) incarnation: Incarnation,

@@ -9,12 +9,12 @@ mod moves;
 use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_model::limits::SLOTS;
-use akrida_model::plan::dealing::{users_in, with_users};
+use akrida_model::plan::assignment::{users_in, with_users};
 use akrida_model::plan::slots::SlotSet;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use moves::Placing;
-pub use moves::{Adopts, Moves, Share};
+pub use moves::{AdoptionPolicy, Moves, Share};
 
 /// Whom a slot belongs to that no participant runs.
 const NOBODY: u16 = u16::MAX;

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-use akrida_actors::coordinator::log::{LogEvent, Told};
+use akrida_actors::coordinator::log::{LogEvent, LogMessage};
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
@@ -26,7 +26,7 @@ use crate::inbox::Inbox;
 use crate::joiners::Joiners;
 use crate::peers::PeerFrame;
 use crate::status::{MemberStatus, Phase, Role};
-use crate::thread::Life;
+use crate::thread::ThreadContext;
 use crate::{counters, limits};
 
 /// How long the thread waits for the disk when too much is to be written.
@@ -34,7 +34,7 @@ const DISK_PAUSE: Duration = Duration::from_millis(1);
 
 /// Carries between the replica and the world.
 pub(super) struct Driver {
-    life: Life,
+    life: ThreadContext,
     replica: Replica,
     cluster: ClusterId,
     clock: TickClock,
@@ -56,7 +56,7 @@ pub(super) struct Driver {
 }
 
 impl Driver {
-    pub(super) fn new(life: Life, replica: Replica, cluster: ClusterId, jobs: SyncSender<Write>) -> Self {
+    pub(super) fn new(life: ThreadContext, replica: Replica, cluster: ClusterId, jobs: SyncSender<Write>) -> Self {
         let now = Instant::now();
         let clock = TickClock::new(life.options.tick.as_micros() as u64, life.options.election_ticks(), 0);
         Self {
@@ -79,7 +79,7 @@ impl Driver {
     }
 
     /// Runs until it is stopped.
-    pub(super) fn run(mut self) -> Life {
+    pub(super) fn run(mut self) -> ThreadContext {
         self.carry_out();
         while !self.is_stopping {
             self.life.shared.note_turn();
@@ -285,7 +285,7 @@ impl Driver {
             // Those that are under way are bounded by the replica's window, and by what the actor itself asks for.
             Output::Tell(event) => {
                 self.note(&event);
-                self.life.events.do_send(Told(event));
+                self.life.events.do_send(LogMessage(event));
             }
             Output::Removed => {
                 tracing::warn!("this master was removed from the cluster");

@@ -5,7 +5,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Instant;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::{LogEvent, Told};
+use akrida_actors::coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, RaftId};
 use akrida_replica::change::ChangeRefused;
 use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput};
@@ -38,7 +38,7 @@ pub(super) struct Forming<'a> {
     pub(super) store: &'a mut dyn LogStore,
     pub(super) peers: &'a dyn PeerSender,
     pub(super) inbox: &'a Receiver<Inbox>,
-    pub(super) events: &'a Recipient<Told>,
+    pub(super) events: &'a Recipient<LogMessage>,
     pub(super) show: &'a Show,
     pub(super) shared: &'a Shared,
 }
@@ -48,7 +48,7 @@ impl Forming<'_> {
     pub(super) fn run(mut self) -> Result<Option<ClusterId>, StoreError> {
         // Whatever is in the log was written by a founding that nobody was told of.
         self.store.purge()?;
-        self.events.do_send(Told(LogEvent::Follows { term: 0, leader: None }));
+        self.events.do_send(LogMessage(LogEvent::Follows { term: 0, leader: None }));
         let mut formation = Formation::new(FormationConfig {
             name: self.options.name.clone(),
             id: self.identity.raft_id,
@@ -92,7 +92,7 @@ impl Forming<'_> {
                 Ok(message) => return formation.receive(&from, message),
                 Err(error) => tracing::warn!(%from, %error, "a message was ignored"),
             },
-            Inbox::Propose(proposal, _) => self.events.do_send(Told(LogEvent::Dropped(proposal))),
+            Inbox::Propose(proposal, _) => self.events.do_send(LogMessage(LogEvent::Dropped(proposal))),
             Inbox::Change(_, reply) => drop(reply.send(Err(ChangeRefused::NotLeader))),
             Inbox::Replace(_, reply) => drop(reply.send(Err(ChangeRefused::NotLeader.into()))),
             _ => {}

@@ -5,7 +5,7 @@ use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::{LogEvent, ReplicatedLog, Told};
+use akrida_actors::coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
 use akrida_replica::change::{ChangeRefused, MemberChange};
 use bytes::Bytes;
@@ -20,7 +20,7 @@ use crate::status::RaftStatus;
 pub struct RaftHandle {
     pub(super) inbox: SyncSender<Inbox>,
     pub(super) shared: Arc<Shared>,
-    pub(super) events: Recipient<Told>,
+    pub(super) events: Recipient<LogMessage>,
     pub(super) status: watch::Receiver<RaftStatus>,
 }
 
@@ -145,7 +145,7 @@ impl RaftHandle {
 impl ReplicatedLog for RaftHandle {
     fn propose(&mut self, proposal: ProposalId, record: Bytes) {
         if offer(&self.inbox, Inbox::Propose(proposal, record)).is_err() {
-            self.events.do_send(Told(LogEvent::Dropped(proposal)));
+            self.events.do_send(LogMessage(LogEvent::Dropped(proposal)));
         }
     }
 

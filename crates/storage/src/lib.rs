@@ -15,7 +15,7 @@ mod handle;
 mod inbox;
 mod joiners;
 pub mod limits;
-mod own_snapshot;
+mod local_snapshot;
 pub mod peers;
 mod process_end;
 pub mod restore;

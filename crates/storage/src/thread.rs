@@ -6,7 +6,7 @@ use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::Told;
+use akrida_actors::coordinator::log::LogMessage;
 use akrida_model::ids::ClusterId;
 use akrida_replica::fail_back::FailBackRule;
 use akrida_replica::limits::RAFT_DISK_PATIENCE;
@@ -114,7 +114,7 @@ pub fn start(
     options: RaftOptions,
     store: Box<dyn LogStore>,
     peers: Box<dyn PeerSender>,
-    events: Recipient<Told>,
+    events: Recipient<LogMessage>,
 ) -> std::io::Result<(RaftHandle, RaftThread)> {
     counters::register();
     let (sender, inbox) = sync_channel(limits::RAFT_INBOX);
@@ -122,7 +122,7 @@ pub fn start(
     let shared = Arc::new(Shared::new());
     let handle =
         RaftHandle { inbox: sender.clone(), shared: shared.clone(), events: events.clone(), status: status_receiver };
-    let life = Life { options, peers, events, show: Show(status), shared, sender, inbox };
+    let life = ThreadContext { options, peers, events, show: Show(status), shared, sender, inbox };
     let work = move || or_end_process("raft", || life.live(store));
     Ok((handle, RaftThread(Builder::new().name("raft".to_owned()).spawn(work)?)))
 }
@@ -147,17 +147,17 @@ impl Show {
 }
 
 /// What the raft thread holds all its life.
-pub(super) struct Life {
+pub(super) struct ThreadContext {
     pub(super) options: RaftOptions,
     pub(super) peers: Box<dyn PeerSender>,
-    pub(super) events: Recipient<Told>,
+    pub(super) events: Recipient<LogMessage>,
     pub(super) show: Show,
     pub(super) shared: Arc<Shared>,
     pub(super) sender: SyncSender<Inbox>,
     pub(super) inbox: Receiver<Inbox>,
 }
 
-impl Life {
+impl ThreadContext {
     fn live(self, mut store: Box<dyn LogStore>) {
         match self.begin(store.as_mut()) {
             Ok(Some((replica, cluster))) => self.take_part(store, replica, cluster),

@@ -8,7 +8,7 @@ use std::time::Instant;
 use akrida_replica::output::Write;
 
 use crate::inbox::{Inbox, Shared, offer};
-use crate::own_snapshot::OwnSnapshot;
+use crate::local_snapshot::LocalSnapshot;
 use crate::process_end::end_process;
 use crate::store::{HardState, LogStore, StoreError, StoredEntry, StoredSnapshot};
 use crate::{counters, limits};
@@ -33,7 +33,7 @@ pub(super) fn write_all(
 /// The log of a master, and the snapshot that is written beside it.
 struct Writer {
     store: Box<dyn LogStore>,
-    own: Option<OwnSnapshot>,
+    own: Option<LocalSnapshot>,
     /// Whether the latest snapshot could not be written: the entries that it covers must stay.
     lacks_latest: bool,
     /// Whether the one before it could not: the spare one on the disk is older, and needs the entries since.
@@ -109,7 +109,7 @@ impl Writer {
     fn begin_own(&mut self, snapshot: &StoredSnapshot) -> Result<(), StoreError> {
         self.save_own(true)?;
         self.lacks_spare = std::mem::take(&mut self.lacks_latest);
-        self.own = OwnSnapshot::begin(self.store.snapshot_preparation(), snapshot);
+        self.own = LocalSnapshot::begin(self.store.snapshot_preparation(), snapshot);
         if self.own.is_none() {
             self.store.save_snapshot(snapshot)?;
             counters::snapshot_made();
@@ -182,12 +182,12 @@ mod tests {
     }
 
     /// A snapshot for which the disk has no room.
-    fn without_room(index: u64) -> Option<OwnSnapshot> {
+    fn without_room(index: u64) -> Option<LocalSnapshot> {
         let full: PrepareSnapshot = Box::new(|_| {
             let reason = std::io::Error::from_raw_os_error(28);
             Err(StoreError::Io { action: "write", path: "snapshot".into(), reason })
         });
-        OwnSnapshot::begin(full, &snapshot(index))
+        LocalSnapshot::begin(full, &snapshot(index))
     }
 
     #[test]
@@ -223,7 +223,7 @@ mod tests {
             answer.recv().unwrap();
             Ok(())
         });
-        writer.own = OwnSnapshot::begin(slow, &snapshot);
+        writer.own = LocalSnapshot::begin(slow, &snapshot);
         assert_eq!(writer.write(vec![Write::Compact(1), persist(2, &[(4, 1)], 3)]).unwrap(), Some(2));
         writer.save_own(false).unwrap();
         let stored = writer.store.load().unwrap();

@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 
 /// What a client believes beside the usual.
-pub trait Acquainted: fmt::Debug + Send + Sync {
+pub trait KnownCertificates: fmt::Debug + Send + Sync {
     /// Whether this very certificate is known.
     fn knows(&self, certificate: &CertificateDer<'_>) -> bool;
 
@@ -23,7 +23,7 @@ pub trait Acquainted: fmt::Debug + Send + Sync {
 #[derive(Debug)]
 pub(super) struct InFile(pub(super) Vec<CertificateDer<'static>>);
 
-impl Acquainted for InFile {
+impl KnownCertificates for InFile {
     fn knows(&self, certificate: &CertificateDer<'_>) -> bool {
         self.0.contains(certificate)
     }
@@ -33,7 +33,7 @@ impl Acquainted for InFile {
 #[derive(Debug)]
 pub(super) struct Verifier {
     pub(super) usual: Arc<WebPkiServerVerifier>,
-    pub(super) known: Arc<dyn Acquainted>,
+    pub(super) known: Arc<dyn KnownCertificates>,
 }
 
 impl ServerCertVerifier for Verifier {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rustls::ClientConfig;
 
 use crate::client::{TlsError, certificates, roots, usual_check};
-pub use crate::known_certificates::Acquainted;
+pub use crate::known_certificates::KnownCertificates;
 use crate::known_certificates::{InFile, Verifier};
 
 /// TLS for somebody outside the cluster, who may have files with certificates (PEM) to believe beside the system's.
@@ -26,7 +26,7 @@ pub fn of_client(files: &[&Path]) -> Result<Arc<ClientConfig>, TlsError> {
 ///
 /// # Errors
 /// As [`of_client`].
-pub fn build(files: &[&Path], known: Arc<dyn Acquainted>) -> Result<Arc<ClientConfig>, TlsError> {
+pub fn build(files: &[&Path], known: Arc<dyn KnownCertificates>) -> Result<Arc<ClientConfig>, TlsError> {
     let provider = Arc::new(crate::crypto_provider());
     let usual = usual_check(roots(files.iter().copied())?, &provider)?;
     let config = ClientConfig::builder_with_provider(provider)

@@ -9,32 +9,32 @@
 //! - [`masters`]: a worker's links to all masters, each kept by a [`master_link`]
 //! - [`chunk_lines`]: a worker gets chunks of files from its masters; [`chunks`]: those on disk
 //! - [`peers`]: what masters say to each other, on the [`runtime`] of links
-//! - [`strangers`]: who was not let in
-//! - [`cable`]: what all of them go through, for drills
+//! - [`rejected_peers`]: who was not let in
+//! - [`partition_switch`]: what all of them go through, for drills
 //! - [`tls`]: certificates of nodes
 //! - `counters`: metrics of what went wrong on links
 
 pub mod addresses;
 pub mod attempts;
-pub mod cable;
-mod chunk_giver;
 pub mod chunk_lines;
+mod chunk_sender;
 pub mod chunks;
 mod connection;
+pub mod connection_permits;
 mod counters;
 mod error;
 mod handshake;
-mod handshake_turns;
+mod handshake_permits;
 pub mod limits;
 pub mod master_link;
 pub mod masters;
+pub mod partition_switch;
 pub mod peers;
-pub mod places;
 mod queue;
+pub mod rejected_peers;
 pub mod runtime;
 pub mod server;
 pub mod session;
-pub mod strangers;
 mod stream;
 pub mod tls;
 mod uplinker;
@@ -42,7 +42,7 @@ mod uplinker;
 use std::sync::Arc;
 
 use actix::{Message, Recipient};
-use akrida_cluster::wire::{FromWorker, MasterPlace, ToWorker};
+use akrida_cluster::wire::{FromWorker, MasterEndpoint, ToWorker};
 use akrida_model::ids::{Incarnation, WorkerId};
 
 /// What a master tells a worker that is attached to it. Every master announces who it is; only a leader has messages.
@@ -60,7 +60,7 @@ pub enum Downlink {
         term: u64,
     },
     /// Where the masters are, as far as this one knows.
-    Masters(Vec<MasterPlace>),
+    Masters(Vec<MasterEndpoint>),
     /// A leader's message.
     Message(ToWorker),
 }
@@ -110,7 +110,7 @@ pub struct LinkId(pub u16);
 /// What a link tells its worker.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
-pub struct Heard {
+pub struct LinkMessage {
     /// Which link.
     pub link: LinkId,
     /// What.
@@ -125,7 +125,7 @@ pub enum LinkEvent {
         /// The master's name.
         master: Arc<str>,
         /// Takes what the worker says.
-        uplink: Recipient<Says>,
+        uplink: Recipient<SendToMaster>,
     },
     /// The master says something.
     Says(Downlink),
@@ -141,4 +141,4 @@ pub enum LinkEvent {
 /// What a worker says on a link.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
-pub struct Says(pub FromWorker);
+pub struct SendToMaster(pub FromWorker);

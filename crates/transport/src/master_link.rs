@@ -16,14 +16,14 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::addresses::{Claim, Claimed, MasterAddress, resolve};
-use crate::cable::Cable;
 use crate::chunk_lines::ChunkLine;
 use crate::connection::{Connection, FrameReader, FrameWriter};
 use crate::error::LinkError;
 use crate::masters::Group;
+use crate::partition_switch::PartitionSwitch;
 use crate::queue::{FrameQueue, queue};
 use crate::uplinker::{Flush, Uplinker};
-use crate::{Downlink, Heard, LinkEvent, LinkId, counters, handshake, limits, stream};
+use crate::{Downlink, LinkEvent, LinkId, LinkMessage, counters, handshake, limits, stream};
 
 /// Keeps the link to one master.
 #[derive(Debug)]
@@ -47,7 +47,7 @@ impl MasterLink {
         master: MasterAddress,
         place: usize,
         group: Group,
-        listener: Recipient<Heard>,
+        listener: Recipient<LinkMessage>,
     ) -> Self {
         let (close, closing) = watch::channel(false);
         let keeper = Keeper { link, master, place, group, listener, closing };
@@ -94,7 +94,7 @@ struct Keeper {
     master: MasterAddress,
     place: usize,
     group: Group,
-    listener: Recipient<Heard>,
+    listener: Recipient<LinkMessage>,
     closing: watch::Receiver<bool>,
 }
 
@@ -172,7 +172,7 @@ impl Keeper {
     }
 
     async fn hear(&self, event: LinkEvent) -> bool {
-        self.listener.send(Heard { link: self.link, event }).await.is_ok()
+        self.listener.send(LinkMessage { link: self.link, event }).await.is_ok()
     }
 
     /// Waits longer after a refusal: nothing changes quickly there.
@@ -213,8 +213,8 @@ impl Keeper {
     async fn connect_to(&self, address: SocketAddr, claim: Claim) -> Result<Line, LinkError> {
         let options = &self.group.options;
         let tls = options.tls.as_ref();
-        let (host, cable) = (&self.master.host, Cable::default());
-        let stream = stream::connect(address, host, tls, options.connect_timeout, &cable).await?;
+        let (host, partition_switch) = (&self.master.host, PartitionSwitch::default());
+        let stream = stream::connect(address, host, tls, options.connect_timeout, &partition_switch).await?;
         let cluster = self.group.cluster.get().copied();
         let hello = WorkerHello { id: options.worker.clone(), incarnation: options.incarnation, cluster };
         let connection = Connection::new(stream.io);

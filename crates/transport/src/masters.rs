@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use actix::{Actor, Addr, Recipient};
-use akrida_cluster::wire::MasterPlace;
+use akrida_cluster::wire::MasterEndpoint;
 use akrida_cluster::wire::handshake::secret::Secret;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_model::limits::MASTER_ADDRESSES_MAX;
@@ -18,7 +18,7 @@ use crate::attempts::Attempts;
 use crate::chunk_lines::ChunkLines;
 use crate::master_link::{CloseLink, MasterLink};
 use crate::tls::LinkTls;
-use crate::{Heard, LinkId, counters, limits};
+use crate::{LinkId, LinkMessage, counters, limits};
 
 /// What the links of a worker need to know.
 #[derive(Clone, Debug)]
@@ -90,10 +90,10 @@ impl Group {
 
     /// Masters have said where they all are. Starts links to those that none goes to after a while: a master that was
     /// added since this worker was configured may become the leader.
-    pub(super) async fn learn(&self, masters: Vec<MasterPlace>, listener: Recipient<Heard>) {
+    pub(super) async fn learn(&self, masters: Vec<MasterEndpoint>, listener: Recipient<LinkMessage>) {
         // A master may be configured here under another address than the others use. Its link is up by then.
         sleep(limits::MASTER_LEARNED_AFTER).await;
-        for MasterPlace { name, host, port } in masters {
+        for MasterEndpoint { name, host, port } in masters {
             let address = MasterAddress { host, port };
             let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
             let has_room = known.links.len() < MASTER_ADDRESSES_MAX;
@@ -117,7 +117,7 @@ pub struct MasterLinks {
 impl MasterLinks {
     /// Starts the links on the arbiter that calls this. A name with several addresses gets a link for each; a name that
     /// does not resolve yet gets one. What happens on them is told to `listener`, link by link in order.
-    pub async fn start(options: MasterLinksOptions, listener: Recipient<Heard>) -> Self {
+    pub async fn start(options: MasterLinksOptions, listener: Recipient<LinkMessage>) -> Self {
         counters::register();
         let connect_timeout = options.connect_timeout;
         let mut places = places_of(&options.masters, |master| async move {

@@ -16,16 +16,16 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-use crate::cable::Cable;
 use crate::chunks::store::ChunkStore;
 use crate::connection::Connection;
+use crate::connection_permits::{ConnectionPermit, ConnectionPermits};
 use crate::error::LinkError;
-use crate::handshake_turns::{Handshakes, Turn};
+use crate::handshake_permits::{HandshakePermit, Handshakes};
+use crate::partition_switch::PartitionSwitch;
 use crate::peers::Peers;
-use crate::places::{Place, Places};
+use crate::rejected_peers::{Caller, RejectedPeers};
 use crate::runtime::LinkRuntime;
 use crate::session::{Attachments, Line, Session};
-use crate::strangers::{Caller, Strangers};
 use crate::tls::LinkTls;
 use crate::{counters, handshake, limits, stream};
 
@@ -49,7 +49,7 @@ pub struct ServerOptions {
     /// How long a handshake may take.
     pub handshake_deadline: Duration,
     /// What all connections go through.
-    pub cable: Cable,
+    pub partition_switch: PartitionSwitch,
     /// Chunks of files that workers may have; none if this master gives none.
     pub chunks: Option<Arc<ChunkStore>>,
 }
@@ -67,7 +67,7 @@ impl ServerOptions {
             connections_max: limits::CONNECTIONS_MAX,
             idle: limits::LINK_IDLE,
             handshake_deadline: limits::HANDSHAKE_DEADLINE,
-            cable: Cable::default(),
+            partition_switch: PartitionSwitch::default(),
             chunks: None,
         }
     }
@@ -95,8 +95,8 @@ pub enum ServerError {
 #[derive(Debug)]
 pub struct LinkServer {
     address: SocketAddr,
-    strangers: Strangers,
-    places: Places,
+    rejected_peers: RejectedPeers,
+    places: ConnectionPermits,
     stop: watch::Sender<bool>,
 }
 
@@ -142,12 +142,13 @@ impl LinkServer {
         };
         counters::register();
         let (stop, stopped) = watch::channel(false);
-        let places = Places::new(options.connections_max);
-        let (under_way, strangers) = (Handshakes::default(), Strangers::default());
-        let (known, counted) = (strangers.clone(), places.clone());
-        let door = Door { options, tls, sessions, to, peers, places, stop: stopped, under_way, strangers };
-        runtime.handle().spawn(listen(listener, Arc::new(door)));
-        Ok(Self { address, strangers: known, places: counted, stop })
+        let places = ConnectionPermits::new(options.connections_max);
+        let (under_way, rejected_peers) = (Handshakes::default(), RejectedPeers::default());
+        let (known, counted) = (rejected_peers.clone(), places.clone());
+        let admission =
+            Admission { options, tls, sessions, to, peers, places, stop: stopped, under_way, rejected_peers };
+        runtime.handle().spawn(listen(listener, Arc::new(admission)));
+        Ok(Self { address, rejected_peers: known, places: counted, stop })
     }
 
     /// Where it listens.
@@ -158,13 +159,13 @@ impl LinkServer {
 
     /// Who was not let in.
     #[must_use]
-    pub fn strangers(&self) -> Strangers {
-        self.strangers.clone()
+    pub fn rejected_peers(&self) -> RejectedPeers {
+        self.rejected_peers.clone()
     }
 
     /// How many connections of workers there are, now and from now on.
     #[must_use]
-    pub fn places(&self) -> Places {
+    pub fn places(&self) -> ConnectionPermits {
         self.places.clone()
     }
 
@@ -187,34 +188,34 @@ fn usable(listener: StdListener) -> io::Result<(TcpListener, SocketAddr)> {
 }
 
 /// What each connection that comes in is measured by.
-struct Door {
+struct Admission {
     options: ServerOptions,
     tls: Option<TlsAcceptor>,
     sessions: ArbiterHandle,
     to: Attachments,
     peers: Option<Peers>,
-    places: Places,
+    places: ConnectionPermits,
     stop: watch::Receiver<bool>,
     under_way: Handshakes,
-    strangers: Strangers,
+    rejected_peers: RejectedPeers,
 }
 
-async fn listen(listener: TcpListener, door: Arc<Door>) {
-    let mut stop = door.stop.clone();
+async fn listen(listener: TcpListener, admission: Arc<Admission>) {
+    let mut stop = admission.stop.clone();
     tokio::select! {
-        () = take_in(&listener, &door) => {}
+        () = take_in(&listener, &admission) => {}
         _ = stop.wait_for(|stop| *stop) => {}
     }
-    door.under_way.end_older_than(Duration::ZERO);
+    admission.under_way.end_older_than(Duration::ZERO);
 }
 
-async fn take_in(listener: &TcpListener, door: &Arc<Door>) {
+async fn take_in(listener: &TcpListener, admission: &Arc<Admission>) {
     loop {
-        let turn = door.under_way.turn().await;
+        let turn = admission.under_way.turn().await;
         match listener.accept().await {
-            Ok((tcp, remote)) => door.begin(turn, tcp, remote),
+            Ok((tcp, remote)) => admission.begin(turn, tcp, remote),
             Err(error) => {
-                door.strangers.note("whoever calls", &format!("cannot take a connection: {error}"));
+                admission.rejected_peers.note("whoever calls", &format!("cannot take a connection: {error}"));
                 sleep(limits::ACCEPT_PAUSE).await;
             }
         }
@@ -232,17 +233,17 @@ async fn hangs_up(tcp: &TcpStream) -> io::Result<bool> {
 
 /// A caller that may come in.
 enum Admitted {
-    Worker(WorkerHello, Place),
+    Worker(WorkerHello, ConnectionPermit),
     Peer(PeerHello, Peers),
 }
 
-impl Door {
-    fn begin(self: &Arc<Self>, turn: Turn, tcp: TcpStream, remote: SocketAddr) {
-        let door = Arc::clone(self);
-        let mut caller = Caller::new(self.strangers.clone(), remote.ip());
+impl Admission {
+    fn begin(self: &Arc<Self>, turn: HandshakePermit, tcp: TcpStream, remote: SocketAddr) {
+        let admission = Arc::clone(self);
+        let mut caller = Caller::new(self.rejected_peers.clone(), remote.ip());
         self.under_way.run(turn, async move {
-            let deadline = door.options.handshake_deadline;
-            let done = timeout(deadline, door.let_in(tcp, &mut caller.claimed)).await;
+            let deadline = admission.options.handshake_deadline;
+            let done = timeout(deadline, admission.let_in(tcp, &mut caller.claimed)).await;
             let done = done.unwrap_or(Err(LinkError::HandshakeTimeout(deadline)));
             caller.end(done.inspect_err(counters::ended).map_err(|error| error.to_string()));
         });
@@ -253,7 +254,7 @@ impl Door {
         if hangs_up(&tcp).await? {
             return Ok(());
         }
-        let stream = stream::accept(tcp, self.tls.as_ref(), &self.options.cable).await?;
+        let stream = stream::accept(tcp, self.tls.as_ref(), &self.options.partition_switch).await?;
         let master = Acceptor::new(self.policy(), handshake::nonce()?);
         let (connection, master, role) = handshake::hear(Connection::new(stream.io), master, claimed).await?;
         let admitted = match self.admit(role, stream.certificate.as_ref()) {

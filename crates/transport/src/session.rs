@@ -13,11 +13,11 @@ use akrida_cluster::wire::{FromWorker, Leadership};
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
 
-use crate::chunk_giver::ChunkGiver;
+use crate::chunk_sender::ChunkSender;
 use crate::chunks::store::ChunkStore;
 use crate::connection::{FrameReader, FrameWriter};
+use crate::connection_permits::ConnectionPermit;
 use crate::error::LinkError;
-use crate::places::Place;
 use crate::queue::{FrameQueue, FrameSender, queue};
 use crate::{Attach, Detach, Downlink, Uplink, counters};
 
@@ -54,7 +54,7 @@ pub(super) struct Line {
     /// Turns true when the server stops.
     pub(super) stop: watch::Receiver<bool>,
     /// Is free again when the session ends.
-    pub(super) place: Place,
+    pub(super) place: ConnectionPermit,
 }
 
 impl Session {
@@ -71,7 +71,7 @@ impl Actor for Session {
         context.set_mailbox_capacity(limits::LINK_QUEUE_FRAMES_MAX);
         let Some((line, waiting)) = self.line.take() else { return };
         let downlink = context.address().recipient();
-        let giver = ChunkGiver::new(line.chunks.clone(), self.queue.clone());
+        let giver = ChunkSender::new(line.chunks.clone(), self.queue.clone());
         let served = serve(line, waiting, giver, self.worker.clone(), downlink, Arc::clone(&self.cut));
         context.spawn(served.into_actor(self).map(|(), _, context| context.stop()));
     }
@@ -101,7 +101,7 @@ fn packed(message: &Downlink) -> (FrameKind, Bytes) {
 async fn serve(
     line: Line,
     waiting: FrameQueue,
-    giver: ChunkGiver,
+    giver: ChunkSender,
     worker: WorkerHello,
     downlink: Recipient<Downlink>,
     cut: Arc<Notify>,
@@ -153,7 +153,7 @@ async fn turns_out_to_be_strange(mut own: watch::Receiver<PeerHello>, cluster: O
 /// true when it says so.
 async fn receive(
     mut reader: FrameReader,
-    giver: &ChunkGiver,
+    giver: &ChunkSender,
     worker: &WorkerHello,
     uplink: &Recipient<Uplink>,
     goodbye: &mut bool,
@@ -178,7 +178,7 @@ async fn receive(
 }
 
 /// The next message for the leader. Questions about chunks are answered here.
-async fn next(reader: &mut FrameReader, giver: &ChunkGiver) -> Result<FromWorker, LinkError> {
+async fn next(reader: &mut FrameReader, giver: &ChunkSender) -> Result<FromWorker, LinkError> {
     loop {
         let frame = reader.next().await?;
         match frame.kind {

@@ -10,8 +10,8 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use crate::cable::{Cable, Cabled};
 use crate::error::LinkError;
+use crate::partition_switch::{PartitionSwitch, SwitchedStream};
 use crate::tls::LinkTls;
 
 /// How long a connection is idle before the system asks whether the other side is there. Links ask by themselves; this
@@ -36,15 +36,15 @@ pub(super) async fn connect(
     host: &str,
     tls: Option<&LinkTls>,
     connect_timeout: Duration,
-    cable: &Cable,
+    partition_switch: &PartitionSwitch,
 ) -> Result<Stream, LinkError> {
     let connecting = async {
-        cable.plugged().await;
+        partition_switch.plugged().await;
         TcpStream::connect(address).await
     };
     let tcp = timeout(connect_timeout, connecting).await.map_err(|_| LinkError::ConnectTimeout(connect_timeout))??;
     tune(&tcp)?;
-    let tcp = Cabled::new(tcp, cable);
+    let tcp = SwitchedStream::new(tcp, partition_switch);
     let Some(tls) = tls else { return Ok(Stream { io: Box::new(tcp), certificate: None }) };
     let name = ServerName::try_from(host.to_owned())
         .map_err(|error| LinkError::Tls(std::io::Error::new(std::io::ErrorKind::InvalidInput, error)))?;
@@ -53,9 +53,13 @@ pub(super) async fn connect(
 }
 
 /// Takes a connection that came in.
-pub(super) async fn accept(tcp: TcpStream, tls: Option<&TlsAcceptor>, cable: &Cable) -> Result<Stream, LinkError> {
+pub(super) async fn accept(
+    tcp: TcpStream,
+    tls: Option<&TlsAcceptor>,
+    partition_switch: &PartitionSwitch,
+) -> Result<Stream, LinkError> {
     tune(&tcp)?;
-    let tcp = Cabled::new(tcp, cable);
+    let tcp = SwitchedStream::new(tcp, partition_switch);
     let Some(tls) = tls else { return Ok(Stream { io: Box::new(tcp), certificate: None }) };
     let secured = tls.accept(tcp).await.map_err(LinkError::Tls)?;
     let shown = secured.get_ref().1.peer_certificates().and_then(<[_]>::first);

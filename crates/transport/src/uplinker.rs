@@ -5,7 +5,7 @@ use akrida_cluster::wire::body::pack;
 use akrida_cluster::wire::frame::FrameKind;
 
 use crate::queue::FrameSender;
-use crate::{Says, limits};
+use crate::{SendToMaster, limits};
 
 /// Takes what the worker says on one connection. A message for a connection that has ended goes nowhere: what matters is
 /// said again on the next.
@@ -32,11 +32,11 @@ impl Actor for Uplinker {
     type Context = Context<Self>;
 }
 
-impl Handler<Says> for Uplinker {
+impl Handler<SendToMaster> for Uplinker {
     type Result = AtomicResponse<Self, ()>;
 
     /// Answers when there is place for the message, and takes no other one before.
-    fn handle(&mut self, Says(message): Says, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, SendToMaster(message): SendToMaster, _: &mut Self::Context) -> Self::Result {
         let queue = self.queue.clone();
         let pushed = async move { queue.push(FrameKind::FromWorker, pack(&message)).await };
         AtomicResponse::new(Box::pin(pushed.into_actor(self).map(|is_open, _, context| {

@@ -63,7 +63,7 @@ async fn who_only_looks_whether_the_port_is_open_is_not_noted() {
     resets.tcp.set_zero_linger().unwrap();
     drop(resets);
     assert_still_open(&mut master).await;
-    let noted = master.server.strangers().recent();
+    let noted = master.server.rejected_peers().recent();
     assert!(noted.is_empty(), "{noted:?}");
 }
 

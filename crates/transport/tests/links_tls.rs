@@ -10,7 +10,7 @@ use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::{LinkServer, ServerError, ServerOptions};
 use akrida_transport::session::Attachments;
 use akrida_transport::tls::{LinkTls, LinkTlsOptions};
-use akrida_transport::{LinkEvent, Says};
+use akrida_transport::{LinkEvent, SendToMaster};
 use bytes::Bytes;
 
 use crate::link_support::{FromPeer, Inbox, Master, Raw, Worker, local, own, within, worker_hello, worker_options};
@@ -93,13 +93,13 @@ async fn a_worker_with_a_certificate_of_the_authority_gets_in() {
     let attach = master.attached().await;
     let (_, uplink) = worker.up().await;
     let ready = FromWorker::Ready { run: RunId(1) };
-    uplink.send(Says(ready.clone())).await.unwrap();
+    uplink.send(SendToMaster(ready.clone())).await.unwrap();
     assert_eq!(master.said().await.message, ready);
     let reason: String = "x".repeat(3_000_000);
     let large = akrida_cluster::wire::ToWorker::Refused { reason: reason.into() };
     attach.downlink.try_send(akrida_transport::Downlink::Message(large)).unwrap();
     assert!(matches!(worker.heard().await, LinkEvent::Says(_)));
-    uplink.send(Says(FromWorker::Goodbye)).await.unwrap();
+    uplink.send(SendToMaster(FromWorker::Goodbye)).await.unwrap();
     worker.links.close().await;
     assert_eq!(master.said().await.message, FromWorker::Goodbye);
     assert!(master.detached().await.died);

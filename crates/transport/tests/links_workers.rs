@@ -8,7 +8,7 @@ use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{HandshakeError, PeerHello};
-use akrida_cluster::wire::{FromWorker, Leadership, MasterPlace, ToWorker};
+use akrida_cluster::wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_model::stats::delta::{Delta, Interval};
@@ -16,7 +16,7 @@ use akrida_state::worker::WorkerProfile;
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::MasterLinksOptions;
 use akrida_transport::server::ServerOptions;
-use akrida_transport::{Downlink, LinkEvent, Says};
+use akrida_transport::{Downlink, LinkEvent, SendToMaster};
 use bytes::Bytes;
 use tokio::net::TcpListener;
 
@@ -40,7 +40,7 @@ async fn a_worker_attaches_and_messages_go_both_ways_in_order() {
     assert_eq!(&*name, "a");
     for number in 0..200 {
         attach.downlink.try_send(Downlink::Message(heard(number))).unwrap();
-        uplink.send(Says(ready(number))).await.unwrap();
+        uplink.send(SendToMaster(ready(number))).await.unwrap();
     }
     attach.downlink.try_send(Downlink::Leads { term: 3 }).unwrap();
     attach.downlink.try_send(Downlink::Follows { term: 4 }).unwrap();
@@ -51,7 +51,7 @@ async fn a_worker_attaches_and_messages_go_both_ways_in_order() {
     assert!(matches!(worker.heard().await, LinkEvent::Says(Downlink::Leads { term: 3 })));
     assert!(matches!(worker.heard().await, LinkEvent::Says(Downlink::Follows { term: 4 })));
     // Said last and closed at once: it arrives.
-    uplink.send(Says(FromWorker::Goodbye)).await.unwrap();
+    uplink.send(SendToMaster(FromWorker::Goodbye)).await.unwrap();
     worker.links.close().await;
     assert_eq!(master.said().await.message, FromWorker::Goodbye);
     let detach = master.detached().await;
@@ -66,7 +66,7 @@ async fn a_goodbye_from_another_thread_is_heard_though_the_links_are_closed_at_o
     master.attached().await;
     let (_, uplink) = worker.up().await;
     // Workers have a thread of their own. What comes from there has its turn after what this one does.
-    thread::spawn(move || uplink.try_send(Says(FromWorker::Goodbye)).unwrap()).join().unwrap();
+    thread::spawn(move || uplink.try_send(SendToMaster(FromWorker::Goodbye)).unwrap()).join().unwrap();
     worker.links.close().await;
     assert_eq!(master.said().await.message, FromWorker::Goodbye);
     assert!(master.detached().await.died);
@@ -79,7 +79,7 @@ async fn a_link_takes_all_deltas_that_a_worker_hands_out_at_once() {
     master.attached().await;
     let (_, uplink) = worker.up().await;
     let count = limits::DELTAS_IN_FLIGHT_MAX as u64;
-    (0..count).for_each(|number| uplink.try_send(Says(ready(number))).unwrap());
+    (0..count).for_each(|number| uplink.try_send(SendToMaster(ready(number))).unwrap());
     for number in 0..count {
         assert_eq!(master.said().await.message, ready(number));
     }
@@ -102,8 +102,8 @@ async fn a_worker_speaks_for_no_other() {
             exchanges_so_far: 0,
         }))
     };
-    uplink.send(Says(delta_of("w2"))).await.unwrap();
-    uplink.send(Says(delta_of("w1"))).await.unwrap();
+    uplink.send(SendToMaster(delta_of("w2"))).await.unwrap();
+    uplink.send(SendToMaster(delta_of("w1"))).await.unwrap();
     assert_eq!(master.said().await.message, delta_of("w1"));
 }
 
@@ -139,8 +139,8 @@ async fn a_link_is_restored_after_the_master_restarts() {
     master.attached().await;
     let (_, uplink) = worker.up().await;
     assert_eq!(*cycles.borrow(), 0, "a master is reached");
-    let _ = old.send(Says(ready(1))).await;
-    uplink.send(Says(ready(2))).await.unwrap();
+    let _ = old.send(SendToMaster(ready(1))).await;
+    uplink.send(SendToMaster(ready(2))).await.unwrap();
     assert_eq!(master.said().await.message, ready(2), "what was said to the old connection went nowhere");
 }
 
@@ -183,8 +183,8 @@ async fn each_master_gets_one_link_however_often_it_is_listed() {
     assert_eq!((&*first, &*second), ("a", "b"));
     a.attached().await;
     b.attached().await;
-    to_a.send(Says(ready(1))).await.unwrap();
-    to_b.send(Says(ready(2))).await.unwrap();
+    to_a.send(SendToMaster(ready(1))).await.unwrap();
+    to_b.send(SendToMaster(ready(2))).await.unwrap();
     assert_eq!((a.said().await.message, b.said().await.message), (ready(1), ready(2)));
     assert!(worker.has_heard_nothing());
 }
@@ -329,7 +329,7 @@ async fn a_worker_that_was_there_before_its_cluster_was_founded_belongs_to_no_ot
     second.answer_as(PeerHello { cluster: None, ..peer("b", 0) }, &[]).await;
     worker.up().await;
 
-    first.say(FrameKind::Masters, pack(&Vec::<MasterPlace>::new())).await;
+    first.say(FrameKind::Masters, pack(&Vec::<MasterEndpoint>::new())).await;
     first.say(FrameKind::Leadership, pack(&Leadership::Follows { term: 1 })).await;
     assert!(first.has_ended().await, "it greets this master again");
     assert!(matches!(worker.heard().await, LinkEvent::Down));
@@ -360,7 +360,7 @@ async fn a_message_of_a_raw_master_is_heard() {
     let (_, uplink) = worker.up().await;
     raw.say(FrameKind::ToWorker, pack(&heard(9))).await;
     assert!(matches!(worker.heard().await, LinkEvent::Says(Downlink::Message(said)) if said == heard(9)));
-    uplink.send(Says(ready(5))).await.unwrap();
+    uplink.send(SendToMaster(ready(5))).await.unwrap();
     assert_eq!(unpack(&raw.read_message().await.unwrap().body), Ok(ready(5)));
     raw.say(FrameKind::Raft, Bytes::new()).await;
     assert!(matches!(worker.heard().await, LinkEvent::Down));

@@ -5,12 +5,12 @@ use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::AuditListed;
 use akrida_config::limits;
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
-use crate::site::Site;
 
 /// The latest actions and logins, the newest first.
-pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Result<HttpResponse, Failure> {
+pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Result<HttpResponse, Failure> {
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;

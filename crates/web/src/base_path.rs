@@ -11,7 +11,7 @@ use actix_web::middleware::Next;
 use actix_web::web::Data;
 use actix_web::{Error, HttpResponse};
 
-use crate::site::Site;
+use crate::app_state::AppState;
 
 /// Takes the path of the site off the path of a request. Its own name without a slash leads to the one with it, from where
 /// relative addresses of pages are right.
@@ -19,7 +19,7 @@ pub(super) async fn strip(
     mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let base = request.app_data::<Data<Site>>().map(|site| site.setup.base_path.clone()).unwrap_or_default();
+    let base = request.app_data::<Data<AppState>>().map(|site| site.setup.base_path.clone()).unwrap_or_default();
     if !base.is_empty() && request.path() == &*base {
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
         let moved = HttpResponse::TemporaryRedirect().insert_header((LOCATION, format!("{base}/{query}"))).finish();

@@ -11,16 +11,16 @@ use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
 use tokio::time::timeout;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits;
 use crate::relayed::{Relayed, body};
-use crate::site::Site;
 
 type Answer = Result<HttpResponse, Failure>;
 
 /// Takes a chunk in.
-pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<AppState>) -> Answer {
     let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
     // Before it is read, so that there is memory for all that are.
     let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
@@ -32,7 +32,7 @@ pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<Site>)
 }
 
 /// Tells which of some chunks no master has.
-pub(super) async fn lacking(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn lacking(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let Chunks { chunks } = Relayed::changing(&request, payload, limits::WEB_CHUNK_LIST_BYTES_MAX).await?.parsed()?;
     Ok(HttpResponse::Ok().json(Chunks { chunks: site.cluster().lacking_chunks(chunks).await? }))
 }

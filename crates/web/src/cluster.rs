@@ -4,7 +4,7 @@ use actix_web::web::{Data, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{AddMember, Done, NamedMember, NamedWorker, Transfer};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::network::host_name;
 use akrida_config::written::master_name;
 use akrida_model::ids::WorkerId;
@@ -12,10 +12,10 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout_at};
 
+use crate::app_state::AppState;
 use crate::cluster_handle::{MemberChange, Role};
 use crate::failure::Failure;
 use crate::relayed::Relayed;
-use crate::site::Site;
 use crate::{forward, limits};
 
 type Answer = Result<HttpResponse, Failure>;
@@ -30,7 +30,7 @@ pub(super) struct Scope {
 
 /// The cluster as its leader knows it. Without a leader that answers soon, the asked master tells what it knows, and says
 /// so: an operator who asks wants to know most of all when something is wrong.
-pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data<Site>) -> Answer {
+pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let role = site.cluster().leadership().role;
     let is_leader = matches!(role, Role::Leading { .. });
@@ -49,12 +49,12 @@ pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data
 }
 
 /// Hands the lead to another master.
-pub(super) async fn transfer(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn transfer(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     change(request, payload, &site, |wanted: Transfer| Ok(MemberChange::Transfer(wanted.to))).await
 }
 
 /// Adds a master.
-pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     change(request, payload, &site, |wanted: AddMember| {
         master_name(&wanted.name).and(host_name(&wanted.host)).map_err(Failure::bad_request)?;
         if wanted.port == 0 || wanted.web_port == 0 {
@@ -66,26 +66,26 @@ pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<Site>
 }
 
 /// Removes a master.
-pub(super) async fn remove(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn remove(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     change(request, payload, &site, |wanted: NamedMember| Ok(MemberChange::Remove(wanted.name))).await
 }
 
 /// Lets a master with an empty data folder take the place of the one of its name.
-pub(super) async fn replace(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn replace(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     change(request, payload, &site, |wanted: NamedMember| Ok(MemberChange::Replace(wanted.name))).await
 }
 
 /// Lets a worker come back that was lost too often.
-pub(super) async fn readmit_worker(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn readmit_worker(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let worker: NamedWorker = relayed.parsed()?;
-    site.ordered(&relayed, Order::Readmit(WorkerId(worker.name.into()))).await
+    site.ordered(&relayed, OperatorCommand::Readmit(WorkerId(worker.name.into()))).await
 }
 
 async fn change<T: DeserializeOwned>(
     request: HttpRequest,
     payload: Payload,
-    site: &Site,
+    site: &AppState,
     change: impl FnOnce(T) -> Result<MemberChange, Failure>,
 ) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
@@ -99,13 +99,13 @@ async fn change<T: DeserializeOwned>(
 }
 
 /// What this master has applied, in short: an operator sees at a glance that all masters agree.
-pub(super) async fn digest(site: Data<Site>) -> Answer {
+pub(super) async fn digest(site: Data<AppState>) -> Answer {
     let _turn = site.document_turn().await?;
     Ok(HttpResponse::Ok().json(site.cluster().digest().await?))
 }
 
 /// The replicated state as this master has applied it: also a cluster that has lost its quorum can be saved.
-pub(super) async fn snapshot(site: Data<Site>) -> Answer {
+pub(super) async fn snapshot(site: Data<AppState>) -> Answer {
     let _turn = site.document_turn().await?;
     let bytes = site.cluster().snapshot().await?;
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(bytes))

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
 use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -17,7 +17,7 @@ use akrida_state::command::Refusal;
 use akrida_state::drill::DrillNote;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::view::RunView;
-use akrida_transport::cable::Cable;
+use akrida_transport::partition_switch::PartitionSwitch;
 use bytes::Bytes;
 
 /// An answer that takes a while. It comes, or [`ControlError::TimedOut`] does: it never waits without end.
@@ -48,7 +48,7 @@ pub trait MasterControl: Send + Sync + 'static {
     /// Carries out an order as the leader; answered when it is applied. A key that was used for the same order before
     /// gives the reply of that one, whatever has become of the run since: the requests that are remembered are looked
     /// at before anything else.
-    fn order(&self, order: Order, key: Option<RequestKey>) -> Answering<'_, Reply>;
+    fn order(&self, order: OperatorCommand, key: Option<RequestKey>) -> Answering<'_, Reply>;
 
     /// What came of the order with this key, if it was carried out before, as this master has applied it; an order that was
     /// refused then fails with the same refusal.
@@ -108,8 +108,8 @@ pub trait MasterControl: Send + Sync + 'static {
     }
 
     /// What everything goes through that reaches or leaves this master.
-    fn cable(&self) -> Cable {
-        Cable::default()
+    fn partition_switch(&self) -> PartitionSwitch {
+        PartitionSwitch::default()
     }
 
     /// A backup of the replicated state as this master has applied it: the bytes of a file.

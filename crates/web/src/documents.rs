@@ -14,11 +14,11 @@ use akrida_state::view::RunView;
 use serde::Deserialize;
 use serde_json::json;
 
+use crate::app_state::{AppState, Document, Made, Shown, Theme};
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::serious_lines::is_serious;
-use crate::site::{Document, Made, Shown, Site, Theme};
-use crate::to_leader::NotDone;
+use crate::to_leader::LeaderFailure;
 use crate::user_classes;
 
 type Answer = Result<HttpResponse, Failure>;
@@ -36,8 +36,9 @@ const DOCUMENTS: [(&str, Document); 6] = [
 /// Registers the paths.
 pub(super) fn configure(config: &mut ServiceConfig) {
     for (path, document) in DOCUMENTS {
-        let serve =
-            move |request: HttpRequest, site: Data<Site>| async move { site.document(&request, document, false).await };
+        let serve = move |request: HttpRequest, site: Data<AppState>| async move {
+            site.document(&request, document, false).await
+        };
         config.service(at(path).route(web::get().to(serve)));
     }
     config
@@ -58,7 +59,7 @@ const FILES: [(&str, Document); 6] = [
 ];
 
 /// A file of a run, also of one of the past.
-pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, site: Data<Site>) -> Answer {
+pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, site: Data<AppState>) -> Answer {
     let (id, name) = &*path;
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let known = FILES.iter().find(|(known, _)| known == name);
@@ -78,7 +79,7 @@ pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, s
 
 /// How a report is wanted.
 #[derive(Debug, Deserialize)]
-struct Wanted {
+struct ReportQuery {
     /// Whether to save it and not to show it: with any value but an empty one, as in Locust.
     #[serde(default)]
     download: String,
@@ -86,7 +87,7 @@ struct Wanted {
     theme: String,
 }
 
-async fn report(request: HttpRequest, wanted: Query<Wanted>, site: Data<Site>) -> Answer {
+async fn report(request: HttpRequest, wanted: Query<ReportQuery>, site: Data<AppState>) -> Answer {
     let theme = match &*wanted.theme {
         "dark" => Theme::Dark,
         "light" => Theme::Light,
@@ -97,7 +98,7 @@ async fn report(request: HttpRequest, wanted: Query<Wanted>, site: Data<Site>) -
 }
 
 /// How many workers there are.
-async fn worker_count(request: HttpRequest, site: Data<Site>) -> Answer {
+async fn worker_count(request: HttpRequest, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
@@ -117,7 +118,7 @@ struct Lines {
 }
 
 /// The last lines of the logs of the leader and of the workers.
-async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<Site>) -> Answer {
+async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let is_wanted = |line: &str| !wanted.serious || is_serious(line);
     let local = async || {
@@ -131,7 +132,7 @@ async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<Site>) -> A
     site.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
-impl Site {
+impl AppState {
     /// A document of the active or last run, made by the leader, which knows the latest.
     async fn document(&self, request: &HttpRequest, document: Document, is_download: bool) -> Answer {
         let relayed = Relayed::reading(request);
@@ -149,7 +150,7 @@ impl Site {
     }
 
     /// Makes a document. It may be large, hence another thread does it.
-    async fn made(&self, document: Document, view: Option<Arc<RunView>>) -> Result<Made, NotDone> {
+    async fn made(&self, document: Document, view: Option<Arc<RunView>>) -> Result<Made, LeaderFailure> {
         let bundle = match &view {
             Some(view) => self.cluster().scenario_of(view.run.id).await?,
             None => self.cluster().scenario().await?,

@@ -7,10 +7,10 @@ use akrida_config::limits::WEB_HOLD;
 use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_state::drill::DrillNote;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
 use crate::relayed::Relayed;
-use crate::site::Site;
 use crate::to_leader::Local;
 use crate::{forward, limits};
 
@@ -18,7 +18,7 @@ type Answer = Result<HttpResponse, Failure>;
 
 /// Has a master or worker do something to itself. The leader passes it on to another master, so that one order is enough
 /// whoever is asked.
-pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let fault: Fault = relayed.parsed()?;
     let leads = matches!(site.cluster().leadership().role, Role::Leading { .. });
@@ -28,7 +28,7 @@ pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<Si
     site.at_leader(&relayed, WEB_HOLD, async || site.order_fault(&relayed, fault.clone()).await).await
 }
 
-impl Site {
+impl AppState {
     async fn order_fault(&self, relayed: &Relayed, fault: Fault) -> Local {
         let members = self.cluster().status().await?.members;
         let other = members.into_iter().find(|member| member.name == fault.node && member.name != *self.setup.name);
@@ -42,7 +42,7 @@ impl Site {
 }
 
 /// Notes in a run what a drill has cost it.
-pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let drill: DrillNote = relayed.parsed()?;

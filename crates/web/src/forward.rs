@@ -10,10 +10,10 @@ use akrida_api::limits::WEB_ANSWER_BYTES_MAX;
 use akrida_api::{FORWARDED_BY, IDEMPOTENCY_KEY, NOT_LEADER};
 use awc::error::SendRequestError;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::WebAddress;
 use crate::limits;
 use crate::relayed::Relayed;
-use crate::site::Site;
 
 /// Why a leader has not answered. Whether the request was carried out is not known then; its key makes it safe to send it
 /// again.
@@ -31,7 +31,7 @@ pub(super) enum Unanswered {
 static WARNED: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// The leader's answer to a request.
-pub(super) async fn send(site: &Site, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
+pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
     let scheme = if site.is_https() { "https" } else { "http" };
     let url = format!("{scheme}://{}{}", authority(leader), relayed.path_and_query);
     let mut request = site.client.request(relayed.method.clone(), url);

@@ -17,10 +17,10 @@ use minijinja::{Environment, context};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+use crate::app_state::{AppState, LocustPage};
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::routes::looked_at;
-use crate::site::{LocustPage, Site};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -30,7 +30,7 @@ pub(super) fn configure(config: &mut ServiceConfig, folder: &Path) {
 }
 
 /// The page, with what Locust's interface tells it of what this master has applied. The page asks for news itself.
-async fn page(site: Data<Site>) -> Answer {
+async fn page(site: Data<AppState>) -> Answer {
     let template = template(&site).await?;
     let scenario = match site.cluster().scenario().await? {
         Some(bundle) => site.outline(bundle).await?,
@@ -59,7 +59,7 @@ pub(super) fn until_its_end(mut told: Value) -> Value {
     told
 }
 
-async fn template(site: &Site) -> Result<String, Failure> {
+async fn template(site: &AppState) -> Result<String, Failure> {
     let file = site.setup.front_end.as_deref().unwrap_or(Path::new("")).join("index.html");
     let name = file.display().to_string();
     let read = web::block(move || std::fs::read_to_string(file)).await;

@@ -11,9 +11,9 @@ use actix_web::middleware::Next;
 use actix_web::web::Data;
 use actix_web::{Error, HttpResponse, ResponseError as _};
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::security::{origin, rules};
-use crate::site::Site;
 
 /// What is said of every answer that says nothing else itself: it is kept in no cache, taken for nothing but what it is, and
 /// shown by no page of another site.
@@ -38,13 +38,14 @@ pub(super) async fn pass(
         let refused = Failure::new(StatusCode::FORBIDDEN, "cross_site", reason);
         request.into_response(refused.error_response()).map_into_right_body()
     } else {
-        let cable = request.app_data::<Data<Site>>().map(|site| site.cluster().cable()).unwrap_or_default();
-        cable.plugged().await;
+        let partition_switch =
+            request.app_data::<Data<AppState>>().map(|site| site.cluster().partition_switch()).unwrap_or_default();
+        partition_switch.plugged().await;
         let response = next.call(request).await?;
-        cable.plugged().await;
+        partition_switch.plugged().await;
         response.map_into_left_body()
     };
-    if response.request().app_data::<Data<Site>>().is_some_and(|site| site.is_https()) {
+    if response.request().app_data::<Data<AppState>>().is_some_and(|site| site.is_https()) {
         response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
     }
     say_the_rest(response.headers_mut());

@@ -9,18 +9,18 @@ use actix_web::http::StatusCode;
 use actix_web::web::Data;
 use serde_json::json;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::{Health, Leadership, Role};
-use crate::site::Site;
 
 /// Whether this process lives.
-pub(super) async fn alive(site: Data<Site>) -> HttpResponse {
+pub(super) async fn alive(site: Data<AppState>) -> HttpResponse {
     answer(&site, site.cluster().health().is_alive)
 }
 
 /// Whether this master can carry requests out or pass them on. One that has lost its leader lately still can: it holds
 /// requests, and a balancer that took every master out during an election would do harm. One that has not known any
 /// leader since its start cannot: it may wait to be let into its cluster.
-pub(super) async fn ready(site: Data<Site>) -> HttpResponse {
+pub(super) async fn ready(site: Data<AppState>) -> HttpResponse {
     answer(&site, is_ready(site.cluster().health(), &site.cluster().leadership(), site.setup.ready_grace))
 }
 
@@ -36,12 +36,12 @@ pub fn is_ready(health: Health, leadership: &Leadership, grace: Duration) -> boo
 }
 
 /// Whether this master leads and can act.
-pub(super) async fn leader(site: Data<Site>) -> HttpResponse {
+pub(super) async fn leader(site: Data<AppState>) -> HttpResponse {
     let leads = matches!(site.cluster().leadership().role, Role::Leading { is_ready: true });
     answer(&site, leads && site.cluster().health().is_alive)
 }
 
-fn answer(site: &Site, is_good: bool) -> HttpResponse {
+fn answer(site: &AppState, is_good: bool) -> HttpResponse {
     let leadership = site.cluster().leadership();
     let (role, leader) = match leadership.role {
         Role::Leading { .. } => ("leader", Some(site.setup.name.to_string())),

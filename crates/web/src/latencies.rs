@@ -5,8 +5,8 @@ use actix_web::web::{Data, Path, Query};
 use akrida_api::run_id;
 use serde::Deserialize;
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
-use crate::site::Site;
 
 /// An endpoint whose latencies are wanted beside those of the whole run.
 #[derive(Debug, Deserialize)]
@@ -18,7 +18,11 @@ pub(super) struct Endpoint {
 
 /// The heat map of a run and its percentiles, as this master has applied it: pages ask for it again and again, and are not
 /// cut off by the loss of the leader.
-pub(super) async fn of_run(id: Path<String>, of: Query<Endpoint>, site: Data<Site>) -> Result<HttpResponse, Failure> {
+pub(super) async fn of_run(
+    id: Path<String>,
+    of: Query<Endpoint>,
+    site: Data<AppState>,
+) -> Result<HttpResponse, Failure> {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let latest = site.cluster().views().borrow().clone().filter(|view| view.run.id == run);
     let view = match latest {

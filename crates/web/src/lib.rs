@@ -8,6 +8,7 @@
 //! behind a [`ClusterHandle`]; this part knows HTTP only. The live feed (`feed`) tells what this master has applied, whoever
 //! leads.
 
+mod app_state;
 mod audit;
 mod base_path;
 mod chunks;
@@ -38,7 +39,6 @@ mod scenario;
 mod security;
 mod serious_lines;
 mod server;
-mod site;
 mod statistics;
 mod swarm_form;
 mod to_leader;
@@ -46,6 +46,10 @@ mod to_leader;
 mod ui;
 mod user_classes;
 
+pub use app_state::{
+    BuildSpec, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown, Theme,
+    WebSetup,
+};
 pub use cluster_handle::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress,
 };
@@ -54,7 +58,3 @@ pub use https::Https;
 pub use security::password::hash as hash_password;
 pub use security::{new_relay_key, new_secret};
 pub use server::{WebServer, start};
-pub use site::{
-    BuildSpec, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown, Theme,
-    WebSetup,
-};

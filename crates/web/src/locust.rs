@@ -9,8 +9,8 @@ use std::time::Duration;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
-use akrida_api::{ClassWish, JSON, StartRun};
-use akrida_cluster::coordinator::Order;
+use akrida_api::{ClassRequest, JSON, StartRun};
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
 use akrida_model::plan::rate::SpawnRate;
@@ -21,13 +21,13 @@ use akrida_state::view::Status;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::runs::goes_on;
-use crate::site::Site;
 use crate::swarm_form::{Fields, NO_LOAD, SwarmForm};
-use crate::to_leader::{Local, NotDone};
+use crate::to_leader::{LeaderFailure, Local};
 use crate::{limits, statistics};
 
 type Answer = Result<HttpResponse, Failure>;
@@ -44,7 +44,7 @@ const EDITED: &str = "Swarming started; the run that goes on keeps its host, run
 const KEPT: &str = "the run is over, and its statistics are kept; the next run starts afresh";
 
 /// The statistics of the active or last run.
-pub(super) async fn stats_requests(request: HttpRequest, site: Data<Site>) -> Answer {
+pub(super) async fn stats_requests(request: HttpRequest, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
@@ -57,9 +57,9 @@ pub(super) async fn stats_requests(request: HttpRequest, site: Data<Site>) -> An
 
 /// Stops the active run. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
 /// figures right after it, so it waits for the last ones.
-pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    let local = async || match site.cluster().order(Order::Stop, relayed.request_key()).await {
+    let local = async || match site.cluster().order(OperatorCommand::Stop, relayed.request_key()).await {
         Ok(_) | Err(ControlError::Refused(Refusal::NoSuchRun | Refusal::RunIsStopping)) => {
             site.await_end(site.setup.end_wait).await;
             Ok(HttpResponse::Ok().json(json!({"success": true, "message": "Test stopped"})))
@@ -70,10 +70,10 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<Site
 }
 
 /// Forgets the statistics so far. Those of a run that is over are its result, and stay.
-pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        let said = match site.cluster().order(Order::Reset, relayed.request_key()).await {
+        let said = match site.cluster().order(OperatorCommand::Reset, relayed.request_key()).await {
             // Before its first request a run has nothing to forget.
             Ok(_) | Err(ControlError::Refused(Refusal::RunIsPreparing)) => "ok",
             Err(ControlError::Refused(Refusal::NoSuchRun)) if site.cluster().views().borrow().is_none() => "ok",
@@ -86,12 +86,12 @@ pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<Sit
 }
 
 /// Starts a run, or changes the users of the active one.
-pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     site.at_leader(&relayed, WEB_START_WAIT, async || site.swarm(&relayed).await).await
 }
 
-impl Site {
+impl AppState {
     async fn swarm(&self, relayed: &Relayed) -> Local {
         // What is to be done depends on the run, and a stop may just have been answered.
         self.cluster().read_barrier().await?;
@@ -152,7 +152,7 @@ impl Site {
 
     /// The host of the run before, if it was one of the masters' scenario, whose user classes have none. As in Locust, it need
     /// not be named again, but for a login: that is forgotten when its run ends.
-    async fn host_before(&self) -> Result<Option<String>, NotDone> {
+    async fn host_before(&self) -> Result<Option<String>, LeaderFailure> {
         let Some(own) = self.cluster().scenario().await? else { return Ok(None) };
         let view = self.cluster().views().borrow().clone();
         let Some(view) = view.filter(|view| view.run.scenario == own.name) else { return Ok(None) };
@@ -165,7 +165,7 @@ impl Site {
 
     /// Edits the active run, unless it follows a load shape, or starts one. The reply tells which, also when the request is a
     /// repeat; with it comes the load shape.
-    async fn swarmed(&self, relayed: &Relayed, form: &SwarmForm) -> Result<(Reply, Option<String>), NotDone> {
+    async fn swarmed(&self, relayed: &Relayed, form: &SwarmForm) -> Result<(Reply, Option<String>), LeaderFailure> {
         // The run that goes on may be the one that this very request has started.
         if let Some(reply) = self.cluster().outcome_of(relayed.request_key()).await? {
             let shape = if matches!(reply, Reply::Run(_)) { self.shape_of(form).await? } else { None };
@@ -178,7 +178,10 @@ impl Site {
                 return Ok((Reply::Done, shape));
             }
             if let Some((users, rate)) = form.load {
-                return Ok((self.cluster().order(Order::Edit { users, rate }, relayed.request_key()).await?, None));
+                return Ok((
+                    self.cluster().order(OperatorCommand::Edit { users, rate }, relayed.request_key()).await?,
+                    None,
+                ));
             }
         }
         // If it takes longer, the start is refused.
@@ -191,7 +194,10 @@ impl Site {
         let classes = if self.setup.has_class_picker { &form.classes[..] } else { &[] };
         let start = StartRun {
             host: form.host.clone(),
-            classes: classes.iter().map(|name| ClassWish { name: name.clone(), ..ClassWish::default() }).collect(),
+            classes: classes
+                .iter()
+                .map(|name| ClassRequest { name: name.clone(), ..ClassRequest::default() })
+                .collect(),
             users,
             spawn_rate_per_s: rate.as_per_second(),
             run_time_ms: form.run_time_ms,
@@ -208,7 +214,7 @@ impl Site {
 
     /// The load shape that a run of this form follows. As in Locust, a form can choose it with the class picker alone, and
     /// then follows none unless it names one.
-    async fn shape_of(&self, form: &SwarmForm) -> Result<Option<String>, NotDone> {
+    async fn shape_of(&self, form: &SwarmForm) -> Result<Option<String>, LeaderFailure> {
         if self.setup.has_class_picker {
             return Ok(Some(form.shape.clone().unwrap_or_else(|| NO_SHAPE.to_owned())));
         }
@@ -223,7 +229,7 @@ impl Site {
     }
 
     /// Those of the other fields of a form that are options of the masters' locustfile.
-    async fn known_options(&self, others: &Fields) -> Result<Fields, NotDone> {
+    async fn known_options(&self, others: &Fields) -> Result<Fields, LeaderFailure> {
         if others.is_empty() {
             return Ok(Fields::new());
         }
@@ -233,7 +239,7 @@ impl Site {
     }
 
     /// Whether these have another value for an option than the active run.
-    async fn wants_other_options(&self, others: &Fields) -> Result<bool, NotDone> {
+    async fn wants_other_options(&self, others: &Fields) -> Result<bool, LeaderFailure> {
         let run = self.cluster().views().borrow().as_ref().map(|view| view.run.id);
         let Some(run) = run.filter(|_| !others.is_empty()) else { return Ok(false) };
         let options = self.options_of(self.cluster().scenario_of(run).await?).await?;
@@ -245,14 +251,14 @@ impl Site {
     }
 
     /// The options that a locustfile adds; none for other scenarios.
-    async fn options_of(&self, bundle: Option<Arc<Bundle>>) -> Result<Vec<Value>, NotDone> {
+    async fn options_of(&self, bundle: Option<Arc<Bundle>>) -> Result<Vec<Value>, LeaderFailure> {
         let Some(bundle) = bundle else { return Ok(Vec::new()) };
         Ok(self.outline(bundle).await?["options"].as_array().cloned().unwrap_or_default())
     }
 
     /// What stands for the load of a form that says none: what the masters offer. Only a scenario that says its load itself
     /// can do without; a load shape may still look at this one.
-    async fn load_of_scenario(&self, shape: Option<&str>) -> Result<(u64, SpawnRate), NotDone> {
+    async fn load_of_scenario(&self, shape: Option<&str>) -> Result<(u64, SpawnRate), LeaderFailure> {
         let outline = match self.cluster().scenario().await? {
             Some(bundle) => self.outline(bundle).await?,
             None => Value::Null,
@@ -287,10 +293,10 @@ fn text_of(value: &Value) -> String {
 
 /// What is answered when nothing was started or edited: in Locust's way, unless it may go better in a moment. Scripts and
 /// balancers repeat a 503 by themselves.
-fn not_swarmed(error: NotDone, host: Option<&str>) -> Local {
+fn not_swarmed(error: LeaderFailure, host: Option<&str>) -> Local {
     match error {
-        NotDone::Control(error) if !error.may_pass() => Ok(refused(&error.to_string(), host)),
-        NotDone::Failure(failure) if !failure.may_pass() => Ok(refused(&failure.to_string(), host)),
+        LeaderFailure::Control(error) if !error.may_pass() => Ok(refused(&error.to_string(), host)),
+        LeaderFailure::Failure(failure) if !failure.may_pass() => Ok(refused(&failure.to_string(), host)),
         may_pass => Err(may_pass),
     }
 }
@@ -319,7 +325,7 @@ mod tests {
 
     #[test]
     fn what_may_pass_is_no_refusal() {
-        let is_refused = |error: NotDone| not_swarmed(error, None).is_ok();
+        let is_refused = |error: LeaderFailure| not_swarmed(error, None).is_ok();
         assert!(is_refused(Failure::bad_request(NO_LOAD).into()));
         assert!(is_refused(ControlError::Refused(Refusal::NoWorkers).into()));
         assert!(!is_refused(Failure::busy("busy").into()));

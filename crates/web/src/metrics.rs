@@ -13,7 +13,7 @@ use prometheus::{
 };
 use tokio::time::Instant;
 
-use crate::site::Site;
+use crate::app_state::AppState;
 
 /// Why a metric cannot fail to be registered.
 const ONCE: &str = "a valid name that is taken once";
@@ -113,7 +113,7 @@ impl Drop for Counted {
 }
 
 /// The metrics of this master, as on its port for them.
-pub(super) async fn metrics(site: Data<Site>) -> HttpResponse {
+pub(super) async fn metrics(site: Data<AppState>) -> HttpResponse {
     let text = (site.setup.metrics)().await;
     HttpResponse::Ok().insert_header((CONTENT_TYPE, prometheus::TEXT_FORMAT)).body(text)
 }

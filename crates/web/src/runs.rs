@@ -8,7 +8,7 @@ use actix_web::web::{Data, Path, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{DescribeRun, Done, EditRun, MSGPACK, StartRun, Started, run_id};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::ids::RunId;
@@ -20,12 +20,12 @@ use akrida_state::view::{RunView, Status};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits;
 use crate::relayed::{Relayed, announced_bytes};
-use crate::site::Site;
-use crate::to_leader::{Local, NotDone};
+use crate::to_leader::{LeaderFailure, Local};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -33,12 +33,12 @@ type Answer = Result<HttpResponse, Failure>;
 const TOLERANCE: f64 = 0.1;
 
 /// Starts a run.
-pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
     site.at_leader(&relayed, WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
 }
 
-impl Site {
+impl AppState {
     /// Reads a request that may bring a scenario with its files. Few are taken in at once, until the permit is dropped.
     pub(super) async fn with_bundle(
         &self,
@@ -63,17 +63,17 @@ impl Site {
     }
 
     /// The run that a request started, now or before.
-    pub(super) async fn started(&self, relayed: &Relayed, start: StartRun) -> Result<RunId, NotDone> {
+    pub(super) async fn started(&self, relayed: &Relayed, start: StartRun) -> Result<RunId, LeaderFailure> {
         let spec = self.spec(relayed, start).await?;
         let run = RunId(fastrand::u64(..));
-        match self.cluster().order(Order::Start(run, Box::new(spec)), relayed.request_key()).await? {
+        match self.cluster().order(OperatorCommand::Start(run, Box::new(spec)), relayed.request_key()).await? {
             Reply::Run(started) => Ok(started),
             Reply::Done => Ok(run),
         }
     }
 
     /// The specification of a run. A scenario with its data takes long to read, hence another thread does it.
-    async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, NotDone> {
+    async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, LeaderFailure> {
         if start.bundle.is_none() {
             start.bundle = self.cluster().scenario().await?;
         }
@@ -93,7 +93,7 @@ impl Site {
 }
 
 /// Lists the runs that are remembered.
-pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
+pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
@@ -103,17 +103,17 @@ pub(super) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
 }
 
 /// The summary of a run.
-pub(super) async fn summary(request: HttpRequest, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn summary(request: HttpRequest, id: Path<String>, site: Data<AppState>) -> Answer {
     let render = site.setup.renderers.summary;
     show(request, &id, &site, |view| Ok(HttpResponse::Ok().json(render(view)))).await
 }
 
 /// The whole view of a run.
-pub(super) async fn view(request: HttpRequest, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn view(request: HttpRequest, id: Path<String>, site: Data<AppState>) -> Answer {
     show(request, &id, &site, packed).await
 }
 
-async fn show(request: HttpRequest, id: &str, site: &Site, render: impl Fn(&RunView) -> Answer) -> Answer {
+async fn show(request: HttpRequest, id: &str, site: &AppState, render: impl Fn(&RunView) -> Answer) -> Answer {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::reading(&request);
     let local = async || {
@@ -136,7 +136,7 @@ pub(super) async fn compare(
     request: HttpRequest,
     id: Path<String>,
     against: Query<Against>,
-    site: Data<Site>,
+    site: Data<AppState>,
 ) -> Answer {
     let tolerance = against.tolerance.unwrap_or(TOLERANCE);
     if !tolerance.is_finite() || tolerance < 0.0 {
@@ -163,7 +163,7 @@ fn packed(view: &RunView) -> Answer {
 
 /// Whether to wait for news.
 #[derive(Debug, Deserialize)]
-pub(super) struct News {
+pub(super) struct UpdateQuery {
     /// How long to wait for a view that is newer than the one that there is now.
     #[serde(default)]
     wait_ms: u64,
@@ -171,7 +171,7 @@ pub(super) struct News {
 
 /// The view of the active or last run as this master knows it. Nothing is asked of the leader, so its loss
 /// keeps nobody from the view.
-pub(super) async fn current_view(news: Query<News>, site: Data<Site>) -> Answer {
+pub(super) async fn current_view(news: Query<UpdateQuery>, site: Data<AppState>) -> Answer {
     let mut views = site.cluster().views();
     views.borrow_and_update();
     let wait = Duration::from_millis(news.wait_ms).min(limits::WEB_NEWS_WAIT_MAX);
@@ -185,14 +185,14 @@ pub(super) async fn current_view(news: Query<News>, site: Data<Site>) -> Answer 
 
 /// Stops a run. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
 /// first.
-pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        let stopped = site.order_done(&relayed, &Order::To(run, Box::new(Order::Stop))).await;
+        let stopped = site.order_done(&relayed, &OperatorCommand::To(run, Box::new(OperatorCommand::Stop))).await;
         let ends_anyway = match &stopped {
-            Err(NotDone::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
-            Err(NotDone::Control(ControlError::Refused(Refusal::NoSuchRun))) => {
+            Err(LeaderFailure::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
+            Err(LeaderFailure::Control(ControlError::Refused(Refusal::NoSuchRun))) => {
                 site.cluster().run_view(run).await?.is_some()
             }
             _ => false,
@@ -203,17 +203,17 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String
 }
 
 /// Forgets the statistics of a run so far.
-pub(super) async fn reset(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn reset(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    site.ordered(&relayed, Order::To(run, Box::new(Order::Reset))).await
+    site.ordered(&relayed, OperatorCommand::To(run, Box::new(OperatorCommand::Reset))).await
 }
 
 /// Changes the users of a run, unless it follows a load shape: an edit would cut off the rest of it.
-pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    let order = Order::To(run, Box::new(edit_order(relayed.parsed()?)?));
+    let order = OperatorCommand::To(run, Box::new(edit_order(relayed.parsed()?)?));
     let local = async || {
         // The run may just have been started.
         site.cluster().read_barrier().await?;
@@ -231,13 +231,13 @@ pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String
 }
 
 /// Changes what people say of a run.
-pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<Site>) -> Answer {
+pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let said: DescribeRun = relayed.parsed()?;
     let label = trimmed("a label", said.label.as_deref(), ENDPOINT_NAME_CHARS_MAX)?;
     let notes = trimmed("notes", said.notes.as_deref(), limits::RUN_NOTES_CHARS_MAX)?;
-    site.ordered(&relayed, Order::Describe(run, RunWords { label, notes })).await
+    site.ordered(&relayed, OperatorCommand::Describe(run, RunWords { label, notes })).await
 }
 
 /// A text without the space around it, unless it is too long even so.
@@ -250,19 +250,19 @@ fn trimmed(what: &str, text: Option<&str>, chars_max: usize) -> Result<Option<Ar
     }
 }
 
-impl Site {
+impl AppState {
     /// Gives an order to the leader, and says that it is done.
-    pub(super) async fn ordered(&self, relayed: &Relayed, order: Order) -> Answer {
+    pub(super) async fn ordered(&self, relayed: &Relayed, order: OperatorCommand) -> Answer {
         self.at_leader(relayed, WEB_HOLD, async || self.order_done(relayed, &order).await).await
     }
 
-    async fn order_done(&self, relayed: &Relayed, order: &Order) -> Local {
+    async fn order_done(&self, relayed: &Relayed, order: &OperatorCommand) -> Local {
         self.cluster().order(order.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     }
 
     /// The load shape that a run of this scenario follows; only locustfiles have some.
-    pub(super) async fn first_shape(&self, bundle: Option<Arc<Bundle>>) -> Result<Option<String>, NotDone> {
+    pub(super) async fn first_shape(&self, bundle: Option<Arc<Bundle>>) -> Result<Option<String>, LeaderFailure> {
         let bundle = bundle.filter(|bundle| bundle.kind == BundleKind::Locustfile);
         let Some(bundle) = bundle else { return Ok(None) };
         Ok(self.outline(bundle).await?["shapes"][0]["name"].as_str().map(str::to_owned))
@@ -275,11 +275,11 @@ pub(super) fn goes_on(status: Status) -> bool {
 }
 
 /// The order that an edit comes to.
-fn edit_order(edit: EditRun) -> Result<Order, Failure> {
+fn edit_order(edit: EditRun) -> Result<OperatorCommand, Failure> {
     if edit.users > USERS_MAX {
         return Err(Failure::bad_request(format!("a run has at most {} users", USERS_MAX)));
     }
     let rate = SpawnRate::per_second(edit.spawn_rate_per_s);
     let rate = rate.ok_or_else(|| Failure::bad_request(SpawnRate::out_of_range()))?;
-    Ok(Order::Edit { users: edit.users, rate })
+    Ok(OperatorCommand::Edit { users: edit.users, rate })
 }

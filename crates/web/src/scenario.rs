@@ -7,16 +7,16 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{Done, KeepScenario, ScenarioText, StartRun};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_state::access::Role;
 use serde_json::{Value, json};
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::security::Caller;
-use crate::site::Site;
 use crate::to_leader::Local;
 
 type Answer = Result<HttpResponse, Failure>;
@@ -26,7 +26,7 @@ const BODY_BYTES_MAX: usize = 2 * limits::SCENARIO_BYTES_MAX;
 
 /// What a run of the masters' own scenario would be, as this master has applied it. Its text is for operators alone: it may
 /// say passwords for the target.
-pub(super) async fn of_masters(request: HttpRequest, site: Data<Site>) -> Answer {
+pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> Answer {
     let none = || {
         Failure::new(
             StatusCode::NOT_FOUND,
@@ -43,19 +43,19 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<Site>) -> Answer
 }
 
 /// What a run of this text would be, or what is wrong with it.
-pub(super) async fn check(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn check(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, BODY_BYTES_MAX).await?;
     let bundle = site.with_text(relayed.parsed()?).await?;
     Ok(HttpResponse::Ok().json(site.outline(bundle).await?))
 }
 
 /// Keeps a scenario for runs that bring none, if it is one.
-pub(super) async fn keep(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(super) async fn keep(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
     site.at_leader(&relayed, WEB_START_WAIT, async || site.keep(&relayed).await).await
 }
 
-impl Site {
+impl AppState {
     /// Keeps a scenario as the leader.
     async fn keep(&self, relayed: &Relayed) -> Local {
         let _turn = self.scenario_turn().await?;
@@ -70,7 +70,7 @@ impl Site {
         if let Value::String(problem) = &self.outline(Arc::clone(&bundle)).await?["problem"] {
             return Err(Failure::new(StatusCode::BAD_REQUEST, "bad_scenario", problem).into());
         }
-        self.cluster().order(Order::SetScenario(bundle), relayed.request_key()).await?;
+        self.cluster().order(OperatorCommand::SetScenario(bundle), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     }
 

@@ -12,10 +12,10 @@ use actix_web::{App, HttpServer};
 use akrida_config::limits::WEB_HEAD_WAIT;
 use socket2::SockRef;
 
+use crate::app_state::{AppState, ConcurrencyLimits, WebSetup};
 use crate::connections::{self, Connections};
-use crate::feed::{self, Board};
+use crate::feed::{self, Broadcaster};
 use crate::security::{Security, guard};
-use crate::site::{Site, Turns, WebSetup};
 use crate::{base_path, gate, https, limits, methods, metrics, routes};
 
 /// An open web port. It closes when it is dropped, without waiting for requests in flight.
@@ -59,18 +59,18 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
     let address = listener.local_addr()?;
     SockRef::from(&listener).listen(limits::WEB_BACKLOG.cast_signed())?;
     metrics::register();
-    let turns = Turns::new();
+    let turns = ConcurrencyLimits::new();
     let https = setup.https.clone();
     let (specs, statistics) = (Arc::default(), Arc::default());
     let security = Security::new(&setup.users, setup.trusted_proxies.clone()).map_err(io::Error::other)?;
     let security = Arc::new(security);
-    let board = Arc::new(Board::new(&setup));
-    actix_rt::spawn(feed::follow(Arc::clone(&board), setup.cluster.clone()));
+    let broadcaster = Arc::new(Broadcaster::new(&setup));
+    actix_rt::spawn(feed::follow(Arc::clone(&broadcaster), setup.cluster.clone()));
     let app = move || {
         let front_end = setup.front_end.clone();
         let (specs, statistics) = (Arc::clone(&specs), Arc::clone(&statistics));
-        let (board, security) = (Arc::clone(&board), Arc::clone(&security));
-        let site = Site::new(setup.clone(), turns.clone(), specs, board, security, statistics);
+        let (broadcaster, security) = (Arc::clone(&broadcaster), Arc::clone(&security));
+        let site = AppState::new(setup.clone(), turns.clone(), specs, broadcaster, security, statistics);
         App::new()
             .app_data(Data::new(site))
             .configure(|config| routes::configure(config, front_end.as_deref()))

@@ -10,17 +10,17 @@ use akrida_state::view::{RunView, Status};
 use bytes::Bytes;
 use tokio::time::Instant;
 
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
-use crate::site::Site;
 use crate::{front_end, limits};
 
 /// What was told last, by all threads.
 #[derive(Debug, Default)]
-pub(super) struct Statistics(Mutex<Option<Told>>);
+pub(super) struct Statistics(Mutex<Option<RunStatistics>>);
 
 /// Statistics of a run that goes on.
 #[derive(Debug)]
-struct Told {
+struct RunStatistics {
     view: Arc<RunView>,
     at: Instant,
     body: Bytes,
@@ -50,11 +50,11 @@ impl Statistics {
         Some(Again { body: known.body.clone(), is_due })
     }
 
-    fn keep(&self, told: Option<Told>) {
+    fn keep(&self, told: Option<RunStatistics>) {
         *self.told() = told;
     }
 
-    fn told(&self) -> MutexGuard<'_, Option<Told>> {
+    fn told(&self) -> MutexGuard<'_, Option<RunStatistics>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -66,7 +66,7 @@ fn has_only_grown(known: &RunView, view: &RunView) -> bool {
 }
 
 /// The statistics of a run as this master has applied it.
-pub(super) async fn of(view: Option<Arc<RunView>>, site: &Data<Site>) -> Result<Bytes, ControlError> {
+pub(super) async fn of(view: Option<Arc<RunView>>, site: &Data<AppState>) -> Result<Bytes, ControlError> {
     match view.as_ref().and_then(|view| site.statistics.again(view)) {
         Some(Again { body, is_due }) => {
             if is_due {
@@ -80,7 +80,7 @@ pub(super) async fn of(view: Option<Arc<RunView>>, site: &Data<Site>) -> Result<
     }
 }
 
-async fn made(view: Option<Arc<RunView>>, site: &Site) -> Result<Bytes, ControlError> {
+async fn made(view: Option<Arc<RunView>>, site: &AppState) -> Result<Bytes, ControlError> {
     let (status, make) = (site.cluster().status().await?, site.setup.renderers.stats_requests);
     let (at, shown, has_front_end) = (Instant::now(), view.clone(), site.setup.front_end.is_some());
     let made = web::block(move || {
@@ -90,7 +90,7 @@ async fn made(view: Option<Arc<RunView>>, site: &Site) -> Result<Bytes, ControlE
     });
     let body = made.await.map_err(|_| ControlError::Unavailable)?;
     let told = view.filter(|view| matches!(view.status, Status::Spawning | Status::Running));
-    site.statistics.keep(told.map(|view| Told { view, at, body: body.clone(), is_being_replaced: false }));
+    site.statistics.keep(told.map(|view| RunStatistics { view, at, body: body.clone(), is_being_replaced: false }));
     Ok(body)
 }
 

@@ -5,39 +5,39 @@ use std::time::Duration;
 use actix_web::HttpResponse;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::app_state::AppState;
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
 use crate::forward::{self, Unanswered};
 use crate::limits;
 use crate::metrics::{self, Counted};
 use crate::relayed::Relayed;
-use crate::site::Site;
 
 /// What a leader answers. What fails and may pass is tried again.
-pub(super) type Local = Result<HttpResponse, NotDone>;
+pub(super) type Local = Result<HttpResponse, LeaderFailure>;
 
 /// Why a leader has no good answer.
 #[derive(Debug)]
-pub(super) enum NotDone {
+pub(super) enum LeaderFailure {
     /// The cluster could not.
     Control(ControlError),
     /// The request is at fault.
     Failure(Failure),
 }
 
-impl From<ControlError> for NotDone {
+impl From<ControlError> for LeaderFailure {
     fn from(error: ControlError) -> Self {
         Self::Control(error)
     }
 }
 
-impl From<Failure> for NotDone {
+impl From<Failure> for LeaderFailure {
     fn from(failure: Failure) -> Self {
         Self::Failure(failure)
     }
 }
 
-impl Site {
+impl AppState {
     /// Carries a request out where the leader is; `answer_wait` is how long a leader may take for it. `local` is what to
     /// do when this master leads. A request is tried again while there is time, as its key allows, until somebody has
     /// answered it.
@@ -57,9 +57,9 @@ impl Site {
             match self.cluster().leadership().role {
                 Role::Leading { is_ready: true } => match timeout_at(answered_until, local()).await {
                     Ok(Ok(response)) => return Ok(response),
-                    Ok(Err(NotDone::Failure(failure))) => return Err(failure),
-                    Ok(Err(NotDone::Control(error))) if !error.may_pass() => return Err(error.into()),
-                    Ok(Err(NotDone::Control(error))) => failure = error.into(),
+                    Ok(Err(LeaderFailure::Failure(failure))) => return Err(failure),
+                    Ok(Err(LeaderFailure::Control(error))) if !error.may_pass() => return Err(error.into()),
+                    Ok(Err(LeaderFailure::Control(error))) => failure = error.into(),
                     Err(_) => failure = ControlError::TimedOut.into(),
                 },
                 _ if relayed.was_forwarded => return Err(Failure::not_leader()),

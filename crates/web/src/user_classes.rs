@@ -6,21 +6,25 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::ClassConfig;
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
 use akrida_model::class_change::ClassChange;
 use akrida_state::view::Status;
 use serde_json::{Value, json};
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::limits;
 use crate::relayed::Relayed;
-use crate::site::Site;
 use crate::to_leader::Local;
 
 /// Changes a class in the masters' scenario.
-pub(super) async fn change(request: HttpRequest, payload: Payload, site: Data<Site>) -> Result<HttpResponse, Failure> {
+pub(super) async fn change(
+    request: HttpRequest,
+    payload: Payload,
+    site: Data<AppState>,
+) -> Result<HttpResponse, Failure> {
     if !site.setup.has_class_picker {
         let reason = "user classes can be changed when masters are started with --class-picker";
         return Err(Failure::new(StatusCode::NOT_IMPLEMENTED, "not_supported", reason));
@@ -33,7 +37,7 @@ pub(super) async fn change(request: HttpRequest, payload: Payload, site: Data<Si
     site.at_leader(&relayed, WEB_HOLD, async || site.change_class(&relayed, change.clone()).await).await
 }
 
-impl Site {
+impl AppState {
     async fn change_class(&self, relayed: &Relayed, change: ClassChange) -> Local {
         let _turn = self.scenario_turn().await?;
         let bundle = self.cluster().scenario().await?;
@@ -44,7 +48,7 @@ impl Site {
         if let Value::String(problem) = &self.outline(Arc::clone(&changed)).await?["problem"] {
             return Err(Failure::bad_request(problem).into());
         }
-        self.cluster().order(Order::SetScenario(changed), relayed.request_key()).await?;
+        self.cluster().order(OperatorCommand::SetScenario(changed), relayed.request_key()).await?;
         let is_active = self.cluster().views().borrow().as_ref().is_some_and(|view| view.status != Status::Stopped);
         // Locust says nothing, and some of what is changed reaches the users that it has.
         let message = "the run that goes on keeps its user classes as they are: the change holds from the next one on";

@@ -9,7 +9,7 @@ use akrida_config::network::{self, HostAndPort};
 use akrida_config::written::{worker_name, worker_tag};
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::{span, values};
+use crate::cli::{duration, values};
 
 /// Masters and workers.
 #[derive(clap::Args, Clone, Debug)]
@@ -34,7 +34,7 @@ pub struct ClusterFlags {
     #[arg(long, value_name = "N", value_parser = values::expected_workers, allow_negative_numbers = true)]
     pub expect_workers: Option<u64>,
     /// Master: how long it waits for them; 0 for ever [default: 0]
-    #[arg(long, value_name = "SPAN", value_parser = span::parse, allow_negative_numbers = true)]
+    #[arg(long, value_name = "SPAN", value_parser = duration::parse, allow_negative_numbers = true)]
     pub expect_workers_max_wait: Option<Duration>,
     /// Address that the web UI listens on [default: 0.0.0.0]
     #[arg(long, value_name = "IP", value_parser = network::listen_host)]

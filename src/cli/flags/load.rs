@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use akrida_model::threshold::Threshold;
 
-use crate::cli::span;
+use crate::cli::duration;
 use crate::cli::values::{self, Autoquit, Processes};
 
 /// How much load, for how long, and how the run ends.
@@ -21,10 +21,10 @@ pub struct LoadFlags {
     #[arg(short = 'r', long, value_name = "RATE", value_parser = values::spawn_rate, allow_negative_numbers = true)]
     pub spawn_rate: Option<f64>,
     /// How long to run, from the start, such as 300s, 20m, 1h30m [default: until stopped]
-    #[arg(short = 't', long, value_name = "SPAN", value_parser = span::parse_positive, allow_negative_numbers = true)]
+    #[arg(short = 't', long, value_name = "SPAN", value_parser = duration::parse_positive, allow_negative_numbers = true)]
     pub run_time: Option<Duration>,
     /// Time that running tasks get to end when the run stops [default: 0s]
-    #[arg(short = 's', long, value_name = "SPAN", value_parser = span::parse, allow_negative_numbers = true)]
+    #[arg(short = 's', long, value_name = "SPAN", value_parser = duration::parse, allow_negative_numbers = true)]
     pub stop_timeout: Option<Duration>,
     /// Start at once without the web UI, and exit at the end
     #[arg(long)]

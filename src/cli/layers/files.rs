@@ -11,7 +11,7 @@ use super::{Reading, Setting, SettingValue, entry, key_value_file, toml_file};
 use crate::cli::Environment;
 
 /// A place where a configuration file may lie.
-struct Place {
+struct SearchPath {
     /// The name in messages.
     name: String,
     path: PathBuf,
@@ -33,21 +33,21 @@ pub(super) fn read(typed: &[Setting], environment: &Environment) -> Reading {
 }
 
 /// The places, from the weakest to the strongest.
-fn places(typed: &[Setting], environment: &Environment) -> Vec<Place> {
+fn places(typed: &[Setting], environment: &Environment) -> Vec<SearchPath> {
     let mut places = Vec::new();
     if let Some(home) = &environment.home {
         let path = home.join(".locust.conf");
-        places.push(Place { name: "~/.locust.conf".to_owned(), path, asked_for: None });
+        places.push(SearchPath { name: "~/.locust.conf".to_owned(), path, asked_for: None });
     }
     // As Locust documents it; its program has these two the other way round.
     for name in ["pyproject.toml", "locust.conf"] {
-        places.push(Place { name: name.to_owned(), path: environment.current_dir.join(name), asked_for: None });
+        places.push(SearchPath { name: name.to_owned(), path: environment.current_dir.join(name), asked_for: None });
     }
     if let Some((name, origin)) = config_option(typed)
         && !is_cluster_file(Path::new(name))
     {
         let path = environment.current_dir.join(name);
-        places.push(Place { name: name.to_string_lossy().into_owned(), path, asked_for: Some(origin.clone()) });
+        places.push(SearchPath { name: name.to_string_lossy().into_owned(), path, asked_for: Some(origin.clone()) });
     }
     places
 }
@@ -66,7 +66,7 @@ fn config_option(typed: &[Setting]) -> Option<(&OsString, &Origin)> {
 }
 
 /// The text of the file; `None` if it does not exist and need not.
-fn content(place: &Place) -> Result<Option<String>, Problem> {
+fn content(place: &SearchPath) -> Result<Option<String>, Problem> {
     let problem = |what: String| match &place.asked_for {
         Some(origin) => Problem::new(origin.clone(), "config", format!("{}: {what}", place.name)),
         None => Problem::in_file(&place.name, 1, what),
@@ -88,7 +88,7 @@ fn text_of(name: &str, bytes: Vec<u8>) -> Result<String, Problem> {
     })
 }
 
-fn parse(place: &Place, text: &str) -> Reading {
+fn parse(place: &SearchPath, text: &str) -> Reading {
     let (entries, mut problems) = if has_extension(&place.path, &["toml"]) {
         match toml_file::entries(&place.name, text) {
             Ok(Some(entries)) => (entries, Vec::new()),

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
@@ -64,7 +64,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         print_to_stderr("\n");
         let bundle = Arc::new(scenario_for("demo.yml", SCENARIO, &target.url()));
         let scenario = runnable::bundled(&bundle, &no_large_files())?;
-        let client = Rc::new(ClusterClient::new(cluster.masters(), Patience::default()));
+        let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
         let failover = actix_rt::spawn(Failover::watch(Rc::clone(&cluster), target.counter()));
         let request = run::start_run(&options, bundle);
         let ended = run::run_scenario(client, &request, &[], Duration::ZERO, &scenario, &options).await;

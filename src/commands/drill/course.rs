@@ -4,14 +4,14 @@ use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_state::view::RunView;
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 
+use super::leader_probe::{LeaderProbe, Workers};
 use super::listener::Listener;
-use super::lookout::{Lookout, Workers};
 use crate::drill::verdict::ATTACHED_WITHIN;
 use crate::drill::{Counted, Load, Outcome};
 
@@ -37,7 +37,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 const BEHIND_MAX: u64 = 50;
 
 /// Faults are ordered once: whoever does not answer may have done what it was told.
-const ONCE: Patience = Patience { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
+const ONCE: RetryPolicy = RetryPolicy { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
 
 /// Where drills are done.
 pub(super) struct Course {
@@ -78,19 +78,19 @@ impl Course {
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
         let plan = Plan::of(drill, &status, &leader)?;
         self.ask_first(&plan).await?;
-        let lookout = Lookout::start(&self.masters);
+        let leader_probe = LeaderProbe::start(&self.masters);
         let listener = Listener::start(&self.masters, self.place_of(&plan.nodes[0], &status).unwrap_or(0));
         let start = self.view(run).await?;
         let control = Instant::now();
         sleep(CONTROL).await;
         let begin = self.view(run).await?;
-        let began = self.carry_out(&plan, &lookout, &status).await?;
+        let began = self.carry_out(&plan, &leader_probe, &status).await?;
         let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
         let mut workers = Workers::of(&status);
         workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
         let deposes = !matches!(drill, Drill::KillFollower | Drill::KillWorker);
-        let attached = || lookout.attached_since(began.last, workers, status.term.saturating_add(deposes.into()));
+        let attached = || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes.into()));
         // A cluster is whole without a worker that it knows to be dead.
         while attached().is_none() && began.last.elapsed() < ATTACHED_WITHIN {
             sleep(LOOK_EVERY).await;
@@ -109,8 +109,8 @@ impl Course {
             round,
             node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
             began_unix_ms: began.first_unix_ms,
-            leaders: [leader, lookout.leader().unwrap_or_default()],
-            leaderless: lookout.leaderless_since(since),
+            leaders: [leader, leader_probe.leader().unwrap_or_default()],
+            leaderless: leader_probe.leaderless_since(since),
             attached: attached(),
             load,
             feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
@@ -133,7 +133,12 @@ impl Course {
     }
 
     /// Does to each node what is planned.
-    async fn carry_out(&self, plan: &Plan, lookout: &Lookout, status: &ClusterStatus) -> anyhow::Result<Began> {
+    async fn carry_out(
+        &self,
+        plan: &Plan,
+        leader_probe: &LeaderProbe,
+        status: &ClusterStatus,
+    ) -> anyhow::Result<Began> {
         let Some(kind) = plan.kind else {
             let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
             self.client.transfer(&plan.nodes[0]).await?;
@@ -149,7 +154,7 @@ impl Course {
             let lasts = if matches!(kind, FaultKind::Freeze | FaultKind::CutOff) { ABSENCE } else { Duration::ZERO };
             sleep(lasts).await;
             if kind == FaultKind::Restart {
-                self.await_back(node, since, lookout, status).await?;
+                self.await_back(node, since, leader_probe, status).await?;
             }
         }
         began.context("there is nobody to do it to")
@@ -160,11 +165,11 @@ impl Course {
         &self,
         node: &str,
         since: Instant,
-        lookout: &Lookout,
+        leader_probe: &LeaderProbe,
         status: &ClusterStatus,
     ) -> anyhow::Result<()> {
         let place = self.place_of(node, status).with_context(|| format!("--masters does not name {node}"))?;
-        while !lookout.is_back_since(since, place) {
+        while !leader_probe.is_back_since(since, place) {
             if since.elapsed() > WHOLE_WAIT {
                 bail!("{node} was to start again, and did not within {} s", WHOLE_WAIT.as_secs());
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::StartRun;
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_state::view::{RunView, Status};
@@ -45,9 +45,9 @@ pub(super) async fn drill(command: &DrillCommand, goals: &Goals) -> anyhow::Resu
     print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
     let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
     cluster.supervise();
-    let client = Rc::new(ClusterClient::new(cluster.masters(), Patience::default()));
+    let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
     let course = Course::new(Rc::clone(&client), cluster.masters());
-    let site = Site { client, course, target };
+    let site = LocalSetup { client, course, target };
     let mut outcomes = Vec::new();
     print_all(table::head())?;
     for (round, drill) in turns(command) {
@@ -59,13 +59,13 @@ pub(super) async fn drill(command: &DrillCommand, goals: &Goals) -> anyhow::Resu
     Ok(outcomes)
 }
 
-struct Site {
+struct LocalSetup {
     client: Rc<ClusterClient>,
     course: Course,
     target: Target,
 }
 
-impl Site {
+impl LocalSetup {
     async fn drill(&self, drill: akrida_api::Drill, round: u32, goals: &Goals) -> anyhow::Result<Outcome> {
         let received_before = (self.target.counter())();
         let bundle = scenario_for("drill.yml", SCENARIO, &self.target.url());

@@ -2,19 +2,19 @@
 //! that costs.
 //!
 //! - `course`: one drill: a control window, the fault, and the time until the cluster is whole again
-//! - `lookout`: who leads and which workers are attached, looked at all the time
+//! - `leader_probe`: who leads and which workers are attached, looked at all the time
 //! - `listener`: a page that follows the live feed
 //! - `local`: a cluster, a target and a run of its own
 
 mod course;
+mod leader_probe;
 mod listener;
 mod local;
-mod lookout;
 
 use std::rc::Rc;
 
 use akrida_api::{Drill, MasterUrl};
-use akrida_client::{ClusterClient, Patience};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::replace;
@@ -55,7 +55,7 @@ pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
 
 /// Drills on a cluster that others run. What they cost is noted in the run that goes on, if there is one.
 async fn on_cluster(masters: Vec<MasterUrl>, command: &DrillCommand, goals: &Goals) -> anyhow::Result<Vec<Outcome>> {
-    let client = Rc::new(ClusterClient::new(masters.clone(), Patience::default()));
+    let client = Rc::new(ClusterClient::new(masters.clone(), RetryPolicy::default()));
     let course = Course::new(Rc::clone(&client), masters);
     let mut outcomes = Vec::new();
     print_all(table::head())?;

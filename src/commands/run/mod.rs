@@ -1,7 +1,7 @@
 //! A run on a cluster, followed from here: the same outputs and exit codes as of a run on this machine.
 
-mod turn;
 mod upload;
+mod wait_for_idle;
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::{StartRun, WorkerStatus};
-use akrida_client::{ClientError, ClusterClient, Patience, follow, limits};
-use akrida_cluster::coordinator::Order;
+use akrida_client::{ClientError, ClusterClient, RetryPolicy, follow, limits};
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
@@ -39,7 +39,7 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     logging::start(&options.log, LogLines)?;
     warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
     warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
-    let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), Patience::default()));
+    let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
     if cluster.keeps_scenario {
         return Ok(actix_rt::System::new().block_on(async { keep(&client(), &bundle, &large).await }));
     }
@@ -129,7 +129,7 @@ pub(super) async fn run_scenario(
     tracing::info!(%run, "started on the cluster");
     let followed = follow(client, run);
     if started.is_unwanted {
-        followed.order(Order::Stop).map_err(|error| anyhow!(error))?;
+        followed.order(OperatorCommand::Stop).map_err(|error| anyhow!(error))?;
     }
     let shape = start.bundle.as_deref().and_then(locustfile::shapes::followed);
     let display = display(options, followed.views(), shape)?;
@@ -213,7 +213,7 @@ async fn started(
     signals: &mut Signals,
 ) -> Result<Option<StartedRun>, ClientError> {
     let is_unwanted = Cell::new(false);
-    let mut starting = std::pin::pin!(turn::start(client, start, files, max_wait, &is_unwanted));
+    let mut starting = std::pin::pin!(wait_for_idle::start(client, start, files, max_wait, &is_unwanted));
     loop {
         tokio::select! {
             run = &mut starting => return Ok(Some(StartedRun { run: run?, is_unwanted: is_unwanted.get() })),

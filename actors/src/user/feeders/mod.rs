@@ -58,7 +58,7 @@ pub enum Draw {
 /// A worker's place among the workers of a run, as it was when the worker joined, for draws that all of them take from
 /// one sequence.
 #[derive(Clone, Copy, Debug)]
-pub struct DrawPlace {
+pub struct DrawPosition {
     /// Which worker, from 0.
     pub position: u64,
     /// How many there were.
@@ -80,7 +80,7 @@ struct DrawNumbers {
     round: Option<u64>,
 }
 
-impl DrawPlace {
+impl DrawPosition {
     /// The only worker.
     pub const ALONE: Self = Self { position: 0, workers: 1 };
 }
@@ -89,7 +89,7 @@ impl RunFeeders {
     /// Feeders from which nothing was drawn. `source_of` is asked for the source of each `unique` one.
     pub fn new(
         feeders: &[Feeder],
-        place: DrawPlace,
+        place: DrawPosition,
         notice: Option<&ExhaustedNotice>,
         source_of: impl Fn(usize, &Feeder) -> Box<dyn RowSource>,
     ) -> Self {
@@ -152,7 +152,7 @@ impl RunFeeder {
 }
 
 impl DrawNumbers {
-    fn of(place: DrawPlace, rows: u64) -> Self {
+    fn of(place: DrawPosition, rows: u64) -> Self {
         let (rows, step) = (rows.max(1), place.workers.max(1));
         let divisor = greatest_common_divisor(rows, step);
         let round = (divisor > 1).then_some(rows / divisor);
@@ -175,7 +175,7 @@ mod tests {
     use super::*;
 
     fn numbers(position: u64, workers: u64, rows: u64) -> DrawNumbers {
-        DrawNumbers::of(DrawPlace { position, workers }, rows)
+        DrawNumbers::of(DrawPosition { position, workers }, rows)
     }
 
     #[test]

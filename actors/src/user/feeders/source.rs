@@ -1,4 +1,4 @@
-//! The sources of rows for `unique` feeders: this process ([`OwnLeases`]), or the leader ([`LeaderRows`]).
+//! The sources of rows for `unique` feeders: this process ([`LocalLeases`]), or the leader ([`LeaderRows`]).
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,12 +32,12 @@ pub struct Demand {
 
 /// The leases of a feeder that only this process draws from.
 #[derive(Debug)]
-pub struct OwnLeases {
+pub struct LocalLeases {
     leases: Mutex<RowLeases>,
     own_name: WorkerId,
 }
 
-impl OwnLeases {
+impl LocalLeases {
     /// All rows of a feeder are free.
     #[must_use]
     pub fn of(feeder: &Feeder) -> Self {
@@ -51,7 +51,7 @@ impl OwnLeases {
     }
 }
 
-impl RowSource for OwnLeases {
+impl RowSource for LocalLeases {
     fn lease(&self, Demand { used, want }: Demand, rows: &Arc<UniqueRows>) {
         let granted = self.change(|leases| {
             report(leases.settle(&self.own_name, &used));

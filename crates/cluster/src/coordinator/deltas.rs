@@ -9,19 +9,19 @@ use akrida_model::stats::run::MergedIntervals;
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::packed_size::packed_size;
 
-use super::pace::Pace;
+use super::throttle::MergeThrottle;
 use crate::limits;
 
 /// Deltas of one run that came and are not applied. They are proposed one batch at a time: the next one gathers while one
 /// is under way. A batch takes whole deltas, in the order in which they came, up to `limits::BATCH_BYTES_MAX`; how soon
-/// the next one follows is a matter of its [`Pace`].
+/// the next one follows is a matter of its [`MergeThrottle`].
 #[derive(Debug, Default)]
 pub(super) struct Deltas {
     open: VecDeque<Sized>,
     open_bytes: usize,
     /// Deltas among the open ones that are their worker's last.
     open_ends: usize,
-    pace: Pace,
+    pace: MergeThrottle,
     /// What is under way; nothing if empty.
     proposed: Vec<DeltaPart>,
     /// Workers whose deltas were not taken for want of room.

@@ -6,16 +6,16 @@
 mod deltas;
 mod denial;
 mod due;
+mod duplicates;
 mod effects;
 mod exhausted;
 mod greet;
-mod hear;
 mod intent;
-mod orders;
-mod pace;
+mod operator_commands;
 mod plan_clock;
-mod rivals;
+mod receive;
 mod session;
+mod throttle;
 mod work;
 mod workers;
 
@@ -36,9 +36,9 @@ use akrida_state::{Applied, ClusterState};
 use crate::limits;
 use crate::wire::{FromWorker, ToWorker};
 use deltas::Deltas;
+use duplicates::DuplicateWorker;
 use intent::Intent;
 use plan_clock::PlanClock;
-use rivals::Rival;
 use session::Session;
 pub use work::LeaderWork;
 
@@ -64,7 +64,7 @@ pub struct Coordinator {
     /// When a worker last got rows of unique data, or found none left.
     rows_moved_us: u64,
     /// Processes that were turned away because another one has their name.
-    rivals: BTreeMap<WorkerId, Rival>,
+    duplicates: BTreeMap<WorkerId, DuplicateWorker>,
     work: LeaderWork,
 }
 
@@ -156,7 +156,7 @@ pub enum Input {
 
 /// What an operator can ask for.
 #[derive(Clone, Debug)]
-pub enum Order {
+pub enum OperatorCommand {
     /// Start a run.
     Start(RunId, Box<RunSpec>),
     /// Change the load of the active run.
@@ -177,7 +177,7 @@ pub enum Order {
     /// Let a worker come back that was lost too often.
     Readmit(WorkerId),
     /// Do something to this run, and to no other that may be active meanwhile.
-    To(RunId, Box<Order>),
+    To(RunId, Box<OperatorCommand>),
 }
 
 /// What a leader does.

@@ -1,12 +1,12 @@
 //! Tests of a leader with a log, in which the test stands in for the workers.
 
 mod deltas;
+mod duplicates;
 mod leadership;
 mod losing;
 mod moving;
-mod orders;
+mod operator_commands;
 mod plan_time;
-mod rivals;
 mod rows;
 mod simulation;
 
@@ -61,7 +61,7 @@ impl Leader {
         let mut leader = Self::new(settings);
         names.iter().for_each(|name| leader.hello(name, 1, None));
         leader.commit_all();
-        leader.order(Order::Start(RUN, spec)).expect("starts");
+        leader.order(OperatorCommand::Start(RUN, spec)).expect("starts");
         leader.commit_all();
         leader
     }
@@ -126,7 +126,7 @@ impl Leader {
         }
     }
 
-    fn order(&mut self, order: Order) -> Result<(), Refusal> {
+    fn order(&mut self, order: OperatorCommand) -> Result<(), Refusal> {
         let command = self.coordinator.order(order, self.now, &self.state)?;
         self.proposals.push_back(command);
         Ok(())

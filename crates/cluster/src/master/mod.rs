@@ -1,16 +1,16 @@
 //! A master's copy of the replicated state, and its part as the leader.
 //!
-//! What the log, workers and people say comes in, with the time; what is to be done about it comes out as [`Deed`]s. While
+//! What the log, workers and people say comes in, with the time; what is to be done about it comes out as [`Action`]s. While
 //! this master leads, the [`Coordinator`] decides.
 //!
 //! - `proposals`, `reads`: what waits for the log
-//! - `unproved`: what only a leader may say that proves that it leads
+//! - `unconfirmed`: what only a leader may say that proves that it leads
 
 mod proposals;
 mod reads;
 #[cfg(test)]
 mod tests;
-mod unproved;
+mod unconfirmed;
 
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, WorkerId};
 use akrida_replica::event::Committed;
@@ -21,19 +21,19 @@ use akrida_state::request::{Reply, RequestKey};
 use akrida_state::{Applied, ClusterState, Entry};
 use bytes::Bytes;
 
-use crate::coordinator::{Coordinator, Input, Now, Order, Output, Settings};
+use crate::coordinator::{Coordinator, Input, Now, OperatorCommand, Output, Settings};
 use crate::limits;
 use crate::wire::{FromWorker, Leadership, ToWorker};
 use proposals::{Proposals, Waiting};
 use reads::{Reader, Reads};
-use unproved::Unproved;
+use unconfirmed::PendingConfirmations;
 
 /// What became of an order.
-pub type Outcome = Result<Reply, OrderError>;
+pub type Outcome = Result<Reply, CommandError>;
 
 /// Why an order was not carried out, or may not have been.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum OrderError {
+pub enum CommandError {
     /// It was refused, and changed nothing.
     #[error(transparent)]
     Refused(#[from] Refusal),
@@ -54,10 +54,10 @@ pub struct Master<A> {
     role: Role,
     proposals: Proposals<A>,
     reads: Reads<A>,
-    unproved: Unproved,
+    unconfirmed: PendingConfirmations,
     /// [`Command::since`]; tests know of other versions.
     since: fn(&Command) -> u32,
-    deeds: Vec<Deed<A>>,
+    actions: Vec<Action<A>>,
 }
 
 /// What this master is in the group.
@@ -69,7 +69,7 @@ enum Role {
 
 /// One thing to be done.
 #[derive(Debug)]
-pub enum Deed<A> {
+pub enum Action<A> {
     /// Propose a record to the log.
     Propose(ProposalId, Bytes),
     /// Ask the log for proof that this master leads. [`Master::readable`] is told of it by this number.
@@ -114,16 +114,16 @@ impl<A> Master<A> {
             role: Role::Follows { term: 0, leader: None },
             proposals: Proposals::new(seed),
             reads: Reads::default(),
-            unproved: Unproved::default(),
+            unconfirmed: PendingConfirmations::default(),
             since: Command::since,
-            deeds: Vec::new(),
+            actions: Vec::new(),
         }
     }
 
     /// What is to be done since the last time, in order.
     #[must_use]
-    pub fn take(&mut self) -> Vec<Deed<A>> {
-        std::mem::take(&mut self.deeds)
+    pub fn take(&mut self) -> Vec<Action<A>> {
+        std::mem::take(&mut self.actions)
     }
 
     /// The state as it is applied here.
@@ -193,7 +193,7 @@ impl<A> Master<A> {
     pub fn follow_up(&mut self, done: Option<Done<A>>, now: Now) {
         match done {
             Some(Done { applied, own: Some(Waiting { command, asker, .. }), .. }) => {
-                self.answer(asker, applied.reply.clone().map_err(OrderError::Refused));
+                self.answer(asker, applied.reply.clone().map_err(CommandError::Refused));
                 self.step(Input::Applied { command, applied }, now);
             }
             // While this master leads, it is its own, and was given up before.
@@ -217,28 +217,28 @@ impl<A> Master<A> {
     pub fn lead(&mut self, term: u64, now: Now) {
         let core = Coordinator::lead(self.settings.clone(), now, &self.state);
         self.role = Role::Leads { term, core: Box::new(core) };
-        self.deeds.push(Deed::Announce);
+        self.actions.push(Action::Announce);
     }
 
     /// This master does not lead.
     pub fn follow(&mut self, term: u64, leader: Option<RaftId>) {
         self.role = Role::Follows { term, leader };
         for waiting in self.proposals.take_all() {
-            self.answer(waiting.asker, Err(OrderError::Unknown));
+            self.answer(waiting.asker, Err(CommandError::Unknown));
         }
         for reader in self.reads.take_all() {
             if let Reader::Asker(asker) = reader {
-                self.answer(Some(asker), Err(OrderError::NotLeading));
+                self.answer(Some(asker), Err(CommandError::NotLeading));
             }
         }
-        self.unproved = Unproved::default();
-        self.deeds.push(Deed::Announce);
+        self.unconfirmed = PendingConfirmations::default();
+        self.actions.push(Action::Announce);
     }
 
     /// The log has not taken a proposal.
     pub fn dropped(&mut self, proposal: ProposalId, now: Now) {
         if let Some(dropped) = self.proposals.take(proposal) {
-            self.give_up(dropped, OrderError::NotLeading, now);
+            self.give_up(dropped, CommandError::NotLeading, now);
         }
     }
 
@@ -251,10 +251,10 @@ impl<A> Master<A> {
     /// Time has passed.
     pub fn tick(&mut self, now: Now) {
         for overdue in self.proposals.take_overdue(now.mono_us) {
-            self.give_up(overdue, OrderError::Unknown, now);
+            self.give_up(overdue, CommandError::Unknown, now);
         }
         let overdue = self.reads.take_overdue(now.mono_us);
-        self.end_reads(overdue, &Err(OrderError::Unknown), now);
+        self.end_reads(overdue, &Err(CommandError::Unknown), now);
         self.step(Input::Tick, now);
         self.ask_for_proof(now);
     }
@@ -265,7 +265,7 @@ impl<A> Master<A> {
         match &mut self.role {
             Role::Leads { core, .. } if waits => {
                 core.hears_of(&worker, incarnation, &message, now, &self.state);
-                self.unproved.keep_hello(worker, incarnation, message, now);
+                self.unconfirmed.keep_hello(worker, incarnation, message, now);
             }
             _ => self.step(Input::Message { worker, incarnation, message }, now),
         }
@@ -274,7 +274,7 @@ impl<A> Master<A> {
 
     /// The link of a worker's life has ended; `died` if its process is certainly gone.
     pub fn unlinked(&mut self, worker: WorkerId, incarnation: Incarnation, died: bool, now: Now) {
-        self.unproved.forget(&worker, incarnation);
+        self.unconfirmed.forget(&worker, incarnation);
         self.step(Input::Unlinked { worker, incarnation, died }, now);
     }
 
@@ -285,13 +285,13 @@ impl<A> Master<A> {
     }
 
     /// Somebody gives an order. He is answered when it is applied.
-    pub fn order(&mut self, order: Order, request: Option<RequestKey>, asker: A, now: Now) {
+    pub fn order(&mut self, order: OperatorCommand, request: Option<RequestKey>, asker: A, now: Now) {
         let Role::Leads { core, .. } = &self.role else {
-            return self.answer(Some(asker), Err(OrderError::NotLeading));
+            return self.answer(Some(asker), Err(CommandError::NotLeading));
         };
         // Before anything else: what has become of the run since is no reason to refuse a repeat.
         if let Some(outcome) = request.as_ref().and_then(|request| self.state.outcome_of(request)) {
-            return self.answer(Some(asker), outcome.map_err(OrderError::Refused));
+            return self.answer(Some(asker), outcome.map_err(CommandError::Refused));
         }
         match core.order(order, now, &self.state) {
             Ok(command) => self.propose(command, request, Some(asker), now),
@@ -303,7 +303,7 @@ impl<A> Master<A> {
     pub fn command(&mut self, command: Command, request: Option<RequestKey>, asker: A, now: Now) {
         match self.role {
             Role::Leads { .. } => self.propose(command, request, Some(asker), now),
-            Role::Follows { .. } => self.answer(Some(asker), Err(OrderError::NotLeading)),
+            Role::Follows { .. } => self.answer(Some(asker), Err(CommandError::NotLeading)),
         }
     }
 
@@ -312,16 +312,16 @@ impl<A> Master<A> {
     pub fn prove(&mut self, asker: A, now: Now) {
         match self.role {
             Role::Leads { .. } => self.read(Reader::Asker(asker), now),
-            Role::Follows { .. } => self.answer(Some(asker), Err(OrderError::NotLeading)),
+            Role::Follows { .. } => self.answer(Some(asker), Err(CommandError::NotLeading)),
         }
     }
 
     fn read(&mut self, reader: Reader<A>, now: Now) {
         let read = self.reads.add(reader, now.mono_us);
-        self.deeds.push(Deed::Read(read));
+        self.actions.push(Action::Read(read));
     }
 
-    fn end_reads(&mut self, ended: Vec<Reader<A>>, outcome: &Result<(), OrderError>, now: Now) {
+    fn end_reads(&mut self, ended: Vec<Reader<A>>, outcome: &Result<(), CommandError>, now: Now) {
         for reader in ended {
             match reader {
                 Reader::Asker(asker) => self.answer(Some(asker), outcome.clone().map(|()| Reply::Done)),
@@ -331,7 +331,7 @@ impl<A> Master<A> {
     }
 
     fn answer(&mut self, asker: Option<A>, outcome: Outcome) {
-        self.deeds.extend(asker.map(|asker| Deed::Answer(asker, outcome)));
+        self.actions.extend(asker.map(|asker| Action::Answer(asker, outcome)));
     }
 
     /// Gives the coordinator something to decide, and does what it says; nothing while this master does not lead.
@@ -357,24 +357,24 @@ impl<A> Master<A> {
                     let Some(life) = self.coordinator().and_then(|core| core.life_of(&worker)) else { continue };
                     match message {
                         ToWorker::HeartbeatHeard { sent_us, plan } if self.gives_leases() => {
-                            self.unproved.keep_heartbeat(worker, life, sent_us, plan, now);
+                            self.unconfirmed.keep_heartbeat(worker, life, sent_us, plan, now);
                         }
                         welcome @ ToWorker::Welcome { .. } if self.gives_leases() && !is_proved => {
-                            self.unproved.keep_welcome(worker, life, welcome);
+                            self.unconfirmed.keep_welcome(worker, life, welcome);
                         }
-                        message => self.deeds.push(Deed::Tell(worker, life, message)),
+                        message => self.actions.push(Action::Tell(worker, life, message)),
                     }
                 }
-                Output::SendTo(worker, life, message) => self.deeds.push(Deed::Tell(worker, life, message)),
+                Output::SendTo(worker, life, message) => self.actions.push(Action::Tell(worker, life, message)),
             }
         }
     }
 
     fn propose(&mut self, command: Command, request: Option<RequestKey>, asker: Option<A>, now: Now) {
         let refused = if (self.since)(&command) > self.state.cluster_version() {
-            Some(OrderError::Refused(Refusal::NotKnownToAll))
+            Some(CommandError::Refused(Refusal::NotKnownToAll))
         } else {
-            (self.proposals.len() >= limits::PROPOSALS_MAX).then_some(OrderError::Unknown)
+            (self.proposals.len() >= limits::PROPOSALS_MAX).then_some(CommandError::Unknown)
         };
         if let Some(refused) = refused {
             self.answer(asker, Err(refused));
@@ -382,10 +382,10 @@ impl<A> Master<A> {
         }
         let proposal = self.proposals.add(command.clone(), asker, now.mono_us);
         let record = Record { proposal, time_ms: now.unix_ms, request, command };
-        self.deeds.push(Deed::Propose(proposal, record.to_bytes().into()));
+        self.actions.push(Action::Propose(proposal, record.to_bytes().into()));
     }
 
-    fn give_up(&mut self, Waiting { command, asker, .. }: Waiting<A>, why: OrderError, now: Now) {
+    fn give_up(&mut self, Waiting { command, asker, .. }: Waiting<A>, why: CommandError, now: Now) {
         self.answer(asker, Err(why));
         self.step(Input::Dropped { command }, now);
     }

@@ -24,21 +24,21 @@ impl Group {
         let now = Now { mono_us: SECOND_US, unix_ms: 1_000 };
         let mut group = Self { master: Master::new(settings, 7), now, entries: 0 };
         group.master.lead(1, now);
-        assert!(matches!(group.settle()[..], [Deed::Announce]));
+        assert!(matches!(group.settle()[..], [Action::Announce]));
         group
     }
 
     /// Commits what is proposed. Gives what else is to be done.
-    fn settle(&mut self) -> Vec<Deed<&'static str>> {
+    fn settle(&mut self) -> Vec<Action<&'static str>> {
         let mut others = Vec::new();
         loop {
-            let deeds = self.master.take();
-            if deeds.is_empty() {
+            let actions = self.master.take();
+            if actions.is_empty() {
                 return others;
             }
-            for deed in deeds {
-                match deed {
-                    Deed::Propose(_, record) => self.commit(record),
+            for action in actions {
+                match action {
+                    Action::Propose(_, record) => self.commit(record),
                     other => others.push(other),
                 }
             }
@@ -52,9 +52,9 @@ impl Group {
     }
 
     /// Commits what is proposed when it has counted as lost for a moment. Gives what else is to be done.
-    fn settle_late(&mut self) -> Vec<Deed<&'static str>> {
-        let record_of = |deed| match deed {
-            Deed::Propose(_, record) => Some(record),
+    fn settle_late(&mut self) -> Vec<Action<&'static str>> {
+        let record_of = |action| match action {
+            Action::Propose(_, record) => Some(record),
             _ => None,
         };
         let records: Vec<Bytes> = self.master.take().into_iter().filter_map(record_of).collect();
@@ -78,18 +78,18 @@ impl Group {
 
     fn start(&mut self, asker: &'static str) {
         let spec = RunSpec::of_one_class("test", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
-        self.master.order(Order::Start(RunId(9), Box::new(spec)), None, asker, self.now);
+        self.master.order(OperatorCommand::Start(RunId(9), Box::new(spec)), None, asker, self.now);
     }
 }
 
 /// What is told to workers, and for what proofs are wanted.
-fn told<'a>(deeds: &'a [Deed<&'static str>]) -> (Vec<&'a ToWorker>, Vec<u64>) {
-    let messages = deeds.iter().filter_map(|deed| match deed {
-        Deed::Tell(_, _, message) => Some(message),
+fn told<'a>(actions: &'a [Action<&'static str>]) -> (Vec<&'a ToWorker>, Vec<u64>) {
+    let messages = actions.iter().filter_map(|action| match action {
+        Action::Tell(_, _, message) => Some(message),
         _ => None,
     });
-    let reads = deeds.iter().filter_map(|deed| match deed {
-        Deed::Read(read) => Some(*read),
+    let reads = actions.iter().filter_map(|action| match action {
+        Action::Read(read) => Some(*read),
         _ => None,
     });
     (messages.collect(), reads.collect())
@@ -99,16 +99,16 @@ fn told<'a>(deeds: &'a [Deed<&'static str>]) -> (Vec<&'a ToWorker>, Vec<u64>) {
 fn a_proof_is_for_what_came_before_the_question() {
     let mut group = Group::led();
     group.greet();
-    let deeds = group.settle();
-    let (said, reads) = told(&deeds);
-    assert!(said.is_empty() && reads.len() == 1, "{deeds:?}");
+    let actions = group.settle();
+    let (said, reads) = told(&actions);
+    assert!(said.is_empty() && reads.len() == 1, "{actions:?}");
     group.greet();
     assert!(group.settle().is_empty(), "the next question waits for the answer to this one");
 
     group.master.readable(reads[0], LogIndex(0), group.now);
-    let deeds = group.settle();
-    let (said, next) = told(&deeds);
-    assert!(matches!(said[..], [ToWorker::Welcome { .. }]) && next.len() == 1, "{deeds:?}");
+    let actions = group.settle();
+    let (said, next) = told(&actions);
+    assert!(matches!(said[..], [ToWorker::Welcome { .. }]) && next.len() == 1, "{actions:?}");
 
     group.beat(5);
     group.master.follow(2, None);
@@ -129,23 +129,23 @@ fn the_answer_to_a_heartbeat_waits_for_the_proof_and_for_what_was_committed_befo
     group.master.readable(reads[0], LogIndex(group.entries + 1), group.now);
     assert!(group.settle().is_empty());
     group.commit(Bytes::new());
-    let deeds = group.settle();
-    assert!(matches!(told(&deeds).0[..], [ToWorker::HeartbeatHeard { sent_us: 5, .. }]), "{deeds:?}");
+    let actions = group.settle();
+    assert!(matches!(told(&actions).0[..], [ToWorker::HeartbeatHeard { sent_us: 5, .. }]), "{actions:?}");
 }
 
 #[test]
 fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
     let mut group = Group::led();
     group.start("without workers");
-    assert!(matches!(group.settle()[..], [Deed::Answer("without workers", Err(OrderError::Refused(_)))]));
+    assert!(matches!(group.settle()[..], [Action::Answer("without workers", Err(CommandError::Refused(_)))]));
     group.master.command(Command::NoteRequest, None, "applied", group.now);
-    assert!(matches!(group.settle()[..], [Deed::Answer("applied", Ok(Reply::Done))]));
+    assert!(matches!(group.settle()[..], [Action::Answer("applied", Ok(Reply::Done))]));
 
     group.master.command(Command::NoteRequest, None, "dropped", group.now);
-    let [Deed::Propose(proposal, _)] = group.master.take()[..] else { panic!("a proposal") };
+    let [Action::Propose(proposal, _)] = group.master.take()[..] else { panic!("a proposal") };
     assert_eq!(group.master.asker_of(proposal), Some(&"dropped"));
     group.master.dropped(proposal, group.now);
-    assert!(matches!(group.settle()[..], [Deed::Answer("dropped", Err(OrderError::NotLeading))]));
+    assert!(matches!(group.settle()[..], [Action::Answer("dropped", Err(CommandError::NotLeading))]));
 
     group.master.command(Command::NoteRequest, None, "never heard of", group.now);
     drop(group.master.take());
@@ -153,9 +153,9 @@ fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
     drop(group.master.take());
     group.now.mono_us += PROPOSAL_WAIT.as_micros() as u64 + 1;
     group.master.tick(group.now);
-    let unknown = |deed: &Deed<_>| matches!(deed, Deed::Answer(_, Err(OrderError::Unknown)));
-    let deeds = group.settle();
-    assert!(deeds.len() == 2 && deeds.iter().all(unknown), "{deeds:?}");
+    let unknown = |action: &Action<_>| matches!(action, Action::Answer(_, Err(CommandError::Unknown)));
+    let actions = group.settle();
+    assert!(actions.len() == 2 && actions.iter().all(unknown), "{actions:?}");
     assert_eq!(group.master.pending(), 0);
 }
 
@@ -165,15 +165,15 @@ fn what_some_master_may_not_know_is_not_written() {
     let before = group.entries;
     group.master.since = |command| u32::from(matches!(command, Command::NoteRequest));
     group.master.command(Command::NoteRequest, None, "too early", group.now);
-    let deeds = group.settle();
-    let refused = OrderError::Refused(Refusal::NotKnownToAll);
-    assert!(matches!(&deeds[..], [Deed::Answer("too early", Err(why))] if *why == refused), "{deeds:?}");
+    let actions = group.settle();
+    let refused = CommandError::Refused(Refusal::NotKnownToAll);
+    assert!(matches!(&actions[..], [Action::Answer("too early", Err(why))] if *why == refused), "{actions:?}");
     assert_eq!(group.entries, before);
 
     group.master.command(Command::RaiseVersion(1), None, "all know it", group.now);
     group.settle();
     group.master.command(Command::NoteRequest, None, "known", group.now);
-    assert!(matches!(group.settle()[..], [Deed::Answer("known", Ok(Reply::Done))]));
+    assert!(matches!(group.settle()[..], [Action::Answer("known", Ok(Reply::Done))]));
 }
 
 #[test]
@@ -189,9 +189,9 @@ fn a_run_whose_entries_were_given_up_for_lost_and_are_applied_after_all_begins()
     group.master.readable(reads[0], LogIndex(0), group.now);
     group.settle();
     group.start("slow disk");
-    let deeds = group.settle_late();
-    assert!(matches!(deeds[0], Deed::Answer("slow disk", Err(OrderError::Unknown))), "{deeds:?}");
-    assert!(told(&deeds).0.iter().any(|message| matches!(message, ToWorker::Begin(_))), "{deeds:?}");
+    let actions = group.settle_late();
+    assert!(matches!(actions[0], Action::Answer("slow disk", Err(CommandError::Unknown))), "{actions:?}");
+    assert!(told(&actions).0.iter().any(|message| matches!(message, ToWorker::Begin(_))), "{actions:?}");
 
     group.now.mono_us += 10 * SECOND_US;
     group.master.tick(group.now);
@@ -200,6 +200,6 @@ fn a_run_whose_entries_were_given_up_for_lost_and_are_applied_after_all_begins()
     assert_eq!(run.live().count(), 1, "the worker has as much time to get ready as ever");
 
     group.say(FromWorker::Ready { run: RunId(9) });
-    let deeds = group.settle_late();
-    assert!(told(&deeds).0.iter().any(|message| matches!(message, ToWorker::Launch { .. })), "{deeds:?}");
+    let actions = group.settle_late();
+    assert!(told(&actions).0.iter().any(|message| matches!(message, ToWorker::Launch { .. })), "{actions:?}");
 }

@@ -45,7 +45,7 @@ pub enum FrameKind {
     Raft = 11,
     /// A message of masters that form a group, or change it.
     Formation = 12,
-    /// Where the masters are: a list of [`super::MasterPlace`].
+    /// Where the masters are: a list of [`super::MasterEndpoint`].
     Masters = 13,
     /// A part of a message that is too long for one frame. The frame of another kind that follows has the rest of it.
     Part = 14,

@@ -44,7 +44,7 @@ pub enum Leadership {
 
 /// Where a master is, as every master announces it to every worker: those that were added may be in nobody's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MasterPlace {
+pub struct MasterEndpoint {
     /// Its name.
     pub name: Arc<str>,
     /// Its host name or address.

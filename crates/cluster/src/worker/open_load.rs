@@ -29,7 +29,7 @@ pub fn handover_us(now_us: u64) -> u64 {
 
 /// An arbiter's place in a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct ArbiterPosition {
     /// Its number among the arbiters of its worker.
     pub arbiter: u64,
     /// Arbiters of the worker.
@@ -39,7 +39,7 @@ pub struct Place {
 /// The arrivals of an arbiter, and the users that it may start for them.
 #[derive(Debug)]
 pub struct OpenLoad {
-    place: Place,
+    place: ArbiterPosition,
     source: ArrivalSource,
     next: Option<Arrival>,
     /// The worker's slots.
@@ -81,7 +81,7 @@ struct UserNumbers {
 }
 
 impl UserNumbers {
-    fn of(position: u64, place: Place) -> Self {
+    fn of(position: u64, place: ArbiterPosition) -> Self {
         Self { next: (position << 40) + place.arbiter, step: place.arbiters.max(1) }
     }
 }
@@ -89,7 +89,7 @@ impl UserNumbers {
 impl OpenLoad {
     /// No arrivals yet; `None` in the closed model.
     #[must_use]
-    pub fn new(assignment: &Assignment, place: Place, seed: u64) -> Option<Self> {
+    pub fn new(assignment: &Assignment, place: ArbiterPosition, seed: u64) -> Option<Self> {
         let arrivals = assignment.plan.arrivals()?.clone();
         let position = assignment.position as u64;
         let slots = SlotSet::from_flags([]);
@@ -204,7 +204,7 @@ impl OpenLoad {
         let slots = self.slots.clone();
         // With fewer users than workers some would have none, and nobody would serve their arrivals.
         let worker_users = slots.users_below(self.all_users_max).max(u64::from(!slots.is_empty()));
-        let Place { arbiter, arbiters } = self.place;
+        let ArbiterPosition { arbiter, arbiters } = self.place;
         let arbiters = arbiters.min(worker_users);
         let more = |arbiters: u64| u64::from(arbiter < worker_users % arbiters);
         self.users_max = if arbiter < arbiters { worker_users / arbiters + more(arbiters) } else { 0 };

@@ -17,13 +17,13 @@ pub(super) struct RowRequests {
 struct FeederRequests {
     /// The number of the last request.
     last: u64,
-    pending: Option<Wanted>,
+    pending: Option<PendingRequest>,
     /// What was not used, once the feeder is done with.
     unused: Option<Vec<RowRange>>,
 }
 
 #[derive(Debug)]
-struct Wanted {
+struct PendingRequest {
     used: Vec<RowRange>,
     want: u64,
 }
@@ -33,7 +33,7 @@ impl RowRequests {
     pub(super) fn ask(&mut self, run: RunId, feeder: u32, request: u64, used: Vec<RowRange>, want: u64) -> FromWorker {
         let requests = self.feeders.entry(feeder).or_default();
         let message = FromWorker::LeaseRows { run, feeder, request, used: used.clone(), want };
-        (requests.last, requests.pending) = (request, Some(Wanted { used, want }));
+        (requests.last, requests.pending) = (request, Some(PendingRequest { used, want }));
         message
     }
 
@@ -56,7 +56,7 @@ impl RowRequests {
     pub(super) fn unanswered(&self, run: RunId) -> Vec<FromWorker> {
         let message = |(&feeder, requests): (&u32, &FeederRequests)| match (&requests.pending, &requests.unused) {
             (_, Some(unused)) => Some(FromWorker::CloseRows { run, feeder, unused: unused.clone() }),
-            (Some(Wanted { used, want }), None) => {
+            (Some(PendingRequest { used, want }), None) => {
                 let (request, used) = (requests.last, used.clone());
                 Some(FromWorker::LeaseRows { run, feeder, request, used, want: *want })
             }

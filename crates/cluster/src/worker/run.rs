@@ -1,8 +1,8 @@
 //! A worker's part of one run, from getting ready to the last delta.
 
+mod announcements;
 mod due;
 mod held_back;
-mod saying;
 
 use std::sync::Arc;
 

@@ -22,13 +22,13 @@ pub(super) struct Users {
     /// Every own user below this index runs, or is missing.
     reached: u64,
     missing: BTreeSet<u64>,
-    pace: Option<Pace>,
+    pace: Option<SpawnSchedule>,
     may_start: bool,
 }
 
 /// How missing users start.
 #[derive(Clone, Copy, Debug)]
-struct Pace {
+struct SpawnSchedule {
     since_us: u64,
     rate: SpawnRate,
     /// The worker's slots: its share of the rate.
@@ -142,7 +142,7 @@ impl Users {
             return None;
         }
         let (rate, slots) = (plan.rate_at(now_us), self.slots.len());
-        let mut pace = self.pace.unwrap_or(Pace { since_us: now_us, rate, slots, started: 0 });
+        let mut pace = self.pace.unwrap_or(SpawnSchedule { since_us: now_us, rate, slots, started: 0 });
         let due = pace.due_by(now_us).min(limits::USERS_CHANGED_PER_TICK_MAX);
         let mut starts = Vec::new();
         for _ in 0..due {
@@ -156,7 +156,7 @@ impl Users {
     }
 }
 
-impl Pace {
+impl SpawnSchedule {
     /// How many more users should have started by now.
     fn due_by(&self, now_us: u64) -> u64 {
         let elapsed_us = u128::from(now_us.saturating_sub(self.since_us));

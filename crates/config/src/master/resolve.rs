@@ -9,7 +9,7 @@ use akrida_state::limits::REBALANCE_EVERY;
 use super::{
     DrillsConfig, Election, MasterConfig, NodeConfig, ResourceLimits, WebConfig, WorkersConfig, defaults, warnings,
 };
-use crate::Surroundings;
+use crate::ConfigContext;
 use crate::credentials::{Credentials, WebTlsFiles};
 use crate::logging::{LoggingConfig, LoggingOverrides};
 use crate::monitoring::{MonitoringConfig, ObservedPorts};
@@ -123,7 +123,7 @@ impl MasterFile {
     pub fn resolve(
         self,
         overrides: MasterOverrides,
-        surroundings: &Surroundings<'_>,
+        surroundings: &ConfigContext<'_>,
     ) -> Result<MasterConfig, MasterError> {
         let position = self.position(overrides.node.as_deref(), surroundings.host_name)?;
         let (bind, web) = self.listening(position, &overrides)?;

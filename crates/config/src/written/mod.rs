@@ -19,7 +19,7 @@ use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::{LogFormat, LogLevel};
 use crate::network::{HostAndPort, TrustedProxy};
 use crate::secret::Secret;
-use crate::{ConfigFile, Surroundings, keys};
+use crate::{ConfigContext, ConfigFile, keys};
 pub(super) use master::{loss_policy_word, strategy_word};
 use reader::Reader;
 pub use shared::{master_name, worker_name, worker_tag};
@@ -205,7 +205,7 @@ pub struct WrittenLogging {
 pub(super) fn decode(
     document: &Node,
     file: &Path,
-    surroundings: &Surroundings<'_>,
+    surroundings: &ConfigContext<'_>,
     problems: Problems,
 ) -> Result<ConfigFile, Vec<Problem>> {
     let folder = file.parent().unwrap_or(Path::new("")).to_owned();

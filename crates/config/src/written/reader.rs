@@ -9,7 +9,7 @@ use akrida_model::document::cursor::{Cursor, Object};
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::{Problems, shown};
 
-use crate::Surroundings;
+use crate::ConfigContext;
 use crate::keys::Section;
 use crate::limits::{TIMER_MAX, TIMER_MIN};
 use crate::quantity::span_text;
@@ -20,7 +20,7 @@ const SPAN: &str = "a time such as `30` (seconds), `500ms` or `1m 30s`";
 /// What reading needs at hand.
 pub(super) struct Reader<'s> {
     pub(super) problems: Problems,
-    pub(super) surroundings: &'s Surroundings<'s>,
+    pub(super) surroundings: &'s ConfigContext<'s>,
     /// The folder of the configuration file.
     pub(super) folder: PathBuf,
 }

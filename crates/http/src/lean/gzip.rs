@@ -8,12 +8,12 @@ use flate2::write::GzDecoder;
 /// A body in gzip that is being decoded into `W`.
 pub(crate) struct Gzip<W: Write + Default> {
     member: GzDecoder<W>,
-    place: Place,
+    place: BodyPosition,
 }
 
 /// Where in a body its next byte is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum BodyPosition {
     FirstMember,
     /// After a complete member: in another one, or in padding that is not known as such yet.
     Behind,
@@ -22,7 +22,7 @@ enum Place {
 
 impl<W: Write + Default> Gzip<W> {
     pub(crate) fn new(into: W) -> Self {
-        Self { member: GzDecoder::new(into), place: Place::FirstMember }
+        Self { member: GzDecoder::new(into), place: BodyPosition::FirstMember }
     }
 
     /// Decodes the next piece.
@@ -30,11 +30,11 @@ impl<W: Write + Default> Gzip<W> {
     /// # Errors
     /// When it is not gzip, or a member is damaged.
     pub(crate) fn push(&mut self, mut piece: &[u8]) -> io::Result<()> {
-        while !piece.is_empty() && self.place != Place::Padding {
+        while !piece.is_empty() && self.place != BodyPosition::Padding {
             match self.member.write(piece) {
                 Ok(0) => self.end_member()?,
                 Ok(taken) => piece = &piece[taken..],
-                Err(_) if self.is_behind_members() => self.place = Place::Padding,
+                Err(_) if self.is_behind_members() => self.place = BodyPosition::Padding,
                 Err(error) => return Err(error),
             }
         }
@@ -52,12 +52,12 @@ impl<W: Write + Default> Gzip<W> {
     fn end_member(&mut self) -> io::Result<()> {
         self.member.try_finish()?;
         let decoded = mem::take(self.member.get_mut());
-        (self.member, self.place) = (GzDecoder::new(decoded), Place::Behind);
+        (self.member, self.place) = (GzDecoder::new(decoded), BodyPosition::Behind);
         Ok(())
     }
 
     /// Whether all that has begun is complete: padding does not begin as a member does.
     fn is_behind_members(&self) -> bool {
-        self.place != Place::FirstMember && self.member.header().is_none()
+        self.place != BodyPosition::FirstMember && self.member.header().is_none()
     }
 }

@@ -7,7 +7,7 @@ use url::form_urlencoded;
 use super::entry::{Recorded, essence};
 use crate::draft::{Body, Part};
 use crate::json::{is_too_deep, with_named_texts};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 

@@ -8,7 +8,7 @@ use akrida_model::http_token::is_token;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::node::Look;
+use crate::node::NodeExt;
 
 /// Endings of files that belong to pages.
 const STATIC_ENDINGS: &[&str] = &[

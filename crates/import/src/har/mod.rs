@@ -5,9 +5,9 @@
 
 mod body;
 mod entry;
-mod place;
 mod request;
-mod seen;
+mod response_values;
+mod value_path;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,9 +16,9 @@ use akrida_model::document::node::Node;
 use akrida_model::document::problem::Position;
 use akrida_model::limits::WAIT_MAX;
 
-use crate::Wishes;
+use crate::ImportOptions;
 use crate::draft::{Action, Class, Draft, Step, Task, requests_of};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use entry::Recorded;
 use request::Requests;
@@ -50,7 +50,7 @@ impl LeftOut {
 ///
 /// # Errors
 /// When no request is left of it.
-pub(crate) fn draft(document: &Node, wishes: &Wishes, notes: &mut Notes) -> Result<Draft, String> {
+pub(crate) fn draft(document: &Node, wishes: &ImportOptions, notes: &mut Notes) -> Result<Draft, String> {
     let entries = document.path(&["log", "entries"]).map_or(&[][..], Node::items);
     let mut left_out = LeftOut::default();
     let recorded: Vec<Recorded<'_>> =
@@ -110,7 +110,7 @@ fn first_host(recorded: &[Recorded<'_>]) -> Option<String> {
 fn reason_to_leave_out(
     entry: &Recorded<'_>,
     host: &str,
-    wishes: &Wishes,
+    wishes: &ImportOptions,
     redirected_to: Option<&url::Url>,
 ) -> Option<String> {
     if entry.is_preflight() {

@@ -8,9 +8,9 @@ use serde_json::Value;
 
 use super::body;
 use super::entry::Recorded;
-use super::seen::{Seen, Taken};
+use super::response_values::{ResponseValues, Taken};
 use crate::draft::{Body, Request};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::{literal, on_one_line};
 
@@ -44,7 +44,7 @@ const NAME_BYTES_MAX: usize = 100;
 pub(super) struct Requests<'n> {
     host: String,
     with_secrets: bool,
-    seen: Seen<'n>,
+    seen: ResponseValues<'n>,
     /// How many were translated.
     count: usize,
     /// Headers that were left out: where first, and how often.
@@ -55,7 +55,14 @@ pub(super) struct Requests<'n> {
 
 impl<'n> Requests<'n> {
     pub(super) fn new(host: String, with_secrets: bool) -> Self {
-        Self { host, with_secrets, seen: Seen::default(), count: 0, headers: BTreeMap::new(), secrets: BTreeSet::new() }
+        Self {
+            host,
+            with_secrets,
+            seen: ResponseValues::default(),
+            count: 0,
+            headers: BTreeMap::new(),
+            secrets: BTreeSet::new(),
+        }
     }
 
     /// The variables in place of secrets.

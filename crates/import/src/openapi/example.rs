@@ -5,7 +5,7 @@ use akrida_model::document::problem::Position;
 use serde_json::{Map, Value};
 
 use super::reference::Document;
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 
 /// Objects in objects.

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::draft::{Action, Body, Class, Draft, Part, Request, Step, Task};
 use crate::json::with_texts;
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::task_names::TaskNames;
 use crate::text::{address, literal};

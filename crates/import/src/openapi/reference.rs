@@ -2,7 +2,7 @@
 
 use akrida_model::document::node::Node;
 
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 
 /// References that lead to references.

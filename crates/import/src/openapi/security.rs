@@ -4,7 +4,7 @@ use akrida_model::document::node::Node;
 
 use super::reference::Document;
 use crate::draft::{Action, Auth, Draft, Request, Task};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::identifier;
 

@@ -7,7 +7,7 @@ use akrida_model::document::problem::Position;
 
 use super::METHODS;
 use super::reference::Document;
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 
 /// The same description as OpenAPI 3 would have it, with the places of the source.

@@ -4,7 +4,7 @@ use akrida_model::document::node::Node;
 
 use super::Import;
 use crate::draft::{Auth, Request};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 
 /// Credentials that are kept as such.

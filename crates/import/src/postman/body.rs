@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::Import;
 use crate::draft::{Body, Part};
 use crate::json::{is_too_deep, with_named_texts, with_texts};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 

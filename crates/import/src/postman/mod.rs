@@ -17,9 +17,9 @@ use akrida_model::http_token::is_token;
 use akrida_model::secret_names::{is_secret_field, is_secret_header};
 use serde_json::Value;
 
-use crate::Wishes;
+use crate::ImportOptions;
 use crate::draft::{Action, Body, Class, Draft, Request, Step, Task, Variable};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::task_names::TaskNames;
 use crate::text::{identifier, literal, on_one_line};
@@ -36,7 +36,7 @@ const DEPTH_MAX: usize = 16;
 ///
 /// # Errors
 /// When it has no requests.
-pub(crate) fn draft(collection: &Node, wishes: &Wishes, notes: &mut Notes) -> Result<Draft, String> {
+pub(crate) fn draft(collection: &Node, wishes: &ImportOptions, notes: &mut Notes) -> Result<Draft, String> {
     let mut import = Import { wishes, variables: Variables::default(), kept: BTreeSet::new() };
     let mut draft = Draft::default();
     for variable in collection.items_of("variable") {
@@ -86,7 +86,7 @@ pub(crate) fn draft(collection: &Node, wishes: &Wishes, notes: &mut Notes) -> Re
 
 /// What translating needs at hand.
 struct Import<'w> {
-    wishes: &'w Wishes,
+    wishes: &'w ImportOptions,
     variables: Variables,
     /// Variables whose values are taken from responses.
     kept: BTreeSet<String>,

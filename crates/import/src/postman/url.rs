@@ -6,7 +6,7 @@ use url::Url;
 
 use super::Import;
 use crate::draft::{Task, Variable, requests_of_task};
-use crate::node::Look;
+use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::{address, on_one_line};
 

@@ -1,10 +1,10 @@
 //! The actor between a worker and its Locust processes: gives the session its time and its messages, and carries out what
 //! it decides.
 //!
-//! - [`orders`]: what the worker tells it
+//! - [`messages`]: what the worker tells it
 //! - `processes`: Locust processes of its own, started again when they die in the middle of a run
 
-pub mod orders;
+pub mod messages;
 mod processes;
 
 use std::collections::BTreeMap;
@@ -24,10 +24,10 @@ use tokio::sync::{mpsc, oneshot};
 use crate::limits;
 use crate::message::from_worker;
 use crate::message::to_worker::File;
-use crate::session::dealing::Counts;
-use crate::session::{Manners, Send, Session};
+use crate::session::assignment::Counts;
+use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
-use orders::Spawned;
+use messages::Spawned;
 use processes::Processes;
 
 /// Serves Locust processes for a worker.
@@ -53,7 +53,7 @@ pub struct Bridge {
 
 /// Which Locust processes a bridge serves.
 #[derive(Clone, Debug)]
-pub enum Manner {
+pub enum BridgeMode {
     /// Its own, on this machine, for one run.
     Owning,
     /// Whoever connects, for run after run. Gives these files to those that ask for a locustfile.
@@ -87,7 +87,7 @@ impl Bridge {
     /// Starts a bridge to which no process has connected. If it panics, the process ends: actix would drop the bridge
     /// alone, and the worker without it would take runs that it cannot serve.
     #[must_use]
-    pub fn open(manner: Manner) -> Addr<Self> {
+    pub fn open(manner: BridgeMode) -> Addr<Self> {
         let acting = Context::new().into_future(Self::new(manner));
         let address = acting.address();
         actix::spawn(async move {
@@ -98,16 +98,16 @@ impl Bridge {
         address
     }
 
-    fn new(manner: Manner) -> Self {
+    fn new(manner: BridgeMode) -> Self {
         let began_s = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
         let began = Instant::now();
         Self {
             session: Session::new(match manner {
-                Manner::Owning => {
-                    Manners { end_with_run: true, absence_max: Duration::ZERO, began_s, files: Vec::new() }
+                BridgeMode::Owning => {
+                    SessionOptions { end_with_run: true, absence_max: Duration::ZERO, began_s, files: Vec::new() }
                 }
-                Manner::Serving { files } => {
-                    Manners { end_with_run: false, absence_max: limits::ABSENCE_MAX, began_s, files }
+                BridgeMode::Serving { files } => {
+                    SessionOptions { end_with_run: false, absence_max: limits::ABSENCE_MAX, began_s, files }
                 }
             }),
             began,

@@ -119,8 +119,8 @@ mod tests {
     use actix::Actor;
 
     use super::*;
-    use crate::bridge::Manner;
-    use crate::bridge::orders::{Listen, StartProcesses};
+    use crate::bridge::BridgeMode;
+    use crate::bridge::messages::{Listen, StartProcesses};
 
     #[actix::test]
     async fn a_process_that_cannot_be_started_in_mid_run_is_tried_again() {
@@ -130,7 +130,7 @@ mod tests {
         fs::write(there.join("python"), format!("#!/bin/sh\ntouch '{}'\n", sign.display())).expect("a file");
         fs::set_permissions(there.join("python"), fs::Permissions::from_mode(0o755)).expect("it is ours");
 
-        let mut bridge = Bridge::new(Manner::Owning);
+        let mut bridge = Bridge::new(BridgeMode::Owning);
         bridge.processes.are_kept = true;
         let bridge = bridge.start();
         let listening = bridge.send(Listen { address: "127.0.0.1:0".to_owned() }).await.expect("it lives");

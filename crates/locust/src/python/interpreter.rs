@@ -10,7 +10,7 @@ const FIRST_LINE_BYTES_MAX: u64 = 4_096;
 
 /// Where Python may be, as the environment of this process tells.
 #[derive(Clone, Debug, Default)]
-pub struct Places {
+pub struct SearchPaths {
     /// What was asked for: a program, or the folder of a virtual environment.
     pub asked: Option<PathBuf>,
     /// The virtual environment that is active.
@@ -19,7 +19,7 @@ pub struct Places {
     pub folders: Vec<PathBuf>,
 }
 
-impl Places {
+impl SearchPaths {
     /// Those of this process.
     #[must_use]
     pub fn of_process(asked: Option<PathBuf>) -> Self {
@@ -75,7 +75,7 @@ mod tests {
         let (python, any) = (own.join("python"), programs.join("python3"));
         fs::write(&python, "").expect("a file");
         fs::write(&any, "").expect("a file");
-        let places = |active: Option<PathBuf>| Places { asked: None, active, folders: vec![programs.clone()] };
+        let places = |active: Option<PathBuf>| SearchPaths { asked: None, active, folders: vec![programs.clone()] };
         assert_eq!(places(None).python(), Some(any.clone()));
         fs::write(programs.join("locust"), "#!/bin/sh\n").expect("a file");
         assert_eq!(places(None).python(), Some(any));
@@ -83,7 +83,7 @@ mod tests {
         assert_eq!(places(None).python(), Some(python.clone()));
         let other = folder.join("elsewhere");
         assert_eq!(places(Some(other)).python(), Some(python.clone()), "an environment that is gone");
-        let asked = Places { asked: Some(folder.join("own")), ..Places::default() };
+        let asked = SearchPaths { asked: Some(folder.join("own")), ..SearchPaths::default() };
         assert_eq!(asked.python(), Some(python));
         fs::remove_dir_all(&folder).expect("it can be removed");
     }

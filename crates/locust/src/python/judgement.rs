@@ -4,11 +4,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The exit code that it chooses in the end, shared between whoever runs the process and whoever reports the run.
 #[derive(Clone, Debug, Default)]
-pub struct Judgement(Arc<Mutex<Heard>>);
+pub struct Judgement(Arc<Mutex<Progress>>);
 
 /// What has come of the process so far.
 #[derive(Clone, Copy, Debug, Default)]
-enum Heard {
+enum Progress {
     #[default]
     Nothing,
     /// It has chosen an exit code, or none.
@@ -22,8 +22,8 @@ impl Judgement {
     pub(super) fn hear(&self, answer: &[u8]) {
         let mut heard = self.heard();
         *heard = match (*heard, serde_json::from_slice(answer)) {
-            (Heard::Died, _) | (_, Err(_)) => Heard::Died,
-            (Heard::Nothing | Heard::Said(_), Ok(code)) => Heard::Said(code),
+            (Progress::Died, _) | (_, Err(_)) => Progress::Died,
+            (Progress::Nothing | Progress::Said(_), Ok(code)) => Progress::Said(code),
         };
     }
 
@@ -31,12 +31,12 @@ impl Judgement {
     #[must_use]
     pub fn given(&self) -> Option<Option<u8>> {
         match *self.heard() {
-            Heard::Said(code) => Some(code),
-            Heard::Nothing | Heard::Died => None,
+            Progress::Said(code) => Some(code),
+            Progress::Nothing | Progress::Died => None,
         }
     }
 
-    fn heard(&self) -> MutexGuard<'_, Heard> {
+    fn heard(&self) -> MutexGuard<'_, Progress> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -7,9 +7,9 @@ use std::process::{Command, Output, Stdio};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::custom_options::CustomOption;
 use super::last_words;
 use super::load_shape::Shape;
-use super::own_options::OwnOption;
 use super::process::without_settings;
 
 /// Reads a locustfile, and refuses arguments that its processes would refuse.
@@ -31,7 +31,7 @@ pub struct Outline {
     pub options: BTreeMap<String, Value>,
     /// What these options are.
     #[serde(default)]
-    pub own_options: Vec<OwnOption>,
+    pub own_options: Vec<CustomOption>,
     /// The arguments that say so: each of its processes is started with them.
     #[serde(default)]
     pub arguments: Vec<String>,

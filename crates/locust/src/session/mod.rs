@@ -3,17 +3,17 @@
 //! Without clock and socket: whoever owns a [`Session`] tells it what happened and when, and sends what it gives back.
 //!
 //! - [`class_settings`]: what a process is told of user classes
-//! - [`dealing`]: which process runs how many users
-//! - `hearing`: what becomes of what a process says
-//! - `order_times`: when orders were given, as processes see it
+//! - [`assignment`]: which process runs how many users
+//! - `receive`: what becomes of what a process says
+//! - `command_times`: when orders were given, as processes see it
 //! - `peer`: what is known of one process
 
+pub mod assignment;
 pub mod class_settings;
-pub mod dealing;
-mod hearing;
-mod order_times;
+mod command_times;
 mod peer;
-mod standstill;
+mod receive;
+mod stall_detector;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,9 +26,9 @@ use crate::limits;
 use crate::message::from_worker::Program;
 use crate::message::to_worker::{File, Locustfile, Spawn, ToWorker};
 use crate::zmtp::router::ConnectionId;
+use assignment::Counts;
 use class_settings::ClassSettings;
-use dealing::Counts;
-use order_times::OrderTimes;
+use command_times::CommandTimes;
 use peer::{Ending, Peer};
 
 /// What the report of a run calls requests that were lost with a Locust process.
@@ -36,7 +36,7 @@ const LOST: &str = "lost with a Locust process";
 
 /// How Locust processes are treated.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Manners {
+pub struct SessionOptions {
     /// Whether they end with the run. Others stop their users, and wait for the next run.
     pub end_with_run: bool,
     /// How long the users of a process whose connection has ended wait for it before others take them over.
@@ -89,7 +89,7 @@ enum Phase {
 /// The conversation with all Locust processes. All times are durations since it began.
 #[derive(Debug)]
 pub struct Session {
-    manners: Manners,
+    manners: SessionOptions,
     /// Who is at the other end of each connection.
     connections: BTreeMap<ConnectionId, Arc<str>>,
     peers: BTreeMap<Arc<str>, Peer>,
@@ -107,15 +107,15 @@ pub struct Session {
     measured: Measurements,
     /// What was reported before the first run here.
     measured_before: Measurements,
-    order_times: OrderTimes,
+    order_times: CommandTimes,
 }
 
 impl Session {
     /// A session without processes and without a run.
     #[must_use]
-    pub fn new(manners: Manners) -> Self {
+    pub fn new(manners: SessionOptions) -> Self {
         Self {
-            order_times: OrderTimes::since(manners.began_s),
+            order_times: CommandTimes::since(manners.began_s),
             manners,
             connections: BTreeMap::new(),
             peers: BTreeMap::new(),
@@ -381,9 +381,9 @@ impl Session {
         }
         let has_newcomer = held.iter().any(|peer| peer.order.told_at.is_none());
         let mut counts: Vec<&mut Counts> = held.iter_mut().map(|peer| &mut peer.target).collect();
-        dealing::deal(wanted, &mut counts);
+        assignment::deal(wanted, &mut counts);
         if has_newcomer {
-            dealing::even_out(&mut counts);
+            assignment::even_out(&mut counts);
         }
     }
 
@@ -430,7 +430,7 @@ impl Session {
     }
 }
 
-impl Manners {
+impl SessionOptions {
     fn locustfile(&self) -> Locustfile {
         if self.files.is_empty() {
             return Locustfile::Error("the bridge was started without -f and has no locustfile".to_owned());

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::assignment::Counts;
 use super::class_settings::Past;
-use super::dealing::Counts;
 use crate::limits;
 use crate::message::from_worker::{Program, Report, Vitals};
 use crate::report::in_order;
@@ -36,14 +36,14 @@ pub(super) struct Peer {
     pub(super) target: Counts,
     /// Those that it has, by what it said last.
     pub(super) reported: Counts,
-    pub(super) order: Order,
+    pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
 }
 
 /// What it was told of its users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Order {
+pub(super) struct SpawnCommand {
     /// The users that it was told to have last.
     pub(super) told: Counts,
     /// When.
@@ -94,7 +94,7 @@ impl Peer {
             vitals: Vitals::default(),
             target: nobody.clone(),
             reported: nobody.clone(),
-            order: Order { told: nobody, ..Order::default() },
+            order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
             ending: Ending::Not,
             past: Past::default(),
         }
@@ -103,7 +103,7 @@ impl Peer {
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
         (self.target, self.reported, self.pace_per_s) = (nobody.clone(), nobody.clone(), 0);
-        (self.order, self.ending) = (Order { told: nobody, ..Order::default() }, Ending::Not);
+        (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
 
     /// Whether it can have users of these classes. One of our own tells its classes as soon as its code is ready for users,
@@ -152,7 +152,7 @@ impl Peer {
 
     /// When it is to be told of its users; `None` if it has been.
     pub(super) fn spawns_at(&self) -> Option<Duration> {
-        let Order { told, told_at, first_at, is_done, leaving_until, .. } = &self.order;
+        let SpawnCommand { told, told_at, first_at, is_done, leaving_until, .. } = &self.order;
         if *told != self.target {
             return Some(told_at.map_or(Duration::ZERO, |at| at + limits::SPAWN_EVERY));
         }

@@ -8,12 +8,12 @@ use super::*;
 use crate::message::from_worker::{Entry, FromWorker, Report, UserCounts, Vitals};
 use crate::message::to_worker::ClassChange;
 
-const MANNERS: Manners =
-    Manners { end_with_run: true, absence_max: Duration::ZERO, began_s: 1_000.0, files: Vec::new() };
+const MANNERS: SessionOptions =
+    SessionOptions { end_with_run: true, absence_max: Duration::ZERO, began_s: 1_000.0, files: Vec::new() };
 
 /// Those of a bridge that others connect to.
-const SERVING: Manners =
-    Manners { end_with_run: false, absence_max: limits::ABSENCE_MAX, began_s: 1_000.0, files: Vec::new() };
+const SERVING: SessionOptions =
+    SessionOptions { end_with_run: false, absence_max: limits::ABSENCE_MAX, began_s: 1_000.0, files: Vec::new() };
 
 /// A Locust process.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ struct Stage {
 }
 
 impl Stage {
-    fn new(processes: usize, manners: Manners) -> Self {
+    fn new(processes: usize, manners: SessionOptions) -> Self {
         let session = Session::new(manners);
         let mut stage = Self { session, processes: Vec::new(), connections: 0, now: Duration::ZERO, requests: 0 };
         (0..processes).for_each(|_| stage.start());

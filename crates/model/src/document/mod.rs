@@ -2,12 +2,12 @@
 //! takes such a tree apart with every problem collected. Scenarios and configurations are read this way.
 
 pub mod cursor;
+pub(crate) mod duration;
 pub(crate) mod json;
 mod likeness;
 pub mod node;
 pub mod problem;
 mod scalar;
-pub(crate) mod span;
 pub(crate) mod toml;
 mod values;
 pub(crate) mod yaml;
@@ -15,11 +15,11 @@ pub(crate) mod yaml;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::SCENARIO_BYTES_MAX;
+pub use duration::duration_of;
 pub use likeness::closest;
 use node::Node;
 use problem::{Position, Problems};
 pub use scalar::plain;
-pub use span::duration_of;
 
 /// A file that was read but not yet understood.
 #[derive(Clone, Copy, Debug)]

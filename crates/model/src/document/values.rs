@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::cursor::Cursor;
+use super::duration::duration_of;
 use super::node::NodeValue;
 use super::problem::{Problems, shown};
-use super::span::duration_of;
 
 impl Problems {
     /// The text of a scalar; numbers and switches as they are written.

@@ -4,8 +4,8 @@
 //! whole plan and a set of slots; from these it knows its share without asking anybody.
 
 pub mod arrivals;
+pub mod assignment;
 pub mod classes;
-pub mod dealing;
 pub mod mixed;
 pub mod rate;
 pub mod slots;
@@ -217,7 +217,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::arrivals::{ArrivalRate, Distribution, LatePolicy, RateStage};
-    use super::slots::{Dealing, SlotSet};
+    use super::slots::{SlotAssignment, SlotSet};
     use super::*;
 
     fn per_s(rate: f64) -> SpawnRate {
@@ -319,7 +319,7 @@ mod tests {
         fn shares_sum_to_the_plan_at_every_instant(
             plan in edits(), workers in 1_usize..70, at_us in 0_u64..120_000_000,
         ) {
-            let dealt: Vec<SlotSet> = Dealing::round_robin(workers).sets();
+            let dealt: Vec<SlotSet> = SlotAssignment::round_robin(workers).sets();
             let users = plan.users_at(at_us);
             let shares: Vec<u64> = dealt.iter().map(|slots| slots.users_below(users)).collect();
             prop_assert_eq!(shares.iter().sum::<u64>(), users);

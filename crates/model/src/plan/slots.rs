@@ -111,12 +111,12 @@ impl SlotSet {
 
 /// An owner, by number, for every slot.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Dealing {
+pub struct SlotAssignment {
     owners: Box<[u16]>,
     workers: usize,
 }
 
-impl Dealing {
+impl SlotAssignment {
     /// Deals the slots in turn to `workers` workers (at least 1, at most 65 536), so that their shares of any number
     /// of users up to 65 536 differ by at most one.
     #[must_use]

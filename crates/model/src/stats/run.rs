@@ -10,7 +10,7 @@ use super::endpoint::EndpointKey;
 use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::measurements::{EndpointMeasurements, Measurements};
-use super::series::{Place, Point, Series};
+use super::series::{BucketKey, Point, Series};
 use crate::ids::WorkerId;
 use crate::limits;
 
@@ -153,7 +153,7 @@ impl RunStats {
             if segment == self.segment {
                 self.merge_second(second, interval);
             } else if (self.series_since_segment..self.segment).contains(&segment) {
-                self.merge_into_series(Place { second, segment }, interval);
+                self.merge_into_series(BucketKey { second, segment }, interval);
             }
         }
     }
@@ -177,7 +177,7 @@ impl RunStats {
     }
 
     /// What workers had measured of an earlier segment when it ended and report only now.
-    fn merge_into_series(&mut self, place: Place, interval: &MergedInterval) {
+    fn merge_into_series(&mut self, place: BucketKey, interval: &MergedInterval) {
         let point = Point { users: self.users(), ..point(interval, &interval.measurements.endpoints) };
         let point = self.series.at(place).map_or(point, |known| known.joined(&point));
         self.series.put(place, point);
@@ -196,14 +196,14 @@ impl RunStats {
         let oldest_kept = newest.saturating_sub((limits::CURRENT_WINDOW + limits::REPORTS_SPREAD).as_secs());
         if second < oldest_kept {
             let late = point(interval, &interval.measurements.endpoints);
-            return self.series.add_late(Place { second, segment: self.segment }, &late);
+            return self.series.add_late(BucketKey { second, segment: self.segment }, &late);
         }
         let recent = Arc::make_mut(self.recent.entry(second).or_default());
         for (key, measured) in &interval.measurements.endpoints {
             recent.entry(key.clone()).or_default().merge_latencies(measured);
         }
         let mut point = point(interval, recent);
-        let place = Place { second, segment: self.segment };
+        let place = BucketKey { second, segment: self.segment };
         point.users = self.users();
         // Workers report a second one after the other.
         if let Some(known) = self.series.at(place) {

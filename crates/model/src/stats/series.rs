@@ -36,12 +36,12 @@ pub struct Point {
 /// their requests and failures are added up, so that the sums over the series stay exact.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Series {
-    points: BTreeMap<Place, Point>,
+    points: BTreeMap<BucketKey, Point>,
 }
 
 /// Which point: a second and a segment of the statistics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Place {
+pub struct BucketKey {
     /// The second of plan time.
     pub second: u64,
     /// The segment.
@@ -50,7 +50,7 @@ pub struct Place {
 
 impl Series {
     /// Puts or replaces a point.
-    pub fn put(&mut self, place: Place, point: Point) {
+    pub fn put(&mut self, place: BucketKey, point: Point) {
         self.points.insert(place, point);
         if self.points.len() > limits::SERIES_POINTS_MAX {
             self.thin();
@@ -59,7 +59,7 @@ impl Series {
 
     /// Counts requests that arrived after the point of their second was final: in that point, or in the one it was
     /// added to. Percentiles and span of the point stay as they are.
-    pub fn add_late(&mut self, place: Place, late: &Point) {
+    pub fn add_late(&mut self, place: BucketKey, late: &Point) {
         match self.points.range_mut(..=place).next_back() {
             Some((_, point)) => point.count(late),
             None => self.put(place, *late),
@@ -68,7 +68,7 @@ impl Series {
 
     /// The point at a place.
     #[must_use]
-    pub fn at(&self, place: Place) -> Option<&Point> {
+    pub fn at(&self, place: BucketKey) -> Option<&Point> {
         self.points.get(&place)
     }
 
@@ -86,7 +86,7 @@ impl Series {
     /// Joins the points of the older half to the same width. If each took in its neighbour every time, the first hours of
     /// a long run would end up in a single one.
     fn thin(&mut self) {
-        let older: Vec<Place> = self.points.keys().copied().take(self.points.len() / 2).collect();
+        let older: Vec<BucketKey> = self.points.keys().copied().take(self.points.len() / 2).collect();
         let Some(width_s) = joint_width_s(&older) else { return };
         for places in within(&older, width_s) {
             let Some((first, others)) = places.split_first() else { continue };
@@ -101,14 +101,14 @@ impl Series {
 }
 
 /// The least power of two that, as the width of points, leaves at most three quarters of them.
-fn joint_width_s(places: &[Place]) -> Option<u64> {
+fn joint_width_s(places: &[BucketKey]) -> Option<u64> {
     let mut widths_s = iter::successors(Some(2_u64), |width_s| width_s.checked_mul(2));
     widths_s.find(|width_s| within(places, *width_s).count() <= places.len() * 3 / 4)
 }
 
 /// The places that one point of this width covers, for each such point. What counts is joined with nothing of a warm-up.
-fn within(places: &[Place], width_s: u64) -> impl Iterator<Item = &[Place]> {
-    let covered = move |place: &Place| (place.segment, place.second / width_s);
+fn within(places: &[BucketKey], width_s: u64) -> impl Iterator<Item = &[BucketKey]> {
+    let covered = move |place: &BucketKey| (place.segment, place.second / width_s);
     places.chunk_by(move |one, next| covered(one) == covered(next))
 }
 
@@ -152,8 +152,8 @@ impl Point {
 mod tests {
     use super::*;
 
-    fn place(second: u64) -> Place {
-        Place { second, segment: 0 }
+    fn place(second: u64) -> BucketKey {
+        BucketKey { second, segment: 0 }
     }
 
     fn second(at: u64, requests: u64) -> Point {
@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn a_warm_up_stays_apart_from_what_counts() {
         let mut series = Series::default();
-        (0..8 * 3_600).for_each(|at| series.put(Place { second: at, segment: (at >= 10).into() }, second(at, 3)));
+        (0..8 * 3_600).for_each(|at| series.put(BucketKey { second: at, segment: (at >= 10).into() }, second(at, 3)));
         let warm_up = series.points.iter().filter(|(place, _)| place.segment == 0);
         assert_eq!(warm_up.map(|(_, point)| point.requests).sum::<u64>(), 30);
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-pub use super::measure::Figures;
+pub use super::measure::Observations;
 use super::measure::{Found, Fraction};
 use super::quantity::Quantity;
 use super::result::{ThresholdResult, Verdict, Violation};
@@ -76,7 +76,7 @@ impl ThresholdWatch {
 
     /// The verdicts if the run ended now, in the order of the thresholds.
     #[must_use]
-    pub fn results(&self, thresholds: &[Threshold], figures: &Figures<'_>) -> Vec<ThresholdResult> {
+    pub fn results(&self, thresholds: &[Threshold], figures: &Observations<'_>) -> Vec<ThresholdResult> {
         let state = |at: usize| self.states.get(at).copied().unwrap_or_default();
         thresholds.iter().enumerate().map(|(at, threshold)| state(at).result(threshold, figures)).collect()
     }
@@ -136,7 +136,7 @@ impl ThresholdState {
         }
     }
 
-    fn result(&self, threshold: &Threshold, figures: &Figures<'_>) -> ThresholdResult {
+    fn result(&self, threshold: &Threshold, figures: &Observations<'_>) -> ThresholdResult {
         let result = |verdict, observed, violation, reason: Option<&str>| ThresholdResult {
             text: threshold.text.clone(),
             verdict,

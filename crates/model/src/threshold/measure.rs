@@ -15,7 +15,7 @@ use crate::stats::run::RunStats;
 
 /// What thresholds are judged on.
 #[derive(Clone, Copy, Debug)]
-pub struct Figures<'a> {
+pub struct Observations<'a> {
     /// The merged statistics.
     pub stats: &'a RunStats,
     /// Up to when the run was measured, in plan time: rates are over the time until then.
@@ -98,7 +98,7 @@ impl Fraction {
 
 impl Threshold {
     /// The figure since the start of the statistics.
-    pub(super) fn total(&self, figures: &Figures<'_>) -> Found {
+    pub(super) fn total(&self, figures: &Observations<'_>) -> Found {
         let stats = figures.stats;
         if self.metric == Metric::MissedArrivals {
             return Found::Figure(Fraction::whole(figures.missed_arrivals));

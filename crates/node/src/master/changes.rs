@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use actix::Addr;
 use akrida_actors::coordinator::CoordinatorActor;
-use akrida_actors::coordinator::messages::{Look, Propose, ProveLeadership};
+use akrida_actors::coordinator::messages::{Inspect, Propose, ProveLeadership};
 use akrida_api::AddMember;
 use akrida_config::NodeConfig;
 use akrida_model::ids::RaftId;
@@ -20,7 +20,7 @@ use akrida_transport::peers::Peers;
 use akrida_web::{ControlError, MemberChange};
 use tokio::time::timeout;
 
-use super::asking::{answered, control_error};
+use super::coordinator_client::{answered, control_error};
 use super::members;
 
 /// How long a change of the members may take. What takes longer goes on by itself.
@@ -66,7 +66,7 @@ impl Changes {
     async fn begin(&self, change: &MemberChange, key: RequestKey) -> Result<bool, ControlError> {
         answered(self.coordinator.send(ProveLeadership)).await?.map_err(control_error)?;
         let looked_up = key.clone();
-        let known = Look(Box::new(move |sight| sight.state.outcome_of(&looked_up)));
+        let known = Inspect(Box::new(move |sight| sight.state.outcome_of(&looked_up)));
         match answered(self.coordinator.send(known)).await? {
             Some(outcome) => return outcome.map(|_| true).map_err(ControlError::Refused),
             None => self.check(change).await?,
@@ -139,7 +139,7 @@ impl Changes {
 
     /// Refuses a master that could not go on with what the cluster writes: it would get a vote, and end.
     async fn refuse_old_build(&self, name: &str) -> Result<(), ControlError> {
-        let asked = self.coordinator.send(Look(Box::new(|sight| sight.state.cluster_version())));
+        let asked = self.coordinator.send(Inspect(Box::new(|sight| sight.state.cluster_version())));
         let used = answered(asked).await?;
         let said = self.peers.present().into_iter().find(|master| &*master.name == name);
         // One that has not said what it knows is not connected, and gets no vote before it is.
@@ -199,7 +199,7 @@ impl Changes {
 
     /// What the state says of the masters.
     pub(super) async fn members(&self) -> Result<Vec<Member>, ControlError> {
-        answered(self.coordinator.send(Look(Box::new(|sight| sight.state.members().to_vec())))).await
+        answered(self.coordinator.send(Inspect(Box::new(|sight| sight.state.members().to_vec())))).await
     }
 
     /// Has the state say this of the masters, if it still says what was seen.

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, resume_unwind};
 
 use actix::dev::channel::channel;
 use actix::{Addr, Arbiter, Context, Recipient};
-use akrida_actors::coordinator::log::Told;
+use akrida_actors::coordinator::log::LogMessage;
 use akrida_actors::coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
 use akrida_actors::limits::COORDINATOR_MAILBOX;
 use akrida_cluster::coordinator::Settings;
@@ -15,7 +15,7 @@ use akrida_storage::{RaftHandle, RaftOptions, RaftThread, or_end_process};
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
 
-use super::links::Mouth;
+use super::links::RaftOutbound;
 
 type Opened = oneshot::Receiver<std::io::Result<(RaftHandle, RaftThread)>>;
 
@@ -23,12 +23,12 @@ type Opened = oneshot::Receiver<std::io::Result<(RaftHandle, RaftThread)>>;
 pub(super) fn start(
     config: &MasterConfig,
     store: Box<dyn LogStore>,
-    mouth: Mouth,
+    outbound: RaftOutbound,
 ) -> (Addr<CoordinatorActor>, Published, Opened) {
     let (sender, opened) = oneshot::channel();
     let options = raft_options(config);
-    let open_log: OpenLog = Box::new(move |events: Recipient<Told>| {
-        let started = akrida_storage::start(options, store, Box::new(mouth), events);
+    let open_log: OpenLog = Box::new(move |events: Recipient<LogMessage>| {
+        let started = akrida_storage::start(options, store, Box::new(outbound), events);
         let log = started.as_ref().map(|(handle, _)| Box::new(handle.clone()) as _);
         let log = log.unwrap_or_else(|_| Box::new(NoLog) as _);
         // Whoever waits for it has ended the program otherwise.

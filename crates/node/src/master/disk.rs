@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_telemetry::monitoring::figures::DiskFigures;
+use akrida_telemetry::monitoring::metrics::DiskMetrics;
 use nix::sys::statvfs::statvfs;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
@@ -29,14 +29,14 @@ impl Disk {
 
     /// What the folder takes and what is left for it; `None` where the system does not tell, or not in time. The calling
     /// thread is not kept: there may be many files, or a disk that does not answer.
-    pub(super) async fn figures(&self) -> Option<DiskFigures> {
+    pub(super) async fn figures(&self) -> Option<DiskMetrics> {
         self.told_by(measured).await
     }
 
     async fn told_by(
         &self,
-        measure: impl FnOnce(&Path) -> Option<DiskFigures> + Send + 'static,
-    ) -> Option<DiskFigures> {
+        measure: impl FnOnce(&Path) -> Option<DiskMetrics> + Send + 'static,
+    ) -> Option<DiskMetrics> {
         let (folder, turn) = (self.folder.clone(), Arc::clone(&self.turn));
         let told = async {
             let turn = turn.acquire_owned().await.ok()?;
@@ -50,10 +50,10 @@ impl Disk {
     }
 }
 
-fn measured(folder: &Path) -> Option<DiskFigures> {
+fn measured(folder: &Path) -> Option<DiskMetrics> {
     let disk = statvfs(folder).ok()?;
     let block = disk.fragment_size();
-    Some(DiskFigures {
+    Some(DiskMetrics {
         data_bytes: size_of(folder),
         free_bytes: disk.blocks_available().saturating_mul(block),
         size_bytes: disk.blocks().saturating_mul(block),

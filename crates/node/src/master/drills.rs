@@ -13,12 +13,12 @@ use akrida_api::{Fault, FaultBegins, FaultKind};
 use akrida_config::MasterConfig;
 use akrida_model::ids::WorkerId;
 use akrida_os::supervisor;
-use akrida_transport::cable::Cable;
+use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_web::ControlError;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::asking::answered;
+use super::coordinator_client::answered;
 use crate::limits;
 
 /// Stops a process and lets it go on, from outside: nobody can wake himself. It is given the seconds to wait, the process
@@ -32,24 +32,28 @@ pub(super) struct Drills {
     is_supervised: bool,
     is_to_start_again: Arc<AtomicBool>,
     coordinator: Addr<CoordinatorActor>,
-    cable: Cable,
+    partition_switch: PartitionSwitch,
 }
 
 impl Drills {
-    pub(super) fn new(config: &MasterConfig, coordinator: Addr<CoordinatorActor>, cable: Cable) -> Self {
+    pub(super) fn new(
+        config: &MasterConfig,
+        coordinator: Addr<CoordinatorActor>,
+        partition_switch: PartitionSwitch,
+    ) -> Self {
         Self {
             name: config.node.name.clone(),
             is_enabled: config.drills.is_enabled,
             is_supervised: supervisor::is_there(config.drills.is_supervised),
             is_to_start_again: Arc::default(),
             coordinator,
-            cable,
+            partition_switch,
         }
     }
 
     /// What everything goes through that reaches or leaves this master.
-    pub(super) fn cable(&self) -> &Cable {
-        &self.cable
+    pub(super) fn partition_switch(&self) -> &PartitionSwitch {
+        &self.partition_switch
     }
 
     /// Whether this master was told to end only to be started again.
@@ -114,11 +118,11 @@ impl Drills {
                 });
             }
             FaultKind::CutOff => {
-                let cable = self.cable.clone();
+                let partition_switch = self.partition_switch.clone();
                 later(ahead, move || {
-                    cable.pull();
+                    partition_switch.pull();
                     thread::sleep(lasts);
-                    cable.plug();
+                    partition_switch.plug();
                     tracing::warn!("the drill is over: this master is connected again");
                 });
             }

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use akrida_actors::coordinator::ViewReceiver;
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::ids::RunId;
 use akrida_run::run_group::RunGroup;
 use akrida_state::command::StopReason;
@@ -19,12 +19,12 @@ use super::control::Control;
 pub(super) struct Followed {
     control: Arc<Control>,
     views: ViewReceiver,
-    own_stop: OwnStop,
+    own_stop: LocalStop,
 }
 
 /// Whether whoever follows a run has ended it.
 #[derive(Debug, Default)]
-struct OwnStop {
+struct LocalStop {
     may_have_worked: Cell<bool>,
 }
 
@@ -32,7 +32,7 @@ impl Followed {
     pub(super) fn of(run: RunId, control: &Arc<Control>) -> Self {
         let (sender, views) = watch::channel(None);
         actix_rt::spawn(publish(run, Arc::clone(control), sender));
-        Self { control: Arc::clone(control), views, own_stop: OwnStop::default() }
+        Self { control: Arc::clone(control), views, own_stop: LocalStop::default() }
     }
 
     /// Whether the run, which has ended, did so because somebody stopped it from here.
@@ -46,8 +46,8 @@ impl RunGroup for Followed {
         self.views.clone()
     }
 
-    async fn order(&self, order: Order) -> anyhow::Result<Result<(), String>> {
-        let is_stop = matches!(order, Order::Stop);
+    async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
+        let is_stop = matches!(order, OperatorCommand::Stop);
         let done = self.control.order(order, None).await;
         if is_stop {
             self.own_stop.note(&done);
@@ -60,7 +60,7 @@ impl RunGroup for Followed {
     }
 }
 
-impl OwnStop {
+impl LocalStop {
     /// What came of an order to stop. One without an answer may have been carried out all the same.
     fn note(&self, done: &Result<Reply, ControlError>) {
         let may_have_worked = done.as_ref().err().is_none_or(ControlError::may_pass);
@@ -105,7 +105,7 @@ mod tests {
     #[test]
     fn a_stop_has_ended_the_run_unless_it_was_refused_or_something_else_did() {
         let has_ended = |done, reason| {
-            let stop = OwnStop::default();
+            let stop = LocalStop::default();
             stop.note(&done);
             stop.has_ended(Some(reason))
         };
@@ -113,6 +113,6 @@ mod tests {
         assert!(has_ended(Err(ControlError::Unavailable), StopReason::Requested), "it was carried out all the same");
         assert!(!has_ended(Err(ControlError::Unavailable), StopReason::RunTime));
         assert!(!has_ended(Err(ControlError::Refused(Refusal::RunIsStopping)), StopReason::Requested), "by others");
-        assert!(!OwnStop::default().has_ended(Some(StopReason::Requested)), "nobody asked for it here");
+        assert!(!LocalStop::default().has_ended(Some(StopReason::Requested)), "nobody asked for it here");
     }
 }

@@ -129,7 +129,7 @@ fn are_all_there(status: &RaftStatus, there: &[PeerHello]) -> bool {
 #[cfg(test)]
 mod tests {
     use akrida_model::ids::{Incarnation, RaftId};
-    use akrida_state::intended::Fate;
+    use akrida_state::intended::IntentStatus;
 
     use super::*;
 
@@ -138,7 +138,7 @@ mod tests {
     }
 
     fn intended(lives: &[(&str, u64)]) -> IntendedRun {
-        IntendedRun { run: RunId(7), command: 1, fate: Fate::Started, present: there(lives) }
+        IntendedRun { run: RunId(7), command: 1, fate: IntentStatus::Started, present: there(lives) }
     }
 
     #[test]

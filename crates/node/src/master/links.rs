@@ -33,14 +33,14 @@ pub(super) fn own_hello(
 
 /// Where messages of other masters come in. What comes before the raft thread is there is lost, as in a network.
 #[derive(Default)]
-pub(super) struct Door {
+pub(super) struct RaftInbound {
     raft: OnceLock<RaftHandle>,
     files: OnceLock<Arc<Files>>,
     /// Which life of each other master was heard last.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
 }
 
-impl Door {
+impl RaftInbound {
     /// From now on, messages reach the raft thread, and questions about files are answered.
     pub(super) fn open(&self, raft: RaftHandle, files: Arc<Files>) {
         // It is opened once, by whoever made it.
@@ -54,7 +54,7 @@ impl Door {
     }
 }
 
-impl PeerInbox for Door {
+impl PeerInbox for RaftInbound {
     fn hello(&self, peer: &PeerHello) -> Result<(), String> {
         if self.is_restarted(peer) {
             self.ended(&peer.name);
@@ -85,9 +85,9 @@ impl PeerInbox for Door {
 }
 
 /// Where messages to other masters go out.
-pub(super) struct Mouth(pub(super) Peers);
+pub(super) struct RaftOutbound(pub(super) Peers);
 
-impl PeerSender for Mouth {
+impl PeerSender for RaftOutbound {
     fn send(&self, to: &str, kind: PeerFrame, body: Bytes) -> bool {
         let kind = match kind {
             PeerFrame::Raft => PeerFrameKind::Raft,

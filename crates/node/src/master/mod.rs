@@ -2,33 +2,33 @@
 //! one, and a worker in the same process.
 
 mod access;
-mod allowance;
-mod asking;
+mod autostart;
+mod autostart_run;
 mod browser_runs;
 mod changes;
 mod control;
 mod coordinator;
+mod coordinator_client;
 mod data_in_place;
-mod diary;
 mod disk;
 mod drills;
 mod elections;
-mod farewell;
+mod embedded_worker;
+mod event_log;
 mod files;
-mod files_upkeep;
+mod files_reconciler;
 mod followed;
-mod home;
 mod huge_pages;
 mod intent;
 mod links;
 mod members;
 mod offer;
-mod own_run;
-mod own_start;
-mod own_worker;
+mod ordered_shutdown;
+mod placement;
+mod reconciler;
+mod resource_usage;
 mod status;
 mod steady_clock;
-mod upkeep;
 mod warnings;
 mod watched;
 mod welcome;
@@ -40,9 +40,9 @@ use actix::{Addr, Arbiter};
 use akrida_actors::coordinator::CoordinatorActor;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
-use akrida_os::not_now::NotNow;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
+use akrida_os::transient_error::TransientError;
 use akrida_report::live::LogLines;
 use akrida_run::exit::Exit;
 use akrida_run::runnable::{Origin, ReadLarge};
@@ -51,7 +51,7 @@ use akrida_storage::status::Phase;
 use akrida_storage::store::{Identity, LogStore};
 use akrida_storage::{RaftHandle, RaftThread};
 use akrida_telemetry::monitoring::Watched;
-use akrida_transport::cable::Cable;
+use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::{LinkServer, ServerOptions};
@@ -59,23 +59,23 @@ use akrida_transport::session::Attachments;
 use akrida_web::{ClusterHandle, Https, WebServer, WebSetup};
 use anyhow::{Context, bail};
 
-use self::control::{Control, Neighbours};
+use self::autostart_run::RunMode;
+use self::control::{Control, PeerStatus};
+use self::embedded_worker::EmbeddedWorker;
 use self::files::Files;
-use self::files_upkeep::FilesUpkeep;
-use self::home::Home;
-use self::links::{Door, Mouth};
+use self::files_reconciler::FilesReconciler;
+use self::links::{RaftInbound, RaftOutbound};
 pub use self::members::member_of;
-use self::own_run::Part;
-use self::own_worker::OwnWorker;
-use self::upkeep::Upkeep;
+use self::placement::Placement;
+use self::reconciler::Reconciler;
 use self::watched::Watching;
 use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
 /// Runs a master until it is told to end.
 pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
-    let mut part = Part::of(origin, role)?;
-    let home = Home::of(role)?;
+    let mut part = RunMode::of(origin, role)?;
+    let home = Placement::of(role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
     if !role.runs_users {
         huge_pages::do_without();
@@ -112,7 +112,7 @@ pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
 async fn work(
     origin: &Origin,
     role: &MasterRole,
-    part: &mut Part,
+    part: &mut RunMode,
     master: &Master,
     signals: &mut Signals,
 ) -> anyhow::Result<Exit> {
@@ -121,7 +121,7 @@ async fn work(
         return part.play(&master.control, signals, None).await;
     }
     let worker = tokio::select! {
-        worker = OwnWorker::start(origin, &role.options, part.judgement().cloned(), master) => worker?,
+        worker = EmbeddedWorker::start(origin, &role.options, part.judgement().cloned(), master) => worker?,
         () = signals.next() => return Ok(part.left()),
     };
     print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));
@@ -142,37 +142,37 @@ struct Master {
     web: WebServer,
     _monitoring: monitoring::Monitoring,
     _watching: Watching,
-    upkeep: Upkeep,
-    _files_upkeep: FilesUpkeep,
+    reconciler: Reconciler,
+    _files_upkeep: FilesReconciler,
     /// Dropped last: everything above speaks through it.
     _runtime: LinkRuntime,
 }
 
 impl Master {
-    async fn start(home: &Home, https: Option<Https>, part: &Part) -> anyhow::Result<Self> {
+    async fn start(home: &Placement, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
         let config = &home.config;
         check_front_end(config)?;
         let (store, chunks) = (home.log()?, home.files()?);
         let ports = Ports::open(config)?;
-        let runtime = LinkRuntime::start().context(NotNow::new("no thread for links"))?;
+        let runtime = LinkRuntime::start().context(TransientError::new("no thread for links"))?;
         let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
         let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());
-        let door = Arc::new(Door::default());
-        let cable = Cable::default();
+        let inbound = Arc::new(RaftInbound::default());
+        let partition_switch = PartitionSwitch::default();
         let peer_options = PeerOptions {
-            cable: cable.clone(),
+            partition_switch: partition_switch.clone(),
             secrets: secrets.clone(),
             tls: tls.clone(),
             ..PeerOptions::new(own.subscribe(), members::configured_peers(config))
         };
-        let peers = Peers::start(peer_options, &runtime, Arc::clone(&door) as _);
-        let (coordinator, published, opened) = coordinator::start(config, store, Mouth(peers.clone()));
+        let peers = Peers::start(peer_options, &runtime, Arc::clone(&inbound) as _);
+        let (coordinator, published, opened) = coordinator::start(config, store, RaftOutbound(peers.clone()));
         let opened = opened.await.context("the coordinator did not start")?;
-        let (raft, thread) = opened.context(NotNow::new("no thread for the Raft log"))?;
+        let (raft, thread) = opened.context(TransientError::new("no thread for the Raft log"))?;
         let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
-        door.open(raft.clone(), Arc::clone(&files));
+        inbound.open(raft.clone(), Arc::clone(&files));
         let server_options = ServerOptions {
-            cable: cable.clone(),
+            partition_switch: partition_switch.clone(),
             secrets,
             tls,
             connections_max: config.resources.max_connections as usize,
@@ -181,24 +181,24 @@ impl Master {
         };
         let attachments = attachments(&coordinator);
         let links = open_links(ports.links, server_options, &runtime, attachments.clone(), &peers)?;
-        let (others, strangers, places) = (peers.clone(), links.strangers(), links.places());
-        let neighbours = Neighbours { own: own.subscribe(), peers: others, strangers, places, cable };
+        let (others, rejected_peers, places) = (peers.clone(), links.rejected_peers(), links.places());
+        let peer_status = PeerStatus { own: own.subscribe(), peers: others, rejected_peers, places, partition_switch };
         let control = Control::new(
             config,
             coordinator,
             raft.clone(),
             published.clone(),
-            neighbours,
+            peer_status,
             files,
             part.brings().cloned(),
         );
         control.await_own_worker(part.runs_users());
         let control = Arc::new(control);
-        let upkeep = Upkeep::start(Arc::clone(&control), own);
-        let files_upkeep = FilesUpkeep::start(Arc::clone(&control));
+        let reconciler = Reconciler::start(Arc::clone(&control), own);
+        let files_reconciler = FilesReconciler::start(Arc::clone(&control));
         let watching = Watching::start(config, https.clone(), Arc::clone(&control), published);
         let setup = WebSetup { https, ..web_setup(config, &control, watching.watched(), part) };
-        let web = akrida_web::start(ports.web, setup).context(NotNow::new("the web port cannot be used"))?;
+        let web = akrida_web::start(ports.web, setup).context(TransientError::new("the web port cannot be used"))?;
         let monitoring = monitoring::start(&config.node.name, &config.monitoring, watching.watched())?;
         let address = config.web.display_name.clone().unwrap_or_else(|| web.address().to_string());
         tracing::info!(name = %config.node.name, links = %links.address(), web = %address, "the master is up");
@@ -212,8 +212,8 @@ impl Master {
             web,
             _monitoring: monitoring,
             _watching: watching,
-            upkeep,
-            _files_upkeep: files_upkeep,
+            reconciler,
+            _files_upkeep: files_reconciler,
             _runtime: runtime,
         })
     }
@@ -235,7 +235,7 @@ impl Master {
         self.web.stop().await;
         self.links.stop();
         // It would call the other masters again.
-        drop(self.upkeep);
+        drop(self.reconciler);
         self.raft.stop();
         self.peers.stop();
         if actix_rt::task::spawn_blocking(move || self.thread.join()).await.is_err() {
@@ -273,7 +273,7 @@ impl Ports {
     /// with the others already.
     fn open(config: &MasterConfig) -> anyhow::Result<Self> {
         let open = |what: &str, host: &str, port: u16| {
-            let refused = || NotNow::new(format!("{what} cannot be opened: {host}:{port}"));
+            let refused = || TransientError::new(format!("{what} cannot be opened: {host}:{port}"));
             TcpListener::bind((host, port)).with_context(refused)
         };
         Ok(Self {
@@ -314,7 +314,7 @@ fn attachments(coordinator: &Addr<CoordinatorActor>) -> Attachments {
     }
 }
 
-fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Watched>, part: &Part) -> WebSetup {
+fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Watched>, part: &RunMode) -> WebSetup {
     WebSetup {
         name: config.node.name.as_str().into(),
         cluster: ClusterHandle::from(Arc::clone(control)),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_actors::coordinator::messages::Sight;
+use akrida_actors::coordinator::messages::CoordinatorSnapshot;
 use akrida_api::{ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, RunListed, WorkerStatus};
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::wire::refused::RefusedCaller;
@@ -21,7 +21,7 @@ use super::members;
 use super::warnings::warnings;
 
 /// What was seen of the coordinator.
-pub(super) struct Seen {
+pub(super) struct Observation {
     applied: u64,
     cluster_version: u32,
     members: Vec<Member>,
@@ -52,8 +52,8 @@ pub(super) struct Configured<'a> {
     pub(super) clock_unix_ms: u64,
 }
 
-impl Seen {
-    pub(super) fn of(sight: Sight<'_>) -> Self {
+impl Observation {
+    pub(super) fn of(sight: CoordinatorSnapshot<'_>) -> Self {
         let now = Now { mono_us: sight.now_us, unix_ms: 0 };
         let excluded = sight.state.run().into_iter().flat_map(Run::excluded);
         let contested = sight.core.into_iter().flat_map(|core| core.contested_names(now));
@@ -74,7 +74,7 @@ fn election_status(election: &Election) -> ElectionStatus {
     ElectionStatus { term: election.term, leader: election.leader.to_string(), at_unix_ms: election.at_unix_ms }
 }
 
-fn workers(sight: &Sight<'_>) -> Vec<WorkerStatus> {
+fn workers(sight: &CoordinatorSnapshot<'_>) -> Vec<WorkerStatus> {
     let now = Now { mono_us: sight.now_us, unix_ms: 0 };
     match sight.core {
         Some(core) => core.workers_view(now, sight.state).into_iter().map(worker_status).collect(),
@@ -125,7 +125,7 @@ pub(super) fn worker_status(worker: WorkerView) -> WorkerStatus {
 pub(super) fn cluster_status(
     raft: &RaftStatus,
     configured: &Configured<'_>,
-    seen: Seen,
+    seen: Observation,
     links: &Links,
 ) -> ClusterStatus {
     let nodes = configured.nodes;

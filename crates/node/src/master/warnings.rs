@@ -10,11 +10,11 @@ use akrida_config::NodeConfig;
 use akrida_storage::status::{MemberStatus, Phase, RaftStatus};
 use akrida_telemetry::monitoring::resources::{Limit, Use};
 
-use super::status::{Links, Seen};
+use super::status::{Links, Observation};
 use crate::limits;
 
 /// All that is wrong, or soon will be, as far as this master knows.
-pub(super) fn warnings(raft: &RaftStatus, nodes: &[NodeConfig], seen: &Seen, links: &Links) -> Vec<String> {
+pub(super) fn warnings(raft: &RaftStatus, nodes: &[NodeConfig], seen: &Observation, links: &Links) -> Vec<String> {
     let mut warnings = of_group(raft, nodes, &links.troubles);
     warnings.extend(of_workers(seen));
     warnings.extend(of_callers(&links.refused));
@@ -34,8 +34,8 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
     let is_member = |name: &str| members.iter().any(|member| member.name.as_deref() == Some(name));
     let waits = |name: &str| raft.joiners.iter().any(|joiner| &*joiner.name == name);
     if raft.group.is_some() {
-        let strangers = nodes.iter().filter(|node| !is_member(&node.name) && !waits(&node.name));
-        warnings.extend(strangers.map(|node| {
+        let rejected_peers = nodes.iter().filter(|node| !is_member(&node.name) && !waits(&node.name));
+        warnings.extend(rejected_peers.map(|node| {
             format!(
                 "{0} is in the configuration of {1} but no member: take it out there, or start it with an empty data \
                  folder and let it in with 'akrida cluster replace {0}'",
@@ -110,7 +110,7 @@ fn quorum(raft: &RaftStatus, members: &[MemberStatus]) -> Option<String> {
 }
 
 /// Workers that take no part, and why.
-fn of_workers(seen: &Seen) -> Vec<String> {
+fn of_workers(seen: &Observation) -> Vec<String> {
     let left_out = seen.excluded.iter().map(|(worker, reason)| format!("{worker} was left out of the run: {reason}"));
     let twice = seen.contested.iter().map(|worker| {
         format!("node id {worker} is in use by another process; a second one that has it is turned away")

@@ -9,8 +9,8 @@ use akrida_cluster::coordinator::Now;
 use akrida_config::MasterConfig;
 use akrida_model::ids::RaftId;
 use akrida_storage::status::RaftStatus;
-use akrida_telemetry::monitoring::figures::{LeaderFigures, MasterFigures, PeerSeen, WorkerSeen};
-use akrida_telemetry::monitoring::{Answering, Figures, Watched};
+use akrida_telemetry::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerObservation};
+use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
 use akrida_web::{Https, MasterControl, Role, WebSetup};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -101,12 +101,12 @@ impl WatchedMaster {
         self.links_expire_unix_s.into_iter().chain(for_browsers).min()
     }
 
-    async fn master(&self) -> MasterFigures {
+    async fn master(&self) -> MasterMetrics {
         let raft = self.control.raft_status().borrow().clone();
         let group = raft.group.as_ref();
         let leads = matches!(self.control.leadership().role, Role::Leading { is_ready: true });
-        let allowance = self.control.allowance();
-        MasterFigures {
+        let resource_usage = self.control.resource_usage();
+        MasterMetrics {
             is_leader: leads,
             has_leader: raft.leader().is_some(),
             term: group.map_or(0, |group| group.term),
@@ -114,16 +114,20 @@ impl WatchedMaster {
             commit_index: group.map_or(0, |group| group.commit),
             applied_index: group.map_or(0, |group| group.applied),
             leader_changes: self.leader_changes.load(Ordering::Relaxed),
-            connections: allowance.places().taken() as u64,
-            connections_max: allowance.places().connections_max() as u64,
+            connections: resource_usage.places().taken() as u64,
+            connections_max: resource_usage.places().connections_max() as u64,
             disk: self.disk.figures().await,
-            process: process_figures(allowance.memory_bytes(), allowance.near(), self.certificate_expires_unix_s()),
+            process: process_figures(
+                resource_usage.memory_bytes(),
+                resource_usage.near(),
+                self.certificate_expires_unix_s(),
+            ),
             leader: if leads { self.leader(&raft).await } else { None },
         }
     }
 
     /// What it knows as the leader; nothing if it does not say so in time.
-    async fn leader(&self, raft: &RaftStatus) -> Option<LeaderFigures> {
+    async fn leader(&self, raft: &RaftStatus) -> Option<LeaderMetrics> {
         let seen = self.control.look(|sight| {
             let now = Now { mono_us: sight.now_us, unix_ms: 0 };
             let of_core = sight.core.map(|core| (core.workers_view(now, sight.state), core.work(now, sight.state)));
@@ -132,17 +136,22 @@ impl WatchedMaster {
         let ((workers, work), pending, audited) = seen.await.ok()?;
         let workers = workers.into_iter().map(|worker| {
             let worker = status::worker_status(worker);
-            WorkerSeen { users: worker.users, is_present: worker.is_present(), name: worker.name, state: worker.state }
+            WorkerObservation {
+                users: worker.users,
+                is_present: worker.is_present(),
+                name: worker.name,
+                state: worker.state,
+            }
         });
         let others = raft.group.iter().flat_map(|group| &group.members).filter(|member| member.id != raft.id);
-        let peer = |member: &akrida_storage::status::MemberStatus| PeerSeen {
+        let peer = |member: &akrida_storage::status::MemberStatus| PeerObservation {
             name: member.name.as_deref().map_or_else(|| member.id.to_string(), str::to_owned),
             match_index: member.matched,
             lag: member.lag,
             is_healthy: member.is_healthy,
             heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
         };
-        Some(LeaderFigures {
+        Some(LeaderMetrics {
             workers_expected: self.workers_expected,
             workers: workers.collect(),
             peers: others.map(peer).collect(),
@@ -157,8 +166,8 @@ impl WatchedMaster {
 }
 
 impl Watched for WatchedMaster {
-    fn figures(&self) -> Answering<'_, Option<Figures>> {
-        Box::pin(async { Some(Figures::Master(Box::new(self.master().await))) })
+    fn figures(&self) -> Answering<'_, Option<NodeMetrics>> {
+        Box::pin(async { Some(NodeMetrics::Master(Box::new(self.master().await))) })
     }
 
     fn is_alive(&self) -> Answering<'_, bool> {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::url_credentials::without_login;
-use akrida_run::locustfile::{advice, own_options, shapes};
+use akrida_run::locustfile::{advice, custom_options, shapes};
 use akrida_run::run_spec;
 use akrida_run::runnable::{ReadLarge, bundled};
 use akrida_run::scenario_file::ScenarioFileError;
@@ -53,7 +53,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge, has_one_process: bool) -> Va
         "host": scenario.and_then(run_spec::one_host).as_deref(),
         "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
-        "options": own_options::of(bundle),
+        "options": custom_options::of(bundle),
         // A load shape may not be followed with the options that there are, and say more in a run with others.
         "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| scenario.load.model != LoadModel::CommandLine),
         "shapes": shapes,

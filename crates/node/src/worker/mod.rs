@@ -1,14 +1,14 @@
 //! A worker: users, and links to all masters.
 
 mod files;
-mod patience;
+mod reconnect_budget;
 mod watched;
 pub(crate) mod within_master;
 
 use std::sync::Arc;
 
 use actix::{Actor, Addr, Arbiter};
-use akrida_actors::engine::fleet::Guests;
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::engine::{Compile, EngineOptions, Prepared, RowOrigin};
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
 use akrida_cluster::limits;
@@ -59,7 +59,7 @@ pub fn run(origin: &Origin, role: &WorkerRole) -> anyhow::Result<Exit> {
         tokio::pin!(worker_end);
         let end = tokio::select! {
             end = &mut worker_end => end.context("the worker has stopped")?,
-            end = patience::give_up(&links, &worker, role.config.max_reconnect_attempts) => end,
+            end = reconnect_budget::give_up(&links, &worker, role.config.max_reconnect_attempts) => end,
             () = signals.next() => {
                 tracing::info!("the worker ends once its last samples are safe; told once more, it ends at once");
                 worker.do_send(Retire);
@@ -145,16 +145,17 @@ fn engine(
     let (origin, files) = (origin.clone(), Arc::new(files));
     EngineOptions {
         scenario: None,
-        guests: None,
+        external_runner: None,
         natives,
         http: HttpOptions::default(),
         arbiters,
         seed: incarnation.0,
         compile: Some(Compile(Arc::new(move |bundle| {
-            let guests = guests(&origin, bundle, bridge.as_ref(), &compile_options, None);
+            let external_runner = external_runner(&origin, bundle, bridge.as_ref(), &compile_options, None);
             let read_large = files.reader();
-            let prepared =
-                guests.and_then(|guests| compiled(&origin, bundle, &read_large, &compile_options, kept, guests));
+            let prepared = external_runner.and_then(|external_runner| {
+                compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)
+            });
             files.tidy(bundle);
             prepared.map_err(|error| format!("{error:#}"))
         }))),
@@ -173,13 +174,13 @@ fn kept(performance: Performance) -> KeptMax {
 
 /// Who runs the users of a run, if we do not. A worker runs either locustfiles or what we can run ourselves, so that
 /// nobody mixes the two without knowing, unless it was told to run whatever is sent. `alone` is for the only process of a run.
-fn guests(
+fn external_runner(
     origin: &Origin,
     bundle: &Bundle,
     bridge: Option<&Addr<Bridge>>,
     options: &RunOptions,
     alone: Option<Judgement>,
-) -> anyhow::Result<Option<Arc<dyn Guests>>> {
+) -> anyhow::Result<Option<Arc<dyn ExternalRunner>>> {
     let (name, file) = (&bundle.name, &options.scenario);
     // The name of a program may be that of a folder.
     let is_ours = matches!(origin, Origin::File) && locustfile::is_one(file);
@@ -193,7 +194,7 @@ fn guests(
     let (outline, selection) = (locustfile::outline_in(bundle)?, &bundle.selection);
     match bridge {
         Some(bridge) => Ok(Some(locustfile::guests_of(bridge, &outline, selection))),
-        None if is_ours => locustfile::guests(options, &outline, selection, None, alone).map(Some),
+        None if is_ours => locustfile::external_runner(options, &outline, selection, None, alone).map(Some),
         None if locustfile::is_sent(file) => locustfile::guests_of_sent(options, bundle, &outline).map(Some),
         None => bail!("the users of {name} run in Locust, and this worker was not started with -f {name} or -f -"),
     }
@@ -206,14 +207,14 @@ fn compiled(
     read_large: &ReadLarge,
     options: &RunOptions,
     kept: KeptMax,
-    guests: Option<Arc<dyn Guests>>,
+    external_runner: Option<Arc<dyn ExternalRunner>>,
 ) -> anyhow::Result<Prepared> {
     let scenario = origin.runnable(bundle, read_large)?;
-    if guests.is_some() {
-        return Ok(Prepared { scenario, http: HttpOptions::default(), guests });
+    if external_runner.is_some() {
+        return Ok(Prepared { scenario, http: HttpOptions::default(), external_runner });
     }
     let http = Handle::current().block_on(http_setup::http_options(&scenario, options))?;
-    Ok(Prepared { scenario, http: HttpOptions { kept, ..http }, guests: None })
+    Ok(Prepared { scenario, http: HttpOptions { kept, ..http }, external_runner: None })
 }
 
 fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<MasterLinksOptions> {

@@ -4,16 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::Addr;
-use akrida_actors::worker::{Look, WorkerActor, WorkerSight};
+use akrida_actors::worker::{Inspect, WorkerActor, WorkerSnapshot};
 use akrida_config::WorkerConfig;
 use akrida_http::KeptMax;
 use akrida_http::counts::HttpCounts;
 use akrida_http::open_connections::Connections;
 use akrida_model::ids::RunId;
 use akrida_telemetry::logging;
-use akrida_telemetry::monitoring::figures::WorkerFigures;
+use akrida_telemetry::monitoring::metrics::WorkerMetrics;
 use akrida_telemetry::monitoring::resources::{Limit, Use, Warned};
-use akrida_telemetry::monitoring::{Answering, Figures, Watched};
+use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
 use tokio::task::JoinHandle;
 
 use crate::monitoring::{self, Monitoring, links_expire_unix_s, process_figures};
@@ -87,12 +87,12 @@ struct WatchedWorker {
 }
 
 impl WatchedWorker {
-    async fn look(&self) -> Option<WorkerSight> {
-        self.worker.send(Look).await.ok()
+    async fn look(&self) -> Option<WorkerSnapshot> {
+        self.worker.send(Inspect).await.ok()
     }
 
     /// What it uses of what is bounded.
-    fn uses(&self, sight: &WorkerSight) -> Vec<Use> {
+    fn uses(&self, sight: &WorkerSnapshot) -> Vec<Use> {
         let memory = sight.vitals.memory_limit_bytes.map(|bytes| Use {
             limit: Limit::memory(bytes, "what it may", "it starts no more users"),
             used: sight.vitals.memory_bytes as f64 / 1e6,
@@ -121,12 +121,12 @@ fn kept(kept_max: KeptMax, http: &HttpCounts) -> impl Iterator<Item = Use> {
 }
 
 impl Watched for WatchedWorker {
-    fn figures(&self) -> Answering<'_, Option<Figures>> {
+    fn figures(&self) -> Answering<'_, Option<NodeMetrics>> {
         Box::pin(async {
             let sight = self.look().await?;
             let limits_near = self.uses(&sight).iter().filter_map(|one| one.warning("")).count();
             let (http, connections) = (HttpCounts::now(), Connections::now());
-            Some(Figures::Worker(Box::new(WorkerFigures {
+            Some(NodeMetrics::Worker(Box::new(WorkerMetrics {
                 users: sight.vitals.users,
                 users_max: self.users_max,
                 is_connected: sight.is_welcomed,

@@ -15,7 +15,7 @@ use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_state::worker::WorkerProfile;
 use akrida_telemetry::monitoring::container;
 
-use super::{compiled, guests};
+use super::{compiled, external_runner};
 
 /// Starts it on an arbiter of its own. Every run brings its scenario, and data files are read where the master has them.
 /// `judgement` hears what the only process of a locustfile says of a run.
@@ -29,14 +29,16 @@ pub(crate) fn start(
 ) -> Addr<WorkerActor> {
     let (natives, origin, compile_options) = (origin.natives(), origin.clone(), options.clone());
     let compile = move |bundle: &Bundle| {
-        let guests = guests(&origin, bundle, None, &compile_options, judgement.clone());
+        let external_runner = external_runner(&origin, bundle, None, &compile_options, judgement.clone());
         let kept = KeptMax::default();
-        let prepared = guests.and_then(|guests| compiled(&origin, bundle, &read_large, &compile_options, kept, guests));
+        let prepared = external_runner.and_then(|external_runner| {
+            compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)
+        });
         prepared.map_err(|error| format!("{error:#}"))
     };
     let engine = EngineOptions {
         scenario: None,
-        guests: None,
+        external_runner: None,
         natives,
         http: HttpOptions::default(),
         arbiters: options.processes.get(),

@@ -2,8 +2,8 @@
 
 pub mod advice;
 mod classes;
+pub mod custom_options;
 mod files;
-pub mod own_options;
 mod questions;
 pub mod shapes;
 mod task_sets;
@@ -15,16 +15,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::Addr;
-use akrida_actors::engine::fleet::Guests;
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::user::functions;
 use akrida_locust::bridge::Bridge;
-use akrida_locust::guests::{self, LocustGuests, Processes};
-use akrida_locust::python::interpreter::Places;
+use akrida_locust::external_runner::{self, LocustRunner, Processes};
+use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::{self, Asked, Class, Outline};
 use akrida_locust::python::process::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
-use akrida_os::not_now::NotNow;
+use akrida_os::transient_error::TransientError;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_scenario::select::{Selected, select};
@@ -77,7 +77,7 @@ fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
 }
 
 fn outline_of(file: &Path, python: Option<PathBuf>, asked: &Asked) -> anyhow::Result<Outline> {
-    let outline = outline::read(Places::of_process(python).python(), file, asked)?;
+    let outline = outline::read(SearchPaths::of_process(python).python(), file, asked)?;
     ensure!(!outline.classes.is_empty(), "{} has no user class", file.display());
     Ok(outline)
 }
@@ -147,12 +147,12 @@ pub fn is_in(bundle: &Bundle) -> bool {
 }
 
 /// Runs what is selected of a locustfile by the Locust workers that connect to a bridge.
-pub fn guests_of(bridge: &Addr<Bridge>, outline: &Outline, selection: &BundleSelection) -> Arc<dyn Guests> {
+pub fn guests_of(bridge: &Addr<Bridge>, outline: &Outline, selection: &BundleSelection) -> Arc<dyn ExternalRunner> {
     let tags = [("tags", &selection.tags), ("exclude_tags", &selection.exclude_tags)];
     let tags = tags.into_iter().filter(|(_, tags)| !tags.is_empty());
     let mut options = outline.options.clone();
     options.extend(tags.map(|(name, tags)| (name.to_owned(), tags.clone().into())));
-    Arc::new(LocustGuests {
+    Arc::new(LocustRunner {
         processes: Processes::Connected(bridge.clone()),
         options,
         settings: classes::settings(outline, selection),
@@ -166,7 +166,9 @@ pub async fn bridge(address: &str, options: &RunOptions) -> anyhow::Result<Addr<
     let files = if is_one(named) { files::read(named)? } else { Vec::new() };
     let name = named.display();
     ensure!(files::are_distinct(&files), "{name}: two files have the same name, and Locust workers get no folders");
-    guests::listen(address, files).await.with_context(|| NotNow::new(format!("{address} cannot be listened on")))
+    external_runner::listen(address, files)
+        .await
+        .with_context(|| TransientError::new(format!("{address} cannot be listened on")))
 }
 
 /// Whether a worker runs the locustfiles that its masters send.
@@ -175,7 +177,11 @@ pub fn is_sent(named: &Path) -> bool {
 }
 
 /// Runs the users of a locustfile that came with the run.
-pub fn guests_of_sent(options: &RunOptions, bundle: &Bundle, outline: &Outline) -> anyhow::Result<Arc<dyn Guests>> {
+pub fn guests_of_sent(
+    options: &RunOptions,
+    bundle: &Bundle,
+    outline: &Outline,
+) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     let name = &bundle.name;
     let why = "was not sent, because it is too large, or two of its files have the same name";
     ensure!(!bundle.files.is_empty(), "{name} {why}: start this worker with -f {name}");
@@ -188,19 +194,19 @@ pub fn guests_of_sent(options: &RunOptions, bundle: &Bundle, outline: &Outline) 
         paths.push(path.display().to_string());
     }
     let options = RunOptions { scenario: paths.join(",").into(), ..options.clone() };
-    guests(&options, outline, &bundle.selection, Some(Arc::new(folder)), None)
+    external_runner(&options, outline, &bundle.selection, Some(Arc::new(folder)), None)
 }
 
 /// Runs the users of the locustfile that the options name, as far as they are selected. `alone` hears what it says of the run,
 /// if there is one process for all of them.
-pub fn guests(
+pub fn external_runner(
     options: &RunOptions,
     outline: &Outline,
     selection: &BundleSelection,
     folder: Option<Arc<TempDir>>,
     alone: Option<Judgement>,
-) -> anyhow::Result<Arc<dyn Guests>> {
-    let python = Places::of_process(options.python.clone()).python().context("there is no Python here")?;
+) -> anyhow::Result<Arc<dyn ExternalRunner>> {
+    let python = SearchPaths::of_process(options.python.clone()).python().context("there is no Python here")?;
     let mut arguments = Vec::new();
     for (option, tags) in [("--tags", &selection.tags), ("--exclude-tags", &selection.exclude_tags)] {
         if let Some(tag) = tags.iter().find(|tag| tag.starts_with('-')) {
@@ -216,7 +222,7 @@ pub fn guests(
     let sent = outline.arguments.clone();
     let launch = Launch { python, file: options.scenario.clone(), arguments, sent, first: 0, alone, folder };
     let processes = Processes::Own { launch, count: options.locust_processes.get() };
-    Ok(Arc::new(LocustGuests {
+    Ok(Arc::new(LocustRunner {
         processes,
         options: outline.options.clone(),
         settings: classes::settings(outline, selection),

@@ -21,7 +21,7 @@ use crate::options::RunOptions;
 
 /// The locustfile that a master was given, if it was given one: the only code about which it may ask Locust again.
 #[derive(Clone, Debug, Default)]
-pub struct OwnFile(Option<Arc<Given>>);
+pub struct LocalLocustfile(Option<Arc<Given>>);
 
 #[derive(Debug)]
 struct Given {
@@ -69,7 +69,7 @@ pub(super) fn load(outline: &Outline) -> anyhow::Result<Load> {
     Ok(Load { model: LoadModel::Users(stages), ..Load::default() })
 }
 
-impl OwnFile {
+impl LocalLocustfile {
     /// The one that the options name, which is in this bundle.
     pub fn of(options: &RunOptions, bundle: Option<&Arc<Bundle>>) -> Self {
         let given = bundle.filter(|bundle| is_in(bundle)).map(|bundle| Given {
@@ -190,7 +190,7 @@ mod tests {
 
     fn shapes(users: u64, shape: Option<&str>) -> Result<Vec<String>, String> {
         let start = StartRun { users, shape: shape.map(str::to_owned), ..StartRun::default() };
-        let shaped = OwnFile::default().shaped(bundle("a"), &start).map_err(|error| format!("{error:#}"))?;
+        let shaped = LocalLocustfile::default().shaped(bundle("a"), &start).map_err(|error| format!("{error:#}"))?;
         Ok(outline_in(&shaped).expect("an outline").shapes.into_iter().map(|shape| shape.name).collect())
     }
 
@@ -208,7 +208,7 @@ mod tests {
         let bundle = bundle_of("a", vec![shape("Timed", [("run_time", json!(60))])]);
         let holds = |run_time_ms| {
             let start = StartRun { run_time_ms, ..StartRun::default() };
-            OwnFile::default().shaped(Arc::clone(&bundle), &start).is_ok()
+            LocalLocustfile::default().shaped(Arc::clone(&bundle), &start).is_ok()
         };
         assert_eq!([None, Some(60_000), Some(61_000)].map(holds), [true, true, false]);
     }
@@ -219,7 +219,7 @@ mod tests {
         let bundle = bundle_of("a", vec![broken, shape("Held", [])]);
         let refused = |shape: Option<&str>| {
             let start = StartRun { shape: shape.map(str::to_owned), ..StartRun::default() };
-            OwnFile::default().shaped(Arc::clone(&bundle), &start).err().map(|error| format!("{error:#}"))
+            LocalLocustfile::default().shaped(Arc::clone(&bundle), &start).err().map(|error| format!("{error:#}"))
         };
         assert_eq!(refused(None).as_deref(), Some("l.py: the load shape Broken cannot be followed: no luck"));
         assert_eq!((refused(Some("Held")), refused(Some("Default"))), (None, None));

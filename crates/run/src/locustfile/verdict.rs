@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::sync::Arc;
 
 use akrida_locust::master_half::MasterHalf;
-use akrida_locust::python::interpreter::Places;
+use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::Bundle;
@@ -39,7 +39,7 @@ pub async fn of(
     }
     let outline = outline.filter(|outline| outline.listens_to_end)?;
     let half = MasterHalf {
-        python: Places::of_process(options.python.clone()).python().unwrap_or_else(|| "python3".into()),
+        python: SearchPaths::of_process(options.python.clone()).python().unwrap_or_else(|| "python3".into()),
         file: options.scenario.clone(),
         arguments: arguments(outline, options),
     };

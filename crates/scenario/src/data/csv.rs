@@ -2,7 +2,7 @@
 
 use ::csv::{Reader, ReaderBuilder, StringRecord};
 
-use super::error::{DataError, DataProblem, Place, text_of};
+use super::error::{DataError, DataPosition, DataProblem, text_of};
 use super::table::{CellKind, Table, TableBuilder};
 
 /// Delimiters that spreadsheets write, by country.
@@ -15,7 +15,7 @@ const USUAL_DELIMITERS: [u8; 4] = *b",;\t|";
 pub fn parse(file: &str, bytes: &[u8], delimiter: u8) -> Result<Table, DataError> {
     let text = text_of(file, bytes)?;
     let mut rows = Rows::of(&text, delimiter);
-    let failed = |line, problem| DataError::of(file, Some(Place { line, column: 1 }), problem);
+    let failed = |line, problem| DataError::of(file, Some(DataPosition { line, column: 1 }), problem);
     if !rows.next().map_err(|problem| failed(rows.line, problem))? {
         return Err(DataError::of(file, None, DataProblem::Empty));
     }

@@ -15,14 +15,14 @@ pub struct DataError {
     /// The file as the scenario names it.
     pub file: Arc<str>,
     /// Where in the file, unless the whole of it is meant.
-    pub at: Option<Place>,
+    pub at: Option<DataPosition>,
     /// What is wrong.
     pub problem: DataProblem,
 }
 
 /// A place in a data file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct DataPosition {
     /// The line, from 1.
     pub line: u64,
     /// The column, from 1.
@@ -105,7 +105,7 @@ fn is_it(delimiter: Option<u8>) -> String {
 impl fmt::Display for DataError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.file)?;
-        if let Some(Place { line, column }) = self.at {
+        if let Some(DataPosition { line, column }) = self.at {
             write!(f, ":{line}:{column}")?;
         }
         write!(f, ": {}", self.problem)
@@ -115,7 +115,7 @@ impl fmt::Display for DataError {
 impl std::error::Error for DataError {}
 
 impl DataError {
-    pub(super) fn of(file: &str, at: Option<Place>, problem: DataProblem) -> Self {
+    pub(super) fn of(file: &str, at: Option<DataPosition>, problem: DataProblem) -> Self {
         Self { file: file.into(), at, problem }
     }
 }
@@ -134,6 +134,6 @@ pub(super) fn text_of<'b>(file: &str, bytes: &'b [u8]) -> Result<Cow<'b, str>, D
         let valid = String::from_utf8_lossy(&bytes[..error.valid_up_to()]);
         let line = valid.matches('\n').count() as u64 + 1;
         let column = valid.rsplit('\n').next().unwrap_or_default().chars().count() as u64 + 1;
-        DataError::of(file, Some(Place { line, column }), DataProblem::NotUtf8)
+        DataError::of(file, Some(DataPosition { line, column }), DataProblem::NotUtf8)
     })
 }

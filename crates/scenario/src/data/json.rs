@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-use super::error::{DataError, DataProblem, Place, text_of};
+use super::error::{DataError, DataPosition, DataProblem, text_of};
 use super::table::{CellKind, Table, TableBuilder};
 
 /// Reads a JSON file. Values keep their types. The keys of the first object are the columns, and every further object has
@@ -22,7 +22,7 @@ pub fn parse(file: &str, bytes: &[u8]) -> Result<Table, DataError> {
     let mut reader = serde_json::Deserializer::from_str(&text);
     let read = reader.deserialize_any(RowsVisitor(&mut rows)).and_then(|()| reader.end());
     if let Err(error) = read {
-        let at = Place { line: error.line() as u64, column: error.column().max(1) as u64 };
+        let at = DataPosition { line: error.line() as u64, column: error.column().max(1) as u64 };
         let problem = rows.problem.unwrap_or_else(|| DataProblem::Syntax(without_place(&error)));
         return Err(DataError::of(file, Some(at), problem));
     }

@@ -13,7 +13,7 @@ pub mod table;
 
 use std::sync::Arc;
 
-pub use error::{DataError, DataProblem, Place};
+pub use error::{DataError, DataPosition, DataProblem};
 use table::Table;
 
 /// A table that users draw rows from, and how.

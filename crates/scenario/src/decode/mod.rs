@@ -71,7 +71,7 @@ struct Decoder<'n> {
 }
 
 impl<'n> Decoder<'n> {
-    fn new(document: &'n Node, outside: Outside<'n>, problems: Problems) -> Self {
+    fn new(document: &'n Node, outside: DecodeContext<'n>, problems: Problems) -> Self {
         Self {
             problems,
             templates: outside.templates,
@@ -100,7 +100,7 @@ impl<'n> Decoder<'n> {
 }
 
 /// What decoding takes beside the document.
-pub(super) struct Outside<'a> {
+pub(super) struct DecodeContext<'a> {
     /// The name of the scenario file.
     pub(super) file: &'a str,
     /// The templates, with their functions and without any text.
@@ -110,7 +110,11 @@ pub(super) struct Outside<'a> {
 }
 
 /// Decodes a document. Its problems are added to those of the reading; `None` when there are any.
-pub(super) fn decode<'n>(document: &'n Node, outside: Outside<'n>, problems: Problems) -> (Option<Scenario>, Problems) {
+pub(super) fn decode<'n>(
+    document: &'n Node,
+    outside: DecodeContext<'n>,
+    problems: Problems,
+) -> (Option<Scenario>, Problems) {
     let file = outside.file;
     let mut decoder = Decoder::new(document, outside, problems);
     let cursor = Cursor { node: document, path: String::new() };
@@ -134,7 +138,7 @@ pub(super) fn decode<'n>(document: &'n Node, outside: Outside<'n>, problems: Pro
 /// Decodes the settings of users that are code. Problems as in [`decode`].
 pub(super) fn settings<'n>(
     document: &'n Node,
-    outside: Outside<'n>,
+    outside: DecodeContext<'n>,
     problems: Problems,
 ) -> (Option<Settings>, Problems) {
     let mut decoder = Decoder::new(document, outside, problems);

@@ -31,11 +31,11 @@ pub(crate) struct Service {
 /// What became of the arrivals of all runs.
 #[derive(Debug, Default)]
 pub(crate) struct ArrivalWatch {
-    runs: BTreeMap<RunId, Fates>,
+    runs: BTreeMap<RunId, Outcomes>,
 }
 
 #[derive(Debug, Default)]
-struct Fates {
+struct Outcomes {
     /// By number and instant of plan time, since numbers come again after an edit of which an arbiter heard late.
     /// `None` for one that was given up.
     known: BTreeMap<(u64, u64), Option<Service>>,
@@ -86,7 +86,7 @@ impl ArrivalWatch {
     /// that no worker has left, that nobody edited and whose statistics began with them.
     pub(crate) fn account(&self, run: &Run) -> Outcome {
         let (Some(plan), Some(end_us)) = (run.plan().arrivals(), run.plan().ends_at_us()) else { return Ok(()) };
-        let nothing = Fates::default();
+        let nothing = Outcomes::default();
         let fates = self.runs.get(&run.id()).unwrap_or(&nothing);
         let due = due_before(plan, end_us);
         let missed: Vec<Arrival> =

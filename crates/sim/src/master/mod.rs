@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use akrida_cluster::coordinator::Now;
-use akrida_cluster::master::Deed;
+use akrida_cluster::master::Action;
 use akrida_model::ids::{RaftId, WorkerId};
 use akrida_replica::event::LogEvent;
 use akrida_replica::stored::{NamedMember, Stored};
@@ -247,36 +247,36 @@ impl World {
 
     fn carry_out_deeds(&mut self, at: usize) {
         let Some(process) = &mut self.masters[at].process else { return };
-        let deeds = process.shell.master.take();
-        let acts = deeds.iter().any(|deed| matches!(deed, Deed::Propose(..) | Deed::Tell(..)));
+        let actions = process.shell.master.take();
+        let acts = actions.iter().any(|action| matches!(action, Action::Propose(..) | Action::Tell(..)));
         if let Some(term) = process.shell.leads().filter(|_| acts) {
             self.oracle.acted(at, term, self.schedule.now_us());
         }
-        deeds.into_iter().for_each(|deed| self.carry_out_deed(at, deed));
+        actions.into_iter().for_each(|action| self.carry_out_deed(at, action));
     }
 
-    fn carry_out_deed(&mut self, at: usize, deed: Deed<ActionId>) {
+    fn carry_out_deed(&mut self, at: usize, action: Action<ActionId>) {
         let Some(process) = &self.masters[at].process else { return };
         let shell = &process.shell;
-        match deed {
-            Deed::Propose(proposal, record) => {
+        match action {
+            Action::Propose(proposal, record) => {
                 self.oracle.actions.proposed(proposal, shell.master.asker_of(proposal).copied());
                 let times = if self.is_repeated(&record) { 2 } else { 1 };
                 (0..times).for_each(|_| self.tell_raft(at, Inbox::Propose(proposal, record.clone())));
             }
-            Deed::Read(read) => self.tell_raft(at, Inbox::Read(read)),
-            Deed::Tell(worker, life, message) => {
+            Action::Read(read) => self.tell_raft(at, Inbox::Read(read)),
+            Action::Tell(worker, life, message) => {
                 self.oracle.acknowledges(&worker, &message);
                 if let Some(link) = shell.link_of(&worker, life) {
                     self.say_to_worker(at, link, Down::Message(message));
                 }
             }
-            Deed::Announce => {
+            Action::Announce => {
                 let leadership = shell.master.leadership();
                 let links = shell.links();
                 links.into_iter().for_each(|link| self.say_to_worker(at, link, Down::Leadership(leadership)));
             }
-            Deed::Answer(action, outcome) => self.answer_client(at, action, outcome),
+            Action::Answer(action, outcome) => self.answer_client(at, action, outcome),
         }
     }
 
@@ -323,7 +323,7 @@ impl World {
                 }
                 let early = self.masters[at].process.as_ref().and_then(|known| known.shell.says_too_early(&message));
                 if let Some(early) = early {
-                    self.carry_out_deed(at, Deed::Tell(worker.clone(), incarnation, early));
+                    self.carry_out_deed(at, Action::Tell(worker.clone(), incarnation, early));
                 }
                 self.with_shell(at, |shell, now| shell.master.hear(worker, incarnation, message, now));
             }

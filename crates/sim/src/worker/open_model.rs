@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use akrida_cluster::wire::Assignment;
-use akrida_cluster::worker::open_load::{OpenLoad, Place, handover_us, served_from_us};
+use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad, handover_us, served_from_us};
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, LatePolicy};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Arrivals;
@@ -82,7 +82,7 @@ impl OpenModel {
     /// No arrivals yet; `None` in the closed model.
     pub(crate) fn new(assignment: &Assignment) -> Option<Self> {
         // Arrivals at even gaps need no random numbers.
-        let load = |arbiter| OpenLoad::new(assignment, Place { arbiter, arbiters: ARBITERS }, 0);
+        let load = |arbiter| OpenLoad::new(assignment, ArbiterPosition { arbiter, arbiters: ARBITERS }, 0);
         let arbiter = |load| Arbiter { load, users: 0, waiting: VecDeque::new() };
         let arbiters = (0..ARBITERS).map(|at| load(at).map(arbiter)).collect::<Option<Vec<_>>>()?;
         Some(Self {

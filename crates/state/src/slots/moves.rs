@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use akrida_model::limits::SLOTS;
-use akrida_model::plan::dealing::{Giver, Taker, deal, given_up, quotas, users_in, with_users};
+use akrida_model::plan::assignment::{Donor, SlotRecipient, deal, given_up, quotas, users_in, with_users};
 
 use super::{NOBODY, STAYS, Slots};
 use crate::limits::REBALANCE_SLOTS_DIVISOR;
@@ -23,7 +23,7 @@ pub struct Share {
 
 /// Who takes slots that nobody runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Adopts {
+pub enum AdoptionPolicy {
     /// Whoever has less than its share, and then whoever has room for their users.
     Everybody,
     /// Only this participant, up to its share.
@@ -67,14 +67,14 @@ impl Slots {
     /// What has to move, and no more, so that everybody has its share of the slots and nobody too many users of a plan
     /// with `users` users. Slots that move already are left to move.
     #[must_use]
-    pub fn moves(&self, shares: &[Share], adopts: Adopts, users: u64) -> Moves {
+    pub fn moves(&self, shares: &[Share], adopts: AdoptionPolicy, users: u64) -> Moves {
         let held = self.held(shares);
         let in_use = held.iter().map(Vec::len).sum::<usize>();
-        let total = if adopts == Adopts::Nobody { in_use } else { SLOTS };
+        let total = if adopts == AdoptionPolicy::Nobody { in_use } else { SLOTS };
         let quotas = quotas_of(total as u64, shares, &held);
         let too_much = self.too_much(shares, &held, users);
         let spare = self.spare(&held, &quotas, &too_much);
-        let nothing_to_adopt = adopts == Adopts::Nobody || in_use == SLOTS;
+        let nothing_to_adopt = adopts == AdoptionPolicy::Nobody || in_use == SLOTS;
         if nothing_to_adopt && too_much.is_empty() && spare.is_empty() {
             return Moves::default();
         }
@@ -92,7 +92,7 @@ impl Slots {
         let (helped, homeless) = placing.place_by_share(&must, shares);
         moves.inherited.extend(helped.into_iter().map(|(slot, heir)| (slot, Some(heir))));
         moves.inherited.extend(homeless.into_iter().map(|slot| (slot, None)));
-        if adopts == Adopts::Everybody {
+        if adopts == AdoptionPolicy::Everybody {
             let idle: Vec<u16> = ownerless.into_iter().filter(|slot| users_in(*slot, users) > 0).collect();
             moves.adopted.extend(placing.place_by_share(&idle, shares).0);
         }
@@ -100,16 +100,21 @@ impl Slots {
     }
 
     /// Deals what nobody runs. Gives also what is left of it.
-    fn adopt(&self, placing: &mut Placing, short: &mut [Taker], adopts: Adopts) -> (Vec<(u16, u16)>, Vec<u16>) {
+    fn adopt(
+        &self,
+        placing: &mut Placing,
+        short: &mut [SlotRecipient],
+        adopts: AdoptionPolicy,
+    ) -> (Vec<(u16, u16)>, Vec<u16>) {
         let nobodys = |slot: &u16| self.owner(*slot) == NOBODY;
         let ownerless: Vec<u16> = (0..self.owners.0.len()).map(|slot| slot as u16).filter(nobodys).collect();
         match adopts {
-            Adopts::Everybody => placing.place(&ownerless, short),
-            Adopts::Only(position) => match short.iter_mut().find(|taker| taker.position == position) {
+            AdoptionPolicy::Everybody => placing.place(&ownerless, short),
+            AdoptionPolicy::Only(position) => match short.iter_mut().find(|taker| taker.position == position) {
                 Some(taker) => placing.place(&ownerless, std::slice::from_mut(taker)),
                 None => (Vec::new(), ownerless),
             },
-            Adopts::Nobody => (Vec::new(), ownerless),
+            AdoptionPolicy::Nobody => (Vec::new(), ownerless),
         }
     }
 
@@ -138,7 +143,7 @@ impl Slots {
             // What is still on its way to it cannot go on to somebody else.
             let (slots, coming): (Vec<u16>, Vec<u16>) = stays.partition(|slot| self.heir(*slot) == STAYS);
             let keeps = quota.saturating_sub(coming.len() as u64);
-            (slots.len() as u64 > keeps).then_some(Giver { slots, keeps })
+            (slots.len() as u64 > keeps).then_some(Donor { slots, keeps })
         };
         let beyond = held.iter().zip(quotas).filter(|(held, quota)| held.len() as u64 > **quota);
         given_up(&beyond.filter_map(giver).collect::<Vec<_>>())
@@ -199,7 +204,7 @@ impl Placing {
     }
 
     /// Who takes which of the slots, given in ascending order, and which nobody takes.
-    fn place(&mut self, slots: &[u16], takers: &mut [Taker]) -> (Vec<(u16, u16)>, Vec<u16>) {
+    fn place(&mut self, slots: &[u16], takers: &mut [SlotRecipient]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let mut with_room = takers.to_vec();
         for taker in &mut with_room {
             let load = self.loads.get(usize::from(taker.position)).copied().unwrap_or(0);
@@ -221,8 +226,8 @@ impl Placing {
 }
 
 /// Whoever takes slots by its share, as many as there are.
-fn takers(shares: &[Share]) -> Vec<Taker> {
-    let taker = |share: &Share| Taker {
+fn takers(shares: &[Share]) -> Vec<SlotRecipient> {
+    let taker = |share: &Share| SlotRecipient {
         position: share.position,
         weight: share.weight,
         slots_max: u64::MAX,
@@ -246,8 +251,8 @@ fn quotas_of(total: u64, shares: &[Share], held: &[Vec<u16>]) -> Vec<u64> {
 }
 
 /// Whoever has less than its quota, with what it lacks.
-fn short_of(shares: &[Share], held: &[Vec<u16>], quotas: &[u64]) -> Vec<Taker> {
+fn short_of(shares: &[Share], held: &[Vec<u16>], quotas: &[u64]) -> Vec<SlotRecipient> {
     let lacks = held.iter().zip(quotas).map(|(held, quota)| quota.saturating_sub(held.len() as u64));
     let short = takers(shares).into_iter().zip(lacks).filter(|(_, lack)| *lack > 0);
-    short.map(|(taker, lack)| Taker { weight: lack, slots_max: lack, ..taker }).collect()
+    short.map(|(taker, lack)| SlotRecipient { weight: lack, slots_max: lack, ..taker }).collect()
 }

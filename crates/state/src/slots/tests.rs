@@ -82,7 +82,7 @@ impl Cluster {
     }
 
     fn even_out(&mut self) {
-        let moves = self.slots.moves(&self.shares(), Adopts::Everybody, self.users);
+        let moves = self.slots.moves(&self.shares(), AdoptionPolicy::Everybody, self.users);
         let held = |slots: &Slots| (0..=u16::MAX).map(|slot| slots.holder(slot)).collect::<Vec<_>>();
         let before = held(&self.slots);
         self.slots.begin(&moves);
@@ -166,12 +166,12 @@ proptest! {
     fn as_few_slots_move_as_can(count in 1_usize..6, joiners in 1_usize..4) {
         let mut cluster = Cluster::new(&vec![None; count], 1_000);
         (0..joiners).for_each(|_| cluster.join(None));
-        let moves = cluster.slots.moves(&cluster.shares(), Adopts::Everybody, 1_000);
+        let moves = cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, 1_000);
         let needed = SLOTS_U64 * joiners as u64 / (count + joiners) as u64;
         prop_assert!((moves.len() as u64).abs_diff(needed) <= (count + joiners) as u64);
         cluster.even_out();
         cluster.heal();
-        prop_assert!(cluster.slots.moves(&cluster.shares(), Adopts::Everybody, 1_000).len() <= count + joiners);
+        prop_assert!(cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, 1_000).len() <= count + joiners);
     }
 }
 

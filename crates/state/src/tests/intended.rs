@@ -4,7 +4,7 @@ use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::document::Format;
 
 use super::*;
-use crate::intended::Fate;
+use crate::intended::IntentStatus;
 
 const COMMAND: u64 = 42;
 
@@ -23,7 +23,7 @@ impl Log {
         }
     }
 
-    fn fate(&self) -> &Fate {
+    fn fate(&self) -> &IntentStatus {
         &self.state.intended().expect("an intended run").fate
     }
 
@@ -61,12 +61,12 @@ fn every_master_with_the_same_command_gets_the_same_run_until_it_has_ended() {
     assert_eq!(log.intend(7, COMMAND), RUN);
     assert_eq!(log.intend(8, COMMAND), RUN, "it waits");
     log.start(spec(LossPolicy::Replace)).expect("starts");
-    assert_eq!(*log.fate(), Fate::Started);
+    assert_eq!(*log.fate(), IntentStatus::Started);
     assert_eq!(log.intend(9, COMMAND), RUN, "it goes on");
     log.apply(Command::LaunchRun { run: RUN }).expect("launches");
     log.apply(Command::EndRun { run: RUN, missing: Vec::new() }).expect("ends");
     assert_eq!(log.intend(10, COMMAND), RunId(10), "whoever is told again starts a new one");
-    assert_eq!(*log.fate(), Fate::Waiting);
+    assert_eq!(*log.fate(), IntentStatus::Waiting);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn masters_come_back_to_a_run_that_was_given_up_too() {
     log.intend_with(7, COMMAND, &[("a", 1), ("b", 1)]);
     log.cancel(7);
     assert_eq!(log.intend_with(8, COMMAND, &[("a", 2), ("b", 1)]), RUN);
-    assert_eq!(*log.fate(), Fate::Cancelled { reason: "no workers".into() });
+    assert_eq!(*log.fate(), IntentStatus::Cancelled { reason: "no workers".into() });
     assert_eq!(log.intend_with(8, COMMAND + 1, &[("b", 1)]), RunId(8), "it was told something else");
 }
 
@@ -110,15 +110,15 @@ fn a_cancelled_run_is_never_started_and_a_started_one_never_cancelled() {
     let mut log = Log::with_workers(&["a"]);
     log.intend(7, COMMAND);
     log.cancel(8);
-    assert_eq!(*log.fate(), Fate::Waiting, "another run");
+    assert_eq!(*log.fate(), IntentStatus::Waiting, "another run");
     log.cancel(7);
-    assert_eq!(*log.fate(), Fate::Cancelled { reason: "no workers".into() });
+    assert_eq!(*log.fate(), IntentStatus::Cancelled { reason: "no workers".into() });
     assert_eq!(log.start(spec(LossPolicy::Replace)), Err(Refusal::RunIsCancelled));
     let mut log = Log::with_workers(&["a"]);
     log.intend(7, COMMAND);
     log.start(spec(LossPolicy::Replace)).expect("starts");
     log.cancel(7);
-    assert_eq!(*log.fate(), Fate::Started);
+    assert_eq!(*log.fate(), IntentStatus::Started);
 }
 
 #[test]
@@ -129,6 +129,6 @@ fn masters_that_were_told_something_else_do_not_take_part() {
     assert_eq!(log.intend(7, COMMAND), RUN);
     log.start(spec(LossPolicy::Replace)).expect("starts");
     assert_eq!(log.intend(8, COMMAND + 1), RunId(8));
-    let Fate::Cancelled { reason } = log.fate() else { panic!("{:?}", log.fate()) };
+    let IntentStatus::Cancelled { reason } = log.fate() else { panic!("{:?}", log.fate()) };
     assert!(reason.contains(&RUN.to_string()), "{reason}");
 }

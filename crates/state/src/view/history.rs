@@ -20,11 +20,11 @@ pub(super) fn points(run: &Run) -> Vec<HistoryPoint> {
 /// on, and what does not are never joined.
 fn joined<'a>(points: impl Iterator<Item = (u64, &'a Point)>, since_us: u64) -> Vec<(u64, Point)> {
     let counts = |point: &Point| point.from_us >= since_us;
-    let neighbours = |left: &Point, right: &Point| left.to_us == right.from_us && counts(left) == counts(right);
+    let peer_status = |left: &Point, right: &Point| left.to_us == right.from_us && counts(left) == counts(right);
     let mut joined: Vec<(u64, Point)> = Vec::new();
     for (second, point) in points {
         match joined.last_mut() {
-            Some((_, last)) if neighbours(last, point) && (is_edge(point) || is_edge(last)) => {
+            Some((_, last)) if peer_status(last, point) && (is_edge(point) || is_edge(last)) => {
                 *last = if is_edge(last) { point.joined(last) } else { last.joined(point) };
             }
             Some(_) | None => joined.push((second, *point)),

@@ -22,11 +22,11 @@ pub struct SeriesChanges {
     index: LogIndex,
     /// What was known before this entry is no part of the series as it is now.
     begun: LogIndex,
-    points: BTreeMap<Place, (HistoryPoint, LogIndex)>,
+    points: BTreeMap<PointStart, (HistoryPoint, LogIndex)>,
 }
 
 /// Where a point begins: the second of plan time, and the wall clock for the two points of a second that was cut.
-type Place = (u64, u64);
+type PointStart = (u64, u64);
 
 /// What the whole series adds up to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub struct SeriesSums {
 
 /// What has changed.
 #[derive(Clone, Debug, PartialEq)]
-pub enum SeriesNews {
+pub enum SeriesUpdate {
     /// The whole series; it replaces what was known.
     Whole(Vec<HistoryPoint>),
     /// Points that are new or have changed, by their second and start; the others are as they were.
@@ -78,18 +78,18 @@ impl SeriesChanges {
 
     /// What has changed after an entry, up to the one looked at last; all of it for who knows nothing.
     #[must_use]
-    pub fn since(&self, after: Option<LogIndex>) -> SeriesNews {
+    pub fn since(&self, after: Option<LogIndex>) -> SeriesUpdate {
         match after {
             Some(after) if after >= self.begun => {
                 let changed = self.points.values().filter(|(_, changed)| *changed > after);
-                SeriesNews::Changed(changed.map(|(point, _)| *point).collect())
+                SeriesUpdate::Changed(changed.map(|(point, _)| *point).collect())
             }
-            _ => SeriesNews::Whole(self.points.values().map(|(point, _)| *point).collect()),
+            _ => SeriesUpdate::Whole(self.points.values().map(|(point, _)| *point).collect()),
         }
     }
 }
 
-fn place(point: &HistoryPoint) -> Place {
+fn place(point: &HistoryPoint) -> PointStart {
     (point.second, point.unix_ms)
 }
 
@@ -121,7 +121,7 @@ mod tests {
     }
 
     /// Whoever follows: a page goes on after an entry, and asks for everything if its sums are not those of the master.
-    fn follow(known: &mut BTreeMap<Place, HistoryPoint>, asked: &SeriesChanges, last: Option<LogIndex>) {
+    fn follow(known: &mut BTreeMap<PointStart, HistoryPoint>, asked: &SeriesChanges, last: Option<LogIndex>) {
         take(known, asked.since(last));
         let requests = known.values().map(|point| point.requests).sum();
         if (SeriesSums { points: known.len() as u64, requests }) != asked.sums() {
@@ -130,13 +130,13 @@ mod tests {
         }
     }
 
-    fn take(known: &mut BTreeMap<Place, HistoryPoint>, news: SeriesNews) {
+    fn take(known: &mut BTreeMap<PointStart, HistoryPoint>, news: SeriesUpdate) {
         let points = match news {
-            SeriesNews::Whole(points) => {
+            SeriesUpdate::Whole(points) => {
                 known.clear();
                 points
             }
-            SeriesNews::Changed(points) => points,
+            SeriesUpdate::Changed(points) => points,
         };
         known.extend(points.into_iter().map(|point| (place(&point), point)));
     }
@@ -145,12 +145,12 @@ mod tests {
     fn who_knows_nothing_or_another_run_gets_all() {
         let mut changes = SeriesChanges::default();
         look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
-        let all = SeriesNews::Whole(vec![point(0, 3), point(1, 4)]);
+        let all = SeriesUpdate::Whole(vec![point(0, 3), point(1, 4)]);
         assert_eq!(changes.since(None), all);
         assert_eq!(changes.since(Some(LogIndex(4))), all, "what was before the first look is not known");
-        assert_eq!(changes.since(Some(LogIndex(5))), SeriesNews::Changed(vec![]));
+        assert_eq!(changes.since(Some(LogIndex(5))), SeriesUpdate::Changed(vec![]));
         look(&mut changes, 7, 2, &[point(0, 3)]);
-        assert_eq!(changes.since(Some(LogIndex(6))), SeriesNews::Whole(vec![point(0, 3)]));
+        assert_eq!(changes.since(Some(LogIndex(6))), SeriesUpdate::Whole(vec![point(0, 3)]));
     }
 
     #[test]
@@ -158,10 +158,10 @@ mod tests {
         let mut changes = SeriesChanges::default();
         look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
         look(&mut changes, 9, 1, &[point(0, 3), point(1, 5), point(2, 1)]);
-        let changed = SeriesNews::Changed(vec![point(1, 5), point(2, 1)]);
+        let changed = SeriesUpdate::Changed(vec![point(1, 5), point(2, 1)]);
         assert_eq!(changes.since(Some(LogIndex(5))), changed);
         assert_eq!(changes.since(Some(LogIndex(8))), changed, "found later than it may have happened");
-        assert_eq!(changes.since(Some(LogIndex(9))), SeriesNews::Changed(vec![]));
+        assert_eq!(changes.since(Some(LogIndex(9))), SeriesUpdate::Changed(vec![]));
     }
 
     #[test]
@@ -169,7 +169,7 @@ mod tests {
         let mut changes = SeriesChanges::default();
         look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
         look(&mut changes, 6, 1, &[point(0, 7)]);
-        assert_eq!(changes.since(Some(LogIndex(5))), SeriesNews::Whole(vec![point(0, 7)]));
+        assert_eq!(changes.since(Some(LogIndex(5))), SeriesUpdate::Whole(vec![point(0, 7)]));
     }
 
     /// A step of a series: what it becomes with the next entry of the log.

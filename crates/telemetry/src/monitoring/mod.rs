@@ -2,7 +2,7 @@
 //! balancers on another.
 //!
 //! - [`Watched`]: what is asked of the process; `compose` knows the answers
-//! - [`figures`]: the figures of a process, as plain data
+//! - [`metrics`]: the figures of a process, as plain data
 //! - `exposition`: figures as Prometheus reads them
 //! - `server`: the two ports
 //! - [`resources`]: what a process uses, held against what it may use
@@ -11,12 +11,12 @@
 
 pub mod container;
 mod exposition;
-pub mod figures;
+pub mod metrics;
 pub mod resources;
 mod server;
 mod service_manager;
 
 pub use exposition::set_commit;
-pub use figures::Figures;
+pub use metrics::NodeMetrics;
 pub use server::{Answering, Endpoint, MonitoringServer, Watched, metrics_text, start};
 pub use service_manager::ServiceReports;

@@ -70,11 +70,11 @@ impl Use {
 #[derive(Debug)]
 pub struct CpuMeter {
     cores: u32,
-    seen: Mutex<Seen>,
+    seen: Mutex<Observation>,
 }
 
 #[derive(Debug)]
-struct Seen {
+struct Observation {
     since: Instant,
     cpu: Duration,
     /// In the last window.
@@ -85,7 +85,7 @@ impl CpuMeter {
     /// Of a process that may use so many cores.
     #[must_use]
     pub fn new(cores: usize) -> Self {
-        let seen = Seen { since: Instant::now(), cpu: process_cpu(), percent: None };
+        let seen = Observation { since: Instant::now(), cpu: process_cpu(), percent: None };
         Self { cores: u32::try_from(cores).unwrap_or(u32::MAX).max(1), seen: Mutex::new(seen) }
     }
 
@@ -96,7 +96,7 @@ impl CpuMeter {
         if elapsed >= CPU_WINDOW {
             let cpu = process_cpu();
             let percent = percent_of(cpu.saturating_sub(seen.cpu), elapsed, self.cores);
-            *seen = Seen { since: Instant::now(), cpu, percent: Some(percent) };
+            *seen = Observation { since: Instant::now(), cpu, percent: Some(percent) };
         }
         seen.percent
     }

@@ -15,7 +15,7 @@ use serde_json::json;
 use tokio::time::timeout;
 
 use super::exposition;
-use super::figures::Figures;
+use super::metrics::NodeMetrics;
 use crate::limits;
 
 /// An answer that takes a moment.
@@ -24,7 +24,7 @@ pub type Answering<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 /// A process that is watched. Whatever takes longer than [`limits::MONITORING_ANSWER_WAIT`] counts as no answer.
 pub trait Watched: Send + Sync + 'static {
     /// What there is to see.
-    fn figures(&self) -> Answering<'_, Option<Figures>>;
+    fn figures(&self) -> Answering<'_, Option<NodeMetrics>>;
 
     /// Whether it lives, or should be started anew.
     fn is_alive(&self) -> Answering<'_, bool>;
@@ -73,14 +73,14 @@ pub fn start(
 ) -> io::Result<MonitoringServer> {
     let mut servers = MonitoringServer(Vec::new());
     for (endpoint, port) in ports {
-        let handle = listen(endpoint, port, &Site { name: name.into(), watched: Arc::clone(watched) });
+        let handle = listen(endpoint, port, &AppState { name: name.into(), watched: Arc::clone(watched) });
         let named = |problem: io::Error| io::Error::new(problem.kind(), format!("{endpoint:?} port {port}: {problem}"));
         servers.0.push(handle.map_err(named)?);
     }
     Ok(servers)
 }
 
-fn listen(endpoint: Endpoint, port: u16, site: &Site) -> io::Result<ServerHandle> {
+fn listen(endpoint: Endpoint, port: u16, site: &AppState) -> io::Result<ServerHandle> {
     let site = site.clone();
     let app = move || App::new().app_data(Data::new(site.clone())).configure(|config| routes(endpoint, config));
     let server = HttpServer::new(app)
@@ -128,29 +128,29 @@ fn routes(endpoint: Endpoint, config: &mut ServiceConfig) {
 
 /// What the handlers share.
 #[derive(Clone)]
-struct Site {
+struct AppState {
     name: Arc<str>,
     watched: Arc<dyn Watched>,
 }
 
-async fn metrics(site: Data<Site>) -> HttpResponse {
+async fn metrics(site: Data<AppState>) -> HttpResponse {
     HttpResponse::Ok()
         .insert_header((CONTENT_TYPE, exposition::CONTENT_TYPE))
         .insert_header((CACHE_CONTROL, "no-store"))
         .body(metrics_text(&*site.watched).await)
 }
 
-async fn alive(site: Data<Site>) -> HttpResponse {
+async fn alive(site: Data<AppState>) -> HttpResponse {
     let is_alive = timeout(limits::MONITORING_ANSWER_WAIT, site.watched.is_alive()).await;
     answer(&site, is_alive.unwrap_or(false))
 }
 
-async fn ready(site: Data<Site>) -> HttpResponse {
+async fn ready(site: Data<AppState>) -> HttpResponse {
     let is_ready = timeout(limits::MONITORING_ANSWER_WAIT, site.watched.is_ready()).await;
     answer(&site, is_ready.unwrap_or(false))
 }
 
-fn answer(site: &Site, is_good: bool) -> HttpResponse {
+fn answer(site: &AppState, is_good: bool) -> HttpResponse {
     let status = if is_good { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     let body = json!({"node": &*site.name, "ok": is_good});
     HttpResponse::build(status).insert_header((CACHE_CONTROL, "no-store")).json(body)

@@ -7,7 +7,7 @@ use sd_notify::NotifyState;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Figures, Watched};
+use super::{NodeMetrics, Watched};
 use crate::limits;
 
 /// Speaks to the service manager until it is dropped, and says then that the process ends.
@@ -56,13 +56,13 @@ async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
     }
 }
 
-fn state_of(figures: &Figures) -> &'static str {
+fn state_of(figures: &NodeMetrics) -> &'static str {
     match figures {
-        Figures::Master(master) if master.is_leader => "leads",
-        Figures::Master(master) if master.has_leader => "follows",
-        Figures::Master(_) => "waits for other masters",
-        Figures::Worker(worker) if worker.is_connected => "connected to the masters",
-        Figures::Worker(_) => "looks for a master that leads",
+        NodeMetrics::Master(master) if master.is_leader => "leads",
+        NodeMetrics::Master(master) if master.has_leader => "follows",
+        NodeMetrics::Master(_) => "waits for other masters",
+        NodeMetrics::Worker(worker) if worker.is_connected => "connected to the masters",
+        NodeMetrics::Worker(_) => "looks for a master that leads",
     }
 }
 

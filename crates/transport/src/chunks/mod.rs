@@ -5,6 +5,6 @@
 //!
 //! Workers get theirs over their links ([`crate::chunk_lines`]).
 
+mod free_space;
 pub mod questions;
-mod room;
 pub mod store;

@@ -12,7 +12,7 @@ use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
 use akrida_os::durable_folder;
 
-use super::room::Room;
+use super::free_space::FreeSpace;
 use crate::limits;
 
 /// What the names of unfinished files end with.
@@ -125,7 +125,7 @@ impl ChunkStore {
         }
         // Those that are written at the same time need room as well.
         let under_way = self.under_way.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        let kept = match Room::under(&self.folder) {
+        let kept = match FreeSpace::under(&self.folder) {
             Some(room) if !room.has(under_way) => Err(ChunkError::NoRoom(room.reserve_bytes)),
             _ => self.write(chunk, content).map_err(|source| ChunkError::Disk { folder: self.folder.clone(), source }),
         };
@@ -156,7 +156,7 @@ impl ChunkStore {
     /// # Errors
     /// When the folder cannot be read, or a file not be removed.
     pub fn tidy(&self, needed: &BTreeSet<ChunkHash>) -> io::Result<usize> {
-        let unused_for = Room::under(&self.folder).map_or(limits::CHUNKS_KEPT_UNUSED, Room::keeps_unused_for);
+        let unused_for = FreeSpace::under(&self.folder).map_or(limits::CHUNKS_KEPT_UNUSED, FreeSpace::keeps_unused_for);
         self.tidy_to(needed, unused_for, limits::CHUNKS_UNUSED_BYTES_MAX)
     }
 

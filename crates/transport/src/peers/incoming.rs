@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
-use super::{PeerFrameKind, PeerInbox, Site};
+use super::{PeerContext, PeerFrameKind, PeerInbox};
 use crate::connection::{FrameReader, FrameWriter};
 use crate::error::LinkError;
 use crate::queue::queue;
@@ -25,7 +25,7 @@ impl Incoming {
     pub(super) fn take(
         &mut self,
         runtime: &Handle,
-        site: &Site,
+        site: &PeerContext,
         peer: PeerHello,
         reader: FrameReader,
         writer: FrameWriter,

@@ -23,9 +23,9 @@ use tokio::sync::watch;
 
 use self::incoming::Incoming;
 use self::outgoing::Outgoing;
-use crate::cable::Cable;
 use crate::connection::{FrameReader, FrameWriter};
 use crate::limits;
+use crate::partition_switch::PartitionSwitch;
 use crate::runtime::LinkRuntime;
 use crate::tls::{self, LinkTls};
 
@@ -85,7 +85,7 @@ pub struct PeerOptions {
     /// How long to try to connect to one address.
     pub connect_timeout: Duration,
     /// What all connections go through.
-    pub cable: Cable,
+    pub partition_switch: PartitionSwitch,
 }
 
 impl PeerOptions {
@@ -99,7 +99,7 @@ impl PeerOptions {
             tls: None,
             idle: limits::LINK_IDLE,
             connect_timeout: limits::PEER_CONNECT_TIMEOUT,
-            cable: Cable::default(),
+            partition_switch: PartitionSwitch::default(),
         }
     }
 }
@@ -109,13 +109,13 @@ impl PeerOptions {
 pub struct Peers(Arc<Shared>);
 
 struct Shared {
-    site: Arc<Site>,
+    site: Arc<PeerContext>,
     runtime: Handle,
     peers: Mutex<BTreeMap<Arc<str>, Peer>>,
 }
 
 /// What every connection needs.
-struct Site {
+struct PeerContext {
     options: PeerOptions,
     inbox: Arc<dyn PeerInbox>,
 }
@@ -132,7 +132,7 @@ impl Peers {
     #[must_use]
     pub fn start(options: PeerOptions, runtime: &LinkRuntime, inbox: Arc<dyn PeerInbox>) -> Self {
         let addresses = options.addresses.clone();
-        let site = Arc::new(Site { options, inbox });
+        let site = Arc::new(PeerContext { options, inbox });
         let peers = Self(Arc::new(Shared { site, runtime: runtime.handle().clone(), peers: Mutex::default() }));
         peers.set(addresses);
         peers

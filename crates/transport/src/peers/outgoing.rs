@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{PeerAddress, Site};
+use super::{PeerAddress, PeerContext};
 use crate::addresses::resolve;
 use crate::connection::{Connection, FrameReader, FrameWriter};
 use crate::error::LinkError;
@@ -42,9 +42,9 @@ type Trouble = Arc<Mutex<Option<String>>>;
 
 /// What was said last of the connections to a master. They mostly come and go together, and then one of them says it.
 #[derive(Clone, Default)]
-struct Told(Arc<Mutex<String>>);
+struct ReportedState(Arc<Mutex<String>>);
 
-impl Told {
+impl ReportedState {
     /// Whether this was not said last; now it was.
     fn is_news(&self, what: String) -> bool {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -58,8 +58,8 @@ impl Told {
 type Slot = Arc<Mutex<Option<FrameSender>>>;
 
 impl Outgoing {
-    pub(super) fn start(runtime: &Handle, site: &Arc<Site>, address: &PeerAddress) -> Self {
-        let told = Told::default();
+    pub(super) fn start(runtime: &Handle, site: &Arc<PeerContext>, address: &PeerAddress) -> Self {
+        let told = ReportedState::default();
         let lane = || Lane::start(runtime, site, address, told.clone());
         Self { urgent: lane(), bulk: lane() }
     }
@@ -88,7 +88,7 @@ impl Outgoing {
 }
 
 impl Lane {
-    fn start(runtime: &Handle, site: &Arc<Site>, address: &PeerAddress, told: Told) -> Self {
+    fn start(runtime: &Handle, site: &Arc<PeerContext>, address: &PeerAddress, told: ReportedState) -> Self {
         let (up, trouble, wake) = (Slot::default(), Trouble::default(), Arc::new(Notify::new()));
         let (slot, why) = (Arc::clone(&up), Arc::clone(&trouble));
         let keeping = keep(Arc::clone(site), address.clone(), slot, why, Arc::clone(&wake), told);
@@ -108,7 +108,14 @@ fn of(slot: &Slot) -> std::sync::MutexGuard<'_, Option<FrameSender>> {
 }
 
 /// Connects again and again.
-async fn keep(site: Arc<Site>, address: PeerAddress, slot: Slot, trouble: Trouble, wake: Arc<Notify>, told: Told) {
+async fn keep(
+    site: Arc<PeerContext>,
+    address: PeerAddress,
+    slot: Slot,
+    trouble: Trouble,
+    wake: Arc<Notify>,
+    told: ReportedState,
+) {
     let name = &address.name;
     let mut attempt = 0;
     // That its process has ended is said once for each connection that was up: calls may be refused although it lives.
@@ -180,7 +187,7 @@ impl From<LinkError> for Uncalled {
     }
 }
 
-async fn call(site: &Site, address: &PeerAddress) -> Result<(FrameReader, FrameWriter), Uncalled> {
+async fn call(site: &PeerContext, address: &PeerAddress) -> Result<(FrameReader, FrameWriter), Uncalled> {
     let overdue = || LinkError::HandshakeTimeout(limits::HANDSHAKE_DEADLINE);
     let resolved = timeout(limits::HANDSHAKE_DEADLINE, resolve(&address.host, address.port)).await;
     call_one_of(site, address, resolved.map_err(|_| overdue())??).await
@@ -188,7 +195,7 @@ async fn call(site: &Site, address: &PeerAddress) -> Result<(FrameReader, FrameW
 
 /// Tries one address after the other.
 async fn call_one_of(
-    site: &Site,
+    site: &PeerContext,
     address: &PeerAddress,
     candidates: Vec<SocketAddr>,
 ) -> Result<(FrameReader, FrameWriter), Uncalled> {
@@ -208,13 +215,13 @@ async fn call_one_of(
 }
 
 async fn call_at(
-    site: &Site,
+    site: &PeerContext,
     address: &PeerAddress,
     candidate: SocketAddr,
 ) -> Result<(FrameReader, FrameWriter), LinkError> {
     let options = &site.options;
     let (tls, connect_timeout) = (options.tls.as_ref(), options.connect_timeout);
-    let stream = stream::connect(candidate, &address.host, tls, connect_timeout, &options.cable).await?;
+    let stream = stream::connect(candidate, &address.host, tls, connect_timeout, &options.partition_switch).await?;
     let own = options.own.borrow().clone();
     let check = |grant: &akrida_cluster::wire::handshake::Grant| {
         if grant.master.name != address.name {
@@ -276,7 +283,7 @@ mod tests {
             command: None,
         };
         let options = PeerOptions::new(watch::channel(own).1, Vec::new());
-        let site = Site { options, inbox: Arc::new(Deaf) };
+        let site = PeerContext { options, inbox: Arc::new(Deaf) };
         let bind = async || TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let (listener, closed) = (bind().await, bind().await);
         let (listens, is_closed) = (listener.local_addr().expect("it"), closed.local_addr().expect("it"));
@@ -296,7 +303,7 @@ mod tests {
 
     #[test]
     fn what_both_connections_have_to_say_is_said_once() {
-        let told = Told::default();
+        let told = ReportedState::default();
         let said =
             ["refused", "refused", "connected", "connected", "refused"].map(|what| told.is_news(what.to_owned()));
         assert_eq!(said, [true, false, true, false, true]);

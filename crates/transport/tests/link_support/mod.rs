@@ -21,7 +21,7 @@ use akrida_transport::peers::{PeerFrameKind, PeerInbox, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::{LinkServer, ServerError, ServerOptions};
 use akrida_transport::session::Attachments;
-use akrida_transport::{Attach, Detach, Heard, LinkEvent, Says, Uplink};
+use akrida_transport::{Attach, Detach, LinkEvent, LinkMessage, SendToMaster, Uplink};
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -167,15 +167,15 @@ impl Master {
 }
 
 /// A worker's actor.
-struct Listener(mpsc::UnboundedSender<Heard>);
+struct Listener(mpsc::UnboundedSender<LinkMessage>);
 
 impl Actor for Listener {
     type Context = Context<Self>;
 }
 
-impl Handler<Heard> for Listener {
+impl Handler<LinkMessage> for Listener {
     type Result = ();
-    fn handle(&mut self, heard: Heard, _: &mut Self::Context) {
+    fn handle(&mut self, heard: LinkMessage, _: &mut Self::Context) {
         let _ = self.0.send(heard);
     }
 }
@@ -183,7 +183,7 @@ impl Handler<Heard> for Listener {
 /// A worker with its links.
 pub(crate) struct Worker {
     pub(crate) links: MasterLinks,
-    heard: mpsc::UnboundedReceiver<Heard>,
+    heard: mpsc::UnboundedReceiver<LinkMessage>,
 }
 
 pub(crate) fn worker_options(masters: &[SocketAddr]) -> MasterLinksOptions {
@@ -205,7 +205,7 @@ impl Worker {
         within(self.heard.recv()).await.expect("the links are up").event
     }
 
-    pub(crate) async fn up(&mut self) -> (Arc<str>, Recipient<Says>) {
+    pub(crate) async fn up(&mut self) -> (Arc<str>, Recipient<SendToMaster>) {
         match self.heard().await {
             LinkEvent::Up { master, uplink } => (master, uplink),
             other => panic!("{other:?}"),

@@ -3,17 +3,17 @@
 //! Nothing is asked of the leader, so that its loss cuts no page on another master. Each event has the entry of the log
 //! that it takes in; whoever lost a connection asks another master for what came `after` it.
 //!
-//! - `picture`: what an event says, of what a master knows and what the other side knows
-//! - `board`: keeps the picture that all feeds of a master show, and tells them when to look
-//! - `pace`: when that is
+//! - `snapshot`: what an event says, of what a master knows and what the other side knows
+//! - `broadcaster`: keeps the picture that all feeds of a master show, and tells them when to look
+//! - `throttle`: when that is
 //! - `catch_up`: how long a client that knows more than this master waits for it
 //! - `session`: one connection, an actor; nothing else knows of `actix-web-actors`
 
-mod board;
+mod broadcaster;
 mod catch_up;
-mod pace;
-mod picture;
 mod session;
+mod snapshot;
+mod throttle;
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -25,11 +25,11 @@ use actix_web::{Error, HttpRequest, HttpResponse};
 use akrida_model::ids::LogIndex;
 use serde::Deserialize;
 
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::limits;
 use crate::security::{Caller, origin};
-use crate::site::Site;
-pub(super) use board::{Board, follow};
+pub(super) use broadcaster::{Broadcaster, follow};
 use session::Visit;
 
 /// Where a feed goes on.
@@ -44,7 +44,7 @@ pub(super) async fn open(
     request: HttpRequest,
     payload: Payload,
     position: Query<Position>,
-    site: Data<Site>,
+    site: Data<AppState>,
 ) -> Result<HttpResponse, Error> {
     // The rules that keep pages of other sites from reading answers do not hold for WebSockets.
     if origin::is_on_other_host(request.headers()) {
@@ -55,10 +55,10 @@ pub(super) async fn open(
     if site.cluster().health().is_draining {
         return Err(unavailable("draining", "this master is about to end").into());
     }
-    let place = site.board.take_place();
+    let place = site.broadcaster.take_place();
     let place = place.ok_or_else(|| unavailable("too_many_feeds", "this master serves no more live feeds"))?;
     let caller = Caller::of(&request);
-    let board = Arc::clone(&site.board);
+    let broadcaster = Arc::clone(&site.broadcaster);
     // Somebody who has just signed in may be known to the leader alone, for as long as this master takes to catch up.
     let (opened, was_known) = (Instant::now(), Cell::new(site.still_welcomes(&caller)));
     let is_welcome = Box::new(move || {
@@ -66,6 +66,7 @@ pub(super) async fn open(
         was_known.set(was_known.get() || is_known);
         is_known || !was_known.get() && opened.elapsed() < limits::WEB_FEED_CATCH_UP_WAIT
     });
-    let opened = session::start(&request, payload, &board, position.after.map(LogIndex), Visit { place, is_welcome });
+    let opened =
+        session::start(&request, payload, &broadcaster, position.after.map(LogIndex), Visit { place, is_welcome });
     opened.map_err(|error| Failure::bad_request(format!("this is a WebSocket: {error}")).into())
 }

@@ -14,14 +14,14 @@ use futures_util::stream::unfold;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
-use super::board::{Beat, Board};
+use super::broadcaster::{Broadcaster, Tick};
 use super::catch_up::CatchUp;
 use crate::limits;
 use crate::metrics::Counted;
 
 /// A connection.
 struct Session {
-    board: Arc<Board>,
+    broadcaster: Arc<Broadcaster>,
     /// Up to where the other side knows everything.
     at: Option<LogIndex>,
     catch_up: CatchUp,
@@ -51,14 +51,14 @@ pub(super) struct Visit {
 pub(super) fn start(
     request: &HttpRequest,
     payload: Payload,
-    board: &Arc<Board>,
+    broadcaster: &Arc<Broadcaster>,
     after: Option<LogIndex>,
     visit: Visit,
 ) -> Result<HttpResponse, Error> {
     let session = Session {
-        board: Arc::clone(board),
+        broadcaster: Arc::clone(broadcaster),
         at: after,
-        catch_up: CatchUp::new(board.index(), Instant::now()),
+        catch_up: CatchUp::new(broadcaster.index(), Instant::now()),
         number: 0,
         unanswered: None,
         has_skipped: false,
@@ -70,7 +70,7 @@ pub(super) fn start(
 
 impl Session {
     fn say(&mut self, context: &mut WebsocketContext<Self>) {
-        if self.board.is_cut_off() {
+        if self.broadcaster.is_cut_off() {
             return;
         }
         if let Some(since) = self.unanswered {
@@ -80,10 +80,10 @@ impl Session {
             }
             return;
         }
-        if self.catch_up.is_in_vain(self.board.index(), self.at, Instant::now()) {
+        if self.catch_up.is_in_vain(self.broadcaster.index(), self.at, Instant::now()) {
             self.at = None;
         }
-        let event = self.board.event(self.at);
+        let event = self.broadcaster.event(self.at);
         self.at = event.index.or(self.at);
         self.number += 1;
         self.unanswered = Some(Instant::now());
@@ -107,7 +107,7 @@ impl Actor for Session {
     type Context = WebsocketContext<Self>;
 
     fn started(&mut self, context: &mut Self::Context) {
-        let beats = unfold(self.board.beats(), async |mut beats| {
+        let beats = unfold(self.broadcaster.beats(), async |mut beats| {
             beats.changed().await.ok()?;
             let beat = *beats.borrow_and_update();
             Some((beat, beats))
@@ -117,8 +117,8 @@ impl Actor for Session {
     }
 }
 
-impl StreamHandler<Beat> for Session {
-    fn handle(&mut self, beat: Beat, context: &mut Self::Context) {
+impl StreamHandler<Tick> for Session {
+    fn handle(&mut self, beat: Tick, context: &mut Self::Context) {
         if beat.is_last {
             // The other side is to look for another master.
             context.close(Some(CloseReason::from(CloseCode::Restart)));

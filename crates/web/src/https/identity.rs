@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use akrida_config::credentials::WebTlsFiles;
 use akrida_tls::client::{TlsError, certificates, private_key};
-use akrida_tls::master_client::Acquainted;
+use akrida_tls::master_client::KnownCertificates;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
@@ -94,7 +94,7 @@ impl ResolvesServerCert for Identity {
     }
 }
 
-impl Acquainted for Identity {
+impl KnownCertificates for Identity {
     fn knows(&self, certificate: &CertificateDer<'_>) -> bool {
         let shown = self.shown();
         shown.certificate() == Some(certificate) || shown.before.as_ref() == Some(certificate)

@@ -16,17 +16,17 @@ use super::client_address::Client;
 use super::credential::{Credential, hash_of};
 use super::rules::{self, Need};
 use super::{Caller, login};
+use crate::app_state::AppState;
 use crate::cluster_handle::Role as MasterRole;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
-use crate::site::Site;
 
 /// Notes who makes a request, or refuses it: programs are told so, people are shown the form to sign in.
 pub(crate) async fn admit(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let Some(site) = request.app_data::<Data<Site>>().cloned() else {
+    let Some(site) = request.app_data::<Data<AppState>>().cloned() else {
         return Err(Failure::no_leader().into());
     };
     let need = rules::need(request.method(), request.match_info().as_str());
@@ -48,7 +48,7 @@ pub(crate) async fn admit(
     }
 }
 
-impl Site {
+impl AppState {
     /// Who makes a request, if they may.
     async fn caller(&self, request: &HttpRequest, need: Need) -> Result<Caller, Failure> {
         let access = self.cluster().access();

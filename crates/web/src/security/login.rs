@@ -12,11 +12,11 @@ use serde::{Deserialize, Serialize};
 
 use super::credential::{self, Credential, hash_of};
 use super::{Caller, Denied};
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits;
 use crate::relayed::Relayed;
-use crate::site::Site;
 use crate::to_leader::Local;
 
 type Answer = Result<HttpResponse, Failure>;
@@ -29,13 +29,13 @@ struct Opened {
 }
 
 /// Who makes the request.
-pub(crate) async fn identity(request: HttpRequest, site: Data<Site>) -> HttpResponse {
+pub(crate) async fn identity(request: HttpRequest, site: Data<AppState>) -> HttpResponse {
     let Caller { who, role, .. } = Caller::of(&request);
     HttpResponse::Ok().json(Identity { name: who.to_string(), role, may_sign_out: site.security.asks() })
 }
 
 /// Signs somebody in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.
-pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
     let answer = site.at_leader(&relayed, WEB_HOLD, async || site.open_session(&relayed).await).await?;
@@ -48,7 +48,7 @@ pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<Sit
 }
 
 /// Ends the session that a request came with.
-pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
         if let Some(Credential::Session(secret)) = &relayed.caller.credential {
@@ -66,7 +66,7 @@ pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Si
     Ok(answer)
 }
 
-impl Site {
+impl AppState {
     async fn open_session(&self, relayed: &Relayed) -> Local {
         let Login { user, password } = relayed.parsed()?;
         let client = relayed.caller.client;

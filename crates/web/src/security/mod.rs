@@ -7,11 +7,12 @@
 //! - `rules`: what a request needs
 //! - `credential`: what a request brings
 //! - `guard`: puts the two together, before anything else happens
-//! - `people`, `password`: those of the configuration, and how their passwords are checked
+//! - `accounts`, `password`: those of the configuration, and how their passwords are checked
 //! - `attempts`: how often somebody may be wrong
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
 //! - `login`: signs people in and out; `tokens`: makes and ends API tokens
 
+mod accounts;
 mod attempts;
 mod caller;
 mod client_address;
@@ -22,7 +23,6 @@ pub(super) mod guard;
 pub(super) mod login;
 pub(super) mod origin;
 pub(super) mod password;
-mod people;
 pub(super) mod rules;
 pub(super) mod tokens;
 
@@ -39,15 +39,15 @@ use tokio::time::timeout;
 
 use crate::failure::Failure;
 use crate::{limits, metrics};
+use accounts::{Accounts, UnusableHash};
 use attempts::Attempts;
 pub(super) use caller::Caller;
 use client_address::Client;
 pub use credential::new_secret;
-use people::{People, UnusableHash};
 
 /// What all threads of a web port know about who may do what.
 pub(super) struct Security {
-    people: Arc<People>,
+    people: Arc<Accounts>,
     proxies: Vec<TrustedProxy>,
     attempts: Mutex<Attempts>,
     /// Those that were not let in, for the log.
@@ -82,7 +82,7 @@ impl Security {
     /// When the hash of a password is none.
     pub(super) fn new(users: &[WebUser], proxies: Vec<TrustedProxy>) -> Result<Self, UnusableHash> {
         Ok(Self {
-            people: Arc::new(People::new(users)?),
+            people: Arc::new(Accounts::new(users)?),
             proxies,
             attempts: Mutex::default(),
             refused: Mutex::default(),

@@ -11,10 +11,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::credential::{hash_of, new_token};
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::limits::WEB_BODY_BYTES_MAX;
 use crate::relayed::Relayed;
-use crate::site::Site;
 use crate::to_leader::Local;
 
 type Answer = Result<HttpResponse, Failure>;
@@ -22,7 +22,7 @@ type Answer = Result<HttpResponse, Failure>;
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
 /// Lists the tokens; what they are nobody can tell any more.
-pub(crate) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
+pub(crate) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
     site.listed(&request, |site| {
         let access = site.cluster().access();
         access.tokens().iter().map(|(name, token)| TokenListed::of(name, token)).collect::<Vec<_>>()
@@ -31,13 +31,13 @@ pub(crate) async fn list(request: HttpRequest, site: Data<Site>) -> Answer {
 }
 
 /// Lists who is signed in.
-pub(crate) async fn sessions(request: HttpRequest, site: Data<Site>) -> Answer {
+pub(crate) async fn sessions(request: HttpRequest, site: Data<AppState>) -> Answer {
     site.listed(&request, |site| site.cluster().access().sessions().map(SessionListed::of).collect::<Vec<_>>()).await
 }
 
 /// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when
 /// nobody has heard the first answer.
-pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
     let wanted: MakeToken = relayed.parsed()?;
@@ -49,18 +49,18 @@ pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<Site
 }
 
 /// Ends a token.
-pub(crate) async fn revoke(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(crate) async fn revoke(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let change = |token: NamedToken| AccessChange::RevokeToken { name: token.name.into() };
     site.access_changed(&request, payload, "revoke token", change).await
 }
 
 /// Signs somebody out everywhere.
-pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, site: Data<Site>) -> Answer {
+pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let change = |user: NamedUser| AccessChange::CloseSessionsOf { user: user.user.into() };
     site.access_changed(&request, payload, "end sessions", change).await
 }
 
-impl Site {
+impl AppState {
     async fn listed<T: Serialize>(&self, request: &HttpRequest, list: impl Fn(&Self) -> T) -> Answer {
         let relayed = Relayed::reading(request);
         let local = async || {

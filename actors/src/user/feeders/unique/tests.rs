@@ -6,7 +6,7 @@ use std::time::Duration;
 use akrida_scenario::data::{Pick, csv};
 use futures_util::FutureExt as _;
 
-use super::super::source::OwnLeases;
+use super::super::source::LocalLeases;
 use super::*;
 
 fn feeder(rows: u64, on_exhausted: OnExhausted, per: Per) -> Feeder {
@@ -17,7 +17,7 @@ fn feeder(rows: u64, on_exhausted: OnExhausted, per: Per) -> Feeder {
 
 fn own(feeder: &Feeder) -> Arc<UniqueRows> {
     let Pick::Unique(on_exhausted) = feeder.pick else { unreachable!("a unique feeder") };
-    Arc::new(UniqueRows::new(feeder, on_exhausted, Box::new(OwnLeases::of(feeder)), None))
+    Arc::new(UniqueRows::new(feeder, on_exhausted, Box::new(LocalLeases::of(feeder)), None))
 }
 
 /// A source that answers when the test does.

@@ -57,7 +57,7 @@ fn statistics_are_as_late_as_those_of_the_slowest_worker() {
     (1..=2).for_each(|seq| leader.say("b", delta("b", seq, false)));
     leader.commit_all();
     assert_eq!(lag_s(&leader), 3);
-    leader.order(Order::Stop).expect("it goes on");
+    leader.order(OperatorCommand::Stop).expect("it goes on");
     leader.commit_all();
     assert_eq!(lag_s(&leader), 0);
 }
@@ -310,13 +310,13 @@ fn a_reset_in_the_warm_up_does_not_end_it() {
     leader.commit_all();
     let stands = |leader: &Leader| (leader.run().stats().segment, RunView::of(leader.run()).run.is_warming_up);
     leader.advance(LAUNCH_AHEAD + SECOND);
-    leader.order(Order::Reset).expect("active");
+    leader.order(OperatorCommand::Reset).expect("active");
     leader.commit_all();
     assert_eq!(stands(&leader), (1, true));
     leader.advance(SECOND + Duration::from_millis(50));
     leader.commit_all();
     assert_eq!(stands(&leader), (2, false), "what came after the reset does not count either");
-    leader.order(Order::Reset).expect("active");
+    leader.order(OperatorCommand::Reset).expect("active");
     leader.commit_all();
     leader.advance(SECOND);
     leader.commit_all();

@@ -125,7 +125,7 @@ fn without_a_run_a_new_leader_soon_gives_up_the_workers_that_it_does_not_hear() 
     leader.commit_all();
     let is_present = |name| leader.state.worker(&worker(name)).is_some_and(|known| known.is_present);
     assert_eq!((is_present("a"), is_present("b"), awaits(&leader)), (true, false, false));
-    assert_eq!(leader.order(Order::Start(RUN, spec(endless()))), Ok(()));
+    assert_eq!(leader.order(OperatorCommand::Start(RUN, spec(endless()))), Ok(()));
     leader.commit_all();
     leader.fail_over();
     assert!(!awaits(&leader), "a run that goes on waits for nobody");

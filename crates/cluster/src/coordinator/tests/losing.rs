@@ -105,9 +105,9 @@ fn a_worker_that_is_lost_too_often_is_refused_with_the_reason() {
     assert!(reason.contains("lost 2 times"), "{reason}");
     assert!(leader.state.worker(&worker("b")).is_some_and(|known| !known.is_present));
 
-    let nobody = Order::Readmit(worker("nobody"));
+    let nobody = OperatorCommand::Readmit(worker("nobody"));
     assert_eq!(leader.order(nobody), Err(Refusal::NoSuchWorker { worker: worker("nobody") }));
-    leader.order(Order::Readmit(worker("b"))).expect("is known");
+    leader.order(OperatorCommand::Readmit(worker("b"))).expect("is known");
     leader.commit_all();
     leader.hello("b", 5, None);
     leader.commit_all();

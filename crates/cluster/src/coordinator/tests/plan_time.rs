@@ -72,7 +72,7 @@ fn an_order_before_plan_time_is_known_goes_by_the_statistics() {
     }
     leader.commit_all();
     leader.fail_over();
-    leader.order(Order::Stop).expect("active");
+    leader.order(OperatorCommand::Stop).expect("active");
     assert!(matches!(leader.proposals[0], Command::StopRun { at_us: 3_000_000, .. }), "{:?}", leader.proposals);
 }
 

@@ -274,13 +274,13 @@ impl Cluster {
         let plan = Plan::new(SAMPLE, SpawnRate::per_second(1_000.0).expect("valid"), None);
         let mut spec = spec(plan);
         spec.distribution.on_loss = on_loss;
-        let order = Order::Start(RUN, spec);
+        let order = OperatorCommand::Start(RUN, spec);
         let command = self.coordinator.order(order, self.now(), &self.state).expect("workers are there");
         self.proposals.push_back(command);
     }
 
     fn stop(&mut self) {
-        if let Ok(command) = self.coordinator.order(Order::Stop, self.now(), &self.state) {
+        if let Ok(command) = self.coordinator.order(OperatorCommand::Stop, self.now(), &self.state) {
             self.proposals.push_back(command);
         }
     }

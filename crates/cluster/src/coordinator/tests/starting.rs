@@ -83,7 +83,7 @@ fn the_scenario_is_sent_again_to_who_does_not_have_it_and_the_order_to_who_has()
 #[test]
 fn a_stop_before_the_launch_ends_the_run() {
     let mut leader = Leader::preparing(&["a"], Settings::default(), spec(endless()));
-    leader.order(Order::Stop).expect("goes on");
+    leader.order(OperatorCommand::Stop).expect("goes on");
     leader.commit_all();
     assert!(leader.has_ended());
     assert!(leader.told("a").contains(&ToWorker::Leave { run: RUN }));

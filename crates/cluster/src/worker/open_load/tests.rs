@@ -5,7 +5,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, RateStage};
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::plan::slots::Dealing;
+use akrida_model::plan::slots::SlotAssignment;
 
 use super::*;
 
@@ -18,7 +18,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
         bundle: None,
         plan: Plan::open(arrivals.expect("valid"), None),
         shares: vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }],
-        slots: Dealing::round_robin(workers).set_of(position),
+        slots: SlotAssignment::round_robin(workers).set_of(position),
         epoch: 1,
         position,
         workers,
@@ -27,7 +27,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
     }
 }
 
-fn load(users_max: u64, position: usize, workers: usize, place: Place) -> OpenLoad {
+fn load(users_max: u64, position: usize, workers: usize, place: ArbiterPosition) -> OpenLoad {
     let assignment = assignment(users_max, position, workers);
     let mut load = OpenLoad::new(&assignment, place, 1).expect("an open model");
     load.move_to(assignment.slots, 0);
@@ -36,7 +36,7 @@ fn load(users_max: u64, position: usize, workers: usize, place: Place) -> OpenLo
 
 fn loads(users_max: u64, workers: usize, arbiters: u64) -> Vec<OpenLoad> {
     let places = (0..workers).flat_map(|worker| (0..arbiters).map(move |arbiter| (worker, arbiter)));
-    places.map(|(worker, arbiter)| load(users_max, worker, workers, Place { arbiter, arbiters })).collect()
+    places.map(|(worker, arbiter)| load(users_max, worker, workers, ArbiterPosition { arbiter, arbiters })).collect()
 }
 
 fn due_by(load: &mut OpenLoad, now_us: u64) -> Vec<u64> {
@@ -56,7 +56,7 @@ fn all_arbiters_together_serve_every_arrival_with_no_more_users_than_allowed_and
 #[test]
 fn users_of_different_arbiters_have_different_indices_however_many_workers_come() {
     let early = loads(100, 2, 2);
-    let late = load(100, 7, 8, Place { arbiter: 0, arbiters: 2 });
+    let late = load(100, 7, 8, ArbiterPosition { arbiter: 0, arbiters: 2 });
     let mut users = BTreeSet::new();
     for mut load in early.into_iter().chain([late]) {
         assert!(users.insert(load.new_user()) && users.insert(load.new_user()));
@@ -86,7 +86,7 @@ fn arrivals_change_hands_at_the_instant_of_a_move_whenever_an_arbiter_hears_of_i
 
 #[test]
 fn an_arbiter_that_hears_of_a_move_too_late_gives_nothing_out_twice() {
-    let mut load = load(100, 0, 1, Place { arbiter: 0, arbiters: 1 });
+    let mut load = load(100, 0, 1, ArbiterPosition { arbiter: 0, arbiters: 1 });
     let before = due_by(&mut load, 600_000);
     load.move_to(SlotSet::all(), 500_000);
     let after = due_by(&mut load, 2_000_000);
@@ -114,7 +114,7 @@ fn an_edit_for_the_start_that_brings_more_arbiters_leaves_each_arrival_to_one_of
     for is_launched_before in [false, true] {
         let mut served = Vec::new();
         for arbiter in 0..2 {
-            let place = Place { arbiter, arbiters: 2 };
+            let place = ArbiterPosition { arbiter, arbiters: 2 };
             let mut load = OpenLoad::new(&prepared, place, 1).expect("an open model");
             if is_launched_before {
                 load.move_to(SlotSet::all(), 0);
@@ -149,7 +149,7 @@ fn an_edit_heard_of_late_that_brings_more_or_fewer_arbiters_leaves_each_arrival_
 
 #[test]
 fn an_edit_that_is_to_come_when_a_break_ends_leaves_nothing_out() {
-    let mut load = load(100, 0, 1, Place { arbiter: 0, arbiters: 1 });
+    let mut load = load(100, 0, 1, ArbiterPosition { arbiter: 0, arbiters: 1 });
     assert_eq!(due_by(&mut load, 99_999).len(), 10);
     let edited = assignment(100, 0, 1).plan.edited(500_000, 7, SpawnRate::per_second(100.0).expect("valid"));
     load.take_plan(edited.arrivals().expect("an open model").clone(), 500_000);
@@ -160,7 +160,7 @@ fn an_edit_that_is_to_come_when_a_break_ends_leaves_nothing_out() {
 
 #[test]
 fn an_arbiter_that_hears_late_of_a_lower_rate_goes_on_at_that_rate() {
-    let mut load = load(100, 0, 1, Place { arbiter: 0, arbiters: 1 });
+    let mut load = load(100, 0, 1, ArbiterPosition { arbiter: 0, arbiters: 1 });
     assert_eq!(due_by(&mut load, 600_000).len(), 61);
     let edited = assignment(100, 0, 1).plan.edited(100_000, 100, SpawnRate::per_second(10.0).expect("valid"));
     load.take_plan(edited.arrivals().expect("an open model").clone(), 100_000);
@@ -170,7 +170,7 @@ fn an_arbiter_that_hears_late_of_a_lower_rate_goes_on_at_that_rate() {
 
 #[test]
 fn an_edit_brings_nothing_back_that_was_due_before_a_worker_joined() {
-    let place = Place { arbiter: 0, arbiters: 1 };
+    let place = ArbiterPosition { arbiter: 0, arbiters: 1 };
     let mut load = OpenLoad::new(&assignment(100, 0, 1), place, 1).expect("an open model");
     load.move_to(SlotSet::all(), 500_000);
     assert!(load.take_due(500_000).is_some());
@@ -180,7 +180,7 @@ fn an_edit_brings_nothing_back_that_was_due_before_a_worker_joined() {
 
 #[test]
 fn what_was_due_during_a_break_is_left_out() {
-    let mut load = load(100, 0, 1, Place { arbiter: 0, arbiters: 1 });
+    let mut load = load(100, 0, 1, ArbiterPosition { arbiter: 0, arbiters: 1 });
     assert_eq!(due_by(&mut load, 99_999).len(), 10);
     load.skip_to(500_000);
     assert_eq!(due_by(&mut load, 2_000_000), (50..100).collect::<Vec<_>>());

@@ -1,6 +1,6 @@
 use proptest::prelude::*;
 
-use super::super::slots::{Dealing, SlotSet};
+use super::super::slots::{SlotAssignment, SlotSet};
 use super::*;
 
 fn rate(per_s: f64) -> ArrivalRate {
@@ -17,7 +17,7 @@ fn plan(stages: Vec<RateStage>, distribution: Distribution) -> ArrivalPlan {
 
 fn all_of(plan: &ArrivalPlan, workers: usize, arbiters: u64, until_us: u64) -> Vec<Arrival> {
     let mut all = Vec::new();
-    for (worker, slots) in Dealing::round_robin(workers).sets().into_iter().enumerate() {
+    for (worker, slots) in SlotAssignment::round_robin(workers).sets().into_iter().enumerate() {
         for arbiter in 0..arbiters {
             let share = ArrivalShare { slots: slots.clone(), arbiter, arbiters };
             let mut source = ArrivalSource::new(plan.clone(), share, 0, 0);

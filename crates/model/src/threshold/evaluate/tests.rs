@@ -18,8 +18,8 @@ struct Scene {
 }
 
 impl Scene {
-    fn figures(&self) -> Figures<'_> {
-        Figures { stats: &self.stats, until_us: self.stats.until_us, missed_arrivals: self.missed_arrivals }
+    fn figures(&self) -> Observations<'_> {
+        Observations { stats: &self.stats, until_us: self.stats.until_us, missed_arrivals: self.missed_arrivals }
     }
 
     /// Merges a second in which requests took so long; those below 0 failed in that time.

@@ -5,10 +5,10 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Instant;
 
-use akrida_actors::coordinator::messages::{Give, Propose, ProveLeadership};
+use akrida_actors::coordinator::messages::{Propose, ProveLeadership, Submit};
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
 use akrida_api::{ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
-use akrida_cluster::coordinator::Order;
+use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -23,14 +23,14 @@ use akrida_state::view::line::RunLine;
 use akrida_storage::status::Phase;
 use akrida_storage::store::StoredSnapshot;
 use akrida_storage::store::backup::{self, Origin};
-use akrida_transport::cable::Cable;
+use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role};
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::task::spawn_blocking;
 
 use super::{Control, STUCK_AFTER, Since};
-use crate::master::asking::{answered, control_error};
+use crate::master::coordinator_client::{answered, control_error};
 use crate::master::status;
 
 impl MasterControl for Control {
@@ -78,11 +78,11 @@ impl MasterControl for Control {
 
     fn status(&self) -> Answering<'_, ClusterStatus> {
         Box::pin(async {
-            let seen = self.look(status::Seen::of).await?;
+            let seen = self.look(status::Observation::of).await?;
             let raft = self.raft.status().borrow().clone();
             let links = status::Links {
-                troubles: self.neighbours.peers.troubles(),
-                refused: self.neighbours.strangers.recent(),
+                troubles: self.peer_status.peers.troubles(),
+                refused: self.peer_status.rejected_peers.recent(),
             };
             let configured = status::Configured {
                 own: &self.node,
@@ -91,7 +91,7 @@ impl MasterControl for Control {
                 clock_unix_ms: now_unix_ms(),
             };
             let mut status = status::cluster_status(&raft, &configured, seen, &links);
-            status.warnings.extend(self.allowance.warnings());
+            status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
             if self.is_draining.load(Ordering::Relaxed) {
                 status.warnings.push(format!("{} is about to end", self.node.name));
@@ -100,17 +100,17 @@ impl MasterControl for Control {
         })
     }
 
-    fn order(&self, order: Order, key: Option<RequestKey>) -> Answering<'_, Reply> {
+    fn order(&self, order: OperatorCommand, key: Option<RequestKey>) -> Answering<'_, Reply> {
         Box::pin(async {
-            if matches!(order, Order::Start(..)) && self.outcome_of(key.clone()).await?.is_none() {
+            if matches!(order, OperatorCommand::Start(..)) && self.outcome_of(key.clone()).await?.is_none() {
                 self.may_start().await?;
             }
-            if let Order::Start(_, spec) = &order
+            if let OperatorCommand::Start(_, spec) = &order
                 && let Some(bundle) = &spec.bundle
             {
                 self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
             }
-            let given = answered(self.coordinator.send(Give { order, request: key })).await?;
+            let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
             // Whoever is answered looks at the views next.
             answered(self.published.catch_up()).await?;
             given.map_err(control_error)
@@ -223,8 +223,8 @@ impl MasterControl for Control {
         })
     }
 
-    fn cable(&self) -> Cable {
-        self.drills.cable().clone()
+    fn partition_switch(&self) -> PartitionSwitch {
+        self.drills.partition_switch().clone()
     }
 
     fn snapshot(&self) -> Answering<'_, Bytes> {

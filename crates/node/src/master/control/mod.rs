@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
-use akrida_actors::coordinator::messages::{Dismiss, Look, Propose, Sight};
+use akrida_actors::coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
 use akrida_actors::coordinator::{CoordinatorActor, Published};
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::wire::handshake::PeerHello;
@@ -23,21 +23,21 @@ use akrida_state::view::Status;
 use akrida_storage::RaftHandle;
 use akrida_storage::status::{MemberStatus, RaftStatus};
 use akrida_telemetry::logging;
-use akrida_transport::cable::Cable;
+use akrida_transport::connection_permits::ConnectionPermits;
+use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerAddress, Peers};
-use akrida_transport::places::Places;
-use akrida_transport::strangers::Strangers;
+use akrida_transport::rejected_peers::RejectedPeers;
 use akrida_web::{ControlError, WebAddress};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::allowance::Allowance;
-use super::asking::{answered, control_error};
 use super::changes::Changes;
+use super::coordinator_client::{answered, control_error};
 use super::data_in_place::DataInPlace;
 use super::drills::Drills;
 use super::files::Files;
 use super::members;
+use super::resource_usage::ResourceUsage;
 use super::steady_clock::SteadyClock;
 
 mod answers;
@@ -59,8 +59,8 @@ pub(super) struct Control {
     coordinator: Addr<CoordinatorActor>,
     raft: RaftHandle,
     published: Published,
-    neighbours: Neighbours,
-    allowance: Allowance,
+    peer_status: PeerStatus,
+    resource_usage: ResourceUsage,
     data_in_place: DataInPlace,
     changes: Changes,
     drills: Drills,
@@ -79,15 +79,15 @@ pub(super) struct Control {
 }
 
 /// What a master knows of the links with others.
-pub(super) struct Neighbours {
+pub(super) struct PeerStatus {
     /// What it says of itself.
     pub(super) own: watch::Receiver<PeerHello>,
     pub(super) peers: Peers,
-    pub(super) strangers: Strangers,
+    pub(super) rejected_peers: RejectedPeers,
     /// What all links go through.
-    pub(super) cable: Cable,
+    pub(super) partition_switch: PartitionSwitch,
     /// Connections of workers.
-    pub(super) places: Places,
+    pub(super) places: ConnectionPermits,
 }
 
 /// Since when a master has known of no leader.
@@ -114,13 +114,13 @@ impl Control {
         coordinator: Addr<CoordinatorActor>,
         raft: RaftHandle,
         published: Published,
-        neighbours: Neighbours,
+        peer_status: PeerStatus,
         files: Arc<Files>,
         brought: Option<Arc<Bundle>>,
     ) -> Self {
-        let peers = neighbours.peers.clone();
+        let peers = peer_status.peers.clone();
         let changes = Changes::new(config.nodes.clone(), raft.clone(), coordinator.clone(), peers);
-        let drills = Drills::new(config, coordinator.clone(), neighbours.cable.clone());
+        let drills = Drills::new(config, coordinator.clone(), peer_status.partition_switch.clone());
         Self {
             node: config.node.clone(),
             nodes: config.nodes.clone(),
@@ -128,9 +128,9 @@ impl Control {
             coordinator,
             raft,
             published,
-            allowance: Allowance::new(config, neighbours.places.clone()),
+            resource_usage: ResourceUsage::new(config, peer_status.places.clone()),
             data_in_place: DataInPlace::of(config),
-            neighbours,
+            peer_status,
             changes,
             drills,
             files,
@@ -150,8 +150,8 @@ impl Control {
     }
 
     /// What this master uses and may use.
-    pub(super) fn allowance(&self) -> &Allowance {
-        &self.allowance
+    pub(super) fn resource_usage(&self) -> &ResourceUsage {
+        &self.resource_usage
     }
 
     /// Whether its log is where it was opened.
@@ -171,14 +171,14 @@ impl Control {
 
     /// This master, and which life of it this is.
     pub(super) fn life(&self) -> (Arc<str>, Incarnation) {
-        let own = self.neighbours.own.borrow();
+        let own = self.peer_status.own.borrow();
         (Arc::clone(&own.name), own.incarnation)
     }
 
     /// The masters that are there, this one among them, as they have said of themselves.
     pub(super) fn there(&self) -> Vec<PeerHello> {
-        let own = self.neighbours.own.borrow().clone();
-        self.neighbours.peers.present().into_iter().chain([own]).collect()
+        let own = self.peer_status.own.borrow().clone();
+        self.peer_status.peers.present().into_iter().chain([own]).collect()
     }
 
     /// Whether a drill has this master end only to be started again.
@@ -240,7 +240,7 @@ impl Control {
     pub(super) async fn look_after_members(&self) {
         let Ok(known) = self.changes.members().await else { return };
         self.note_answer();
-        self.neighbours.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
+        self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
         let status = self.raft.status().borrow().clone();
         let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
         let wanted = members::wanted(&group.members, &self.nodes, &known);
@@ -253,7 +253,7 @@ impl Control {
 
     /// Lets new commands be used once every master of the group knows them.
     async fn raise_version(&self, group: &[MemberStatus]) {
-        let (own, present) = (self.neighbours.own.borrow().clone(), self.neighbours.peers.present());
+        let (own, present) = (self.peer_status.own.borrow().clone(), self.peer_status.peers.present());
         let newest_of = |member: &MemberStatus| {
             let mut heard = present.iter().chain([&own]);
             heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
@@ -279,10 +279,10 @@ impl Control {
     /// Whether a run may be started now. After a change of leader that is known once the workers were heard of, which
     /// takes a moment.
     async fn may_start(&self) -> Result<(), ControlError> {
-        if let Some(shortage) = self.allowance.shortage() {
+        if let Some(shortage) = self.resource_usage.shortage() {
             return Err(ControlError::Impossible(shortage));
         }
-        let awaits = |sight: Sight<'_>| {
+        let awaits = |sight: CoordinatorSnapshot<'_>| {
             let now = Now { mono_us: sight.now_us, unix_ms: 0 };
             sight.core.is_some_and(|core| core.awaits_workers(now, sight.state))
         };
@@ -307,9 +307,9 @@ impl Control {
     /// Looks at the state.
     pub(super) async fn look<T: Send + 'static>(
         &self,
-        look: impl FnOnce(Sight<'_>) -> T + Send + 'static,
+        look: impl FnOnce(CoordinatorSnapshot<'_>) -> T + Send + 'static,
     ) -> Result<T, ControlError> {
-        let seen = answered(self.coordinator.send(Look(Box::new(look)))).await?;
+        let seen = answered(self.coordinator.send(Inspect(Box::new(look)))).await?;
         self.note_answer();
         Ok(seen)
     }

@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 
 use akrida_state::view::{EndpointView, RunView, Status};
 
-use super::sheet::Sheet;
-use crate::monitoring::figures::{LeaderFigures, WorkerSeen};
+use super::metric_set::MetricSet;
+use crate::monitoring::metrics::{LeaderMetrics, WorkerObservation};
 
 /// A figure of an endpoint.
 type Value = fn(&EndpointView) -> f64;
@@ -34,8 +34,8 @@ fn milliseconds(us: Option<u64>) -> f64 {
     us.unwrap_or(0) as f64 / 1e3
 }
 
-impl Sheet {
-    pub(super) fn exporter_workers(&mut self, workers: &[WorkerSeen]) {
+impl MetricSet {
+    pub(super) fn exporter_workers(&mut self, workers: &[WorkerObservation]) {
         self.count("locust_up", "Always 1.", 1);
         let detail = workers.iter().map(|worker| ([("id", &*worker.name), ("state", &*worker.state)], worker.users));
         let detail = detail.map(|(labels, users)| (labels, users as f64));
@@ -87,7 +87,7 @@ impl Sheet {
 }
 
 /// Names that end as those of histograms do. They are of no type, or checkers of metrics would object.
-pub(super) fn counts(leader: &LeaderFigures) -> String {
+pub(super) fn counts(leader: &LeaderMetrics) -> String {
     let in_state = |state: &str| leader.workers.iter().filter(|worker| worker.state == state).count() as u64;
     let users = leader.run.as_ref().filter(|run| run.status != Status::Stopped).map_or(0, |run| run.user_count);
     let mut text = String::new();

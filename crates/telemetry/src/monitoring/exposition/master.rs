@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::sheet::Sheet;
-use crate::monitoring::figures::{LeaderFigures, MasterFigures, PeerSeen};
+use super::metric_set::MetricSet;
+use crate::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation};
 
-impl Sheet {
-    pub(super) fn master(&mut self, master: &MasterFigures) {
+impl MetricSet {
+    pub(super) fn master(&mut self, master: &MasterMetrics) {
         self.flag("locust_raft_is_leader", "Whether this master leads.", master.is_leader);
         self.flag("locust_raft_has_leader", "Whether this master knows of a leader.", master.has_leader);
         self.count("locust_raft_term", "The Raft term that this master knows.", master.term);
@@ -32,8 +32,8 @@ impl Sheet {
         }
     }
 
-    fn leader(&mut self, leader: &LeaderFigures) {
-        let peers = |value: fn(&PeerSeen) -> Option<f64>| {
+    fn leader(&mut self, leader: &LeaderMetrics) {
+        let peers = |value: fn(&PeerObservation) -> Option<f64>| {
             leader.peers.iter().filter_map(move |peer| Some(([("peer", peer.name.as_str())], value(peer)?)))
         };
         let help = "The last entry that another master is known to have.";
@@ -62,7 +62,7 @@ impl Sheet {
     }
 
     /// What the leader has done, and has yet to do.
-    fn work(&mut self, leader: &LeaderFigures) {
+    fn work(&mut self, leader: &LeaderMetrics) {
         let help = "Entries that this leader has proposed and that are not applied yet.";
         self.count("locust_raft_proposals_pending", help, leader.proposals_pending);
         let help = "How far the merged statistics of the slowest worker are behind the run.";
@@ -75,7 +75,7 @@ impl Sheet {
     }
 }
 
-impl LeaderFigures {
+impl LeaderMetrics {
     /// Workers that can take part in a run.
     pub(super) fn connected(&self) -> u64 {
         self.workers.iter().filter(|worker| worker.is_present).count() as u64

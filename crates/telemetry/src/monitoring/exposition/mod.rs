@@ -3,22 +3,22 @@
 //! What is not known is left out, and so is what the leader tells on other masters: an alert on it must not fire because a
 //! follower says 0.
 //!
-//! - `sheet`: the figures of one answer, as Prometheus' own types
+//! - `metric_set`: the figures of one answer, as Prometheus' own types
 //! - `master`, `worker`, `run`: what there is of each
 //! - `exporters`: the names under which exporters for Locust tell the same, for dashboards that were made for them
 
 mod exporters;
 mod master;
+mod metric_set;
 mod run;
-mod sheet;
 mod worker;
 
 use std::sync::OnceLock;
 
 use prometheus::{Encoder, TextEncoder};
 
-use super::figures::{Figures, ProcessFigures};
-use sheet::Sheet;
+use super::metrics::{NodeMetrics, ProcessMetrics};
+use metric_set::MetricSet;
 
 /// The type of what [`text`] writes.
 pub(super) const CONTENT_TYPE: &str = prometheus::TEXT_FORMAT;
@@ -32,23 +32,23 @@ pub fn set_commit(commit: &'static str) {
 }
 
 /// Everything that is known, in the text format: these figures, and what the parts of this process count by themselves.
-pub(super) fn text(figures: Option<&Figures>) -> Vec<u8> {
-    let mut sheet = Sheet::default();
+pub(super) fn text(figures: Option<&NodeMetrics>) -> Vec<u8> {
+    let mut metric_set = MetricSet::default();
     let help = "Always 1; the labels say which build of the program this is.";
     let build = [("version", env!("CARGO_PKG_VERSION")), ("commit", COMMIT.get().copied().unwrap_or("unknown"))];
-    sheet.gauges("locust_build_info", help, [(build, 1.0)]);
+    metric_set.gauges("locust_build_info", help, [(build, 1.0)]);
     match figures {
-        Some(Figures::Master(master)) => sheet.master(master),
-        Some(Figures::Worker(worker)) => sheet.worker(worker),
+        Some(NodeMetrics::Master(master)) => metric_set.master(master),
+        Some(NodeMetrics::Worker(worker)) => metric_set.worker(worker),
         None => {}
     }
-    let mut families = sheet.families;
+    let mut families = metric_set.families;
     families.extend(prometheus::gather());
     let mut text = Vec::new();
     if let Err(error) = TextEncoder::new().encode(&families, &mut text) {
         tracing::error!(%error, "the metrics cannot be written");
     }
-    if let Some(Figures::Master(master)) = figures
+    if let Some(NodeMetrics::Master(master)) = figures
         && let Some(leader) = &master.leader
     {
         text.extend(exporters::counts(leader).into_bytes());
@@ -56,8 +56,8 @@ pub(super) fn text(figures: Option<&Figures>) -> Vec<u8> {
     text
 }
 
-impl Sheet {
-    fn process(&mut self, process: &ProcessFigures) {
+impl MetricSet {
+    fn process(&mut self, process: &ProcessMetrics) {
         self.counter("locust_log_lines_total", "Log lines that were written.", process.log_lines);
         let help = "Log lines that could not be written.";
         self.counter("locust_log_lines_lost_total", help, process.log_lines_lost);
@@ -83,10 +83,10 @@ mod tests {
     use akrida_state::view::{EndpointView, ErrorView, LostWorkerView, RunView, Status};
     use akrida_state::worker::LossReason;
 
-    use super::super::figures::{LeaderFigures, MasterFigures, PeerSeen, WorkerFigures, WorkerSeen};
+    use super::super::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerMetrics, WorkerObservation};
     use super::*;
 
-    fn text_of(figures: Option<Figures>) -> String {
+    fn text_of(figures: Option<NodeMetrics>) -> String {
         String::from_utf8(text(figures.as_ref())).expect("text")
     }
 
@@ -94,13 +94,13 @@ mod tests {
         text.lines().any(|there| there == line)
     }
 
-    fn of_master(master: MasterFigures) -> String {
-        text_of(Some(Figures::Master(Box::new(master))))
+    fn of_master(master: MasterMetrics) -> String {
+        text_of(Some(NodeMetrics::Master(Box::new(master))))
     }
 
     #[test]
     fn a_leader_tells_of_workers_and_the_run() {
-        let worker = |name: &str, state: &str, is_present| WorkerSeen {
+        let worker = |name: &str, state: &str, is_present| WorkerObservation {
             name: name.to_owned(),
             state: state.to_owned(),
             users: 7,
@@ -110,13 +110,13 @@ mod tests {
         let mut run = RunView::before_the_first();
         let lost = |reason| LostWorkerView { worker: WorkerId("c".into()), at_s: 2.0, reported_until_s: 1.0, reason };
         run.incidents.lost_workers = [LossReason::Died, LossReason::Silence, LossReason::Died].map(lost).to_vec();
-        let peer = |name: &str| PeerSeen { name: name.to_owned(), ..PeerSeen::default() };
+        let peer = |name: &str| PeerObservation { name: name.to_owned(), ..PeerObservation::default() };
         let (match_index, lag, heard_ago) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));
-        let peers = vec![PeerSeen { match_index, lag, heard_ago, ..peer("master-2") }, peer("master-3")];
+        let peers = vec![PeerObservation { match_index, lag, heard_ago, ..peer("master-2") }, peer("master-3")];
         let run = Some(Arc::new(run));
-        let leader = LeaderFigures { workers_expected: 4, workers, peers, run, ..LeaderFigures::default() };
+        let leader = LeaderMetrics { workers_expected: 4, workers, peers, run, ..LeaderMetrics::default() };
         let text =
-            of_master(MasterFigures { is_leader: true, term: 9, leader: Some(leader), ..MasterFigures::default() });
+            of_master(MasterMetrics { is_leader: true, term: 9, leader: Some(leader), ..MasterMetrics::default() });
         for line in [
             "# TYPE locust_workers_connected gauge",
             "locust_workers_connected 2",
@@ -158,8 +158,8 @@ mod tests {
         };
         run.errors = vec![error("GET", "/pay"), error("GROUP", "checkout")];
         run.groups = vec![EndpointView { method: "GROUP".into(), name: "checkout".into(), ..run.total.clone() }];
-        let leader = LeaderFigures { run: Some(Arc::new(run)), ..LeaderFigures::default() };
-        let text = of_master(MasterFigures { leader: Some(leader), ..MasterFigures::default() });
+        let leader = LeaderMetrics { run: Some(Arc::new(run)), ..LeaderMetrics::default() };
+        let text = of_master(MasterMetrics { leader: Some(leader), ..MasterMetrics::default() });
         let errors: Vec<_> = text.lines().filter(|line| line.starts_with("locust_errors{")).collect();
         assert_eq!(errors, ["locust_errors{method=\"GET\",name=\"/pay\",path=\"/pay\",error=\"status 503\"} 3"]);
     }
@@ -171,8 +171,8 @@ mod tests {
         run.endpoints = vec![EndpointView { method: "GET".into(), name: "/".into(), ..run.total.clone() }];
         let told = |status: Status| {
             let run = Some(Arc::new(RunView { status, ..run.clone() }));
-            let leader = Some(LeaderFigures { run, ..LeaderFigures::default() });
-            of_master(MasterFigures { leader, ..MasterFigures::default() })
+            let leader = Some(LeaderMetrics { run, ..LeaderMetrics::default() });
+            of_master(MasterMetrics { leader, ..MasterMetrics::default() })
         };
         let running = told(Status::Running);
         for labels in ["method=\"GET\",name=\"/\"", "method=\"\",name=\"Aggregated\""] {
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn a_follower_tells_nothing_that_only_the_leader_knows() {
-        let text = of_master(MasterFigures::default());
+        let text = of_master(MasterMetrics::default());
         assert!(has(&text, "locust_raft_is_leader 0"), "{text}");
         for of_leader in ["locust_workers", "locust_users", "locust_requests", "locust_errors", "locust_running"] {
             assert!(!text.contains(of_leader), "{of_leader}\n{text}");
@@ -195,8 +195,8 @@ mod tests {
     fn a_worker_tells_of_its_own_users() {
         let mut latency = Histogram::new(3);
         [3_000, 40_000].into_iter().for_each(|us| latency.record(us));
-        let process = ProcessFigures { memory_limit_bytes: Some(2_000_000_000), ..ProcessFigures::default() };
-        let text = text_of(Some(Figures::Worker(Box::new(WorkerFigures {
+        let process = ProcessMetrics { memory_limit_bytes: Some(2_000_000_000), ..ProcessMetrics::default() };
+        let text = text_of(Some(NodeMetrics::Worker(Box::new(WorkerMetrics {
             users: 500,
             users_max: Some(1_000),
             is_connected: true,

@@ -4,14 +4,14 @@ use akrida_state::view::validity::Verdict;
 use akrida_state::view::{EndpointView, RunView, Status};
 use akrida_state::worker::LossReason;
 
-use super::sheet::Sheet;
+use super::metric_set::MetricSet;
 
 const STATES: [Status; 5] = [Status::Ready, Status::Spawning, Status::Running, Status::Stopping, Status::Stopped];
 const VERDICTS: [Verdict; 3] = [Verdict::Valid, Verdict::Degraded, Verdict::Invalid];
 const PERCENTILES: [(&str, f64); 3] = [("50", 0.5), ("95", 0.95), ("99", 0.99)];
 const LOSSES: [LossReason; 3] = [LossReason::Goodbye, LossReason::Silence, LossReason::Died];
 
-impl Sheet {
+impl MetricSet {
     /// A run that goes on has users and rates; the figures of one that has ended stay, its users and rates do not.
     pub(super) fn run(&mut self, run: &RunView) {
         let is_active = !matches!(run.status, Status::Ready | Status::Stopped);

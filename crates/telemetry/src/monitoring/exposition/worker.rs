@@ -1,10 +1,10 @@
 //! The metrics of a worker.
 
-use super::sheet::Sheet;
-use crate::monitoring::figures::WorkerFigures;
+use super::metric_set::MetricSet;
+use crate::monitoring::metrics::WorkerMetrics;
 
-impl Sheet {
-    pub(super) fn worker(&mut self, worker: &WorkerFigures) {
+impl MetricSet {
+    pub(super) fn worker(&mut self, worker: &WorkerMetrics) {
         self.count("locust_users_per_worker", "Users that this worker runs.", worker.users);
         if let Some(users_max) = worker.users_max {
             self.count("locust_worker_users_max", "The most users that this worker runs.", users_max);

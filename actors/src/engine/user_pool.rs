@@ -1,0 +1,76 @@
+//! The interface between a worker and the users of a run, whoever runs them.
+
+use std::fmt;
+use std::future::ready;
+use std::sync::Arc;
+
+use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_scenario::model::Scenario;
+use futures_util::future::LocalBoxFuture;
+
+use super::RunLinks;
+use crate::clock::PlanClock;
+use crate::user::context::{StopMode, UserSpec};
+
+/// Resolves when an order was taken, or carried out where that is said.
+pub type Taken = LocalBoxFuture<'static, ()>;
+
+/// The users of a run. They are gone when it is dropped.
+pub trait UserPool: fmt::Debug {
+    /// Starts the clock. In an open model the arrivals of these slots are served that are due at an instant of plan time
+    /// or later.
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken;
+
+    /// Starts users.
+    fn start(&self, specs: Vec<UserSpec>) -> Taken;
+
+    /// Stops users. Done when the order is taken, not when the users have ended.
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken;
+
+    /// Stops the users of all slots but these; in an open model serves the arrivals of these from an instant of plan
+    /// time on. Done when no user is left in other slots.
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken;
+
+    /// In an open model: arrivals come as this plan says from an instant of plan time on; users that are then too many
+    /// stop. Who knows no arrivals has nothing to change.
+    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
+        drop((arrivals, at_us, mode));
+        Box::pin(ready(()))
+    }
+
+    /// Stops all users and lets no arrivals in. Done when no user is left.
+    fn suspend(&self, mode: StopMode) -> Taken;
+
+    /// After [`Self::suspend`]: serves arrivals again that are due at an instant of plan time or later.
+    fn resume(&self, from_us: u64) -> Taken;
+
+    /// Stops all users for good. Done when the last one has ended, and everything that was measured can be drained.
+    fn stop_all(&self, mode: StopMode) -> Taken;
+
+    /// Gives users the rows of a `unique` feeder that they wait for; none when no row is left.
+    fn give_rows(&self, feeder: u32, rows: &[RowRange]);
+
+    /// Resident memory of the processes that the worker has started for them, in bytes, as far as they have told it.
+    fn memory_bytes(&self) -> u64 {
+        0
+    }
+
+    /// Takes what was measured since the last time.
+    fn drain(&self) -> LocalBoxFuture<'static, Sealed>;
+}
+
+/// Users that another program runs, and not the engine.
+pub trait ExternalRunner: fmt::Debug + Send + Sync {
+    /// Gets ready for a run of this scenario: nothing happens until it is launched.
+    fn prepare(
+        &self,
+        scenario: &Scenario,
+        assignment: &Assignment,
+        links: &RunLinks,
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>>;
+}

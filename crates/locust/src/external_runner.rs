@@ -1,0 +1,277 @@
+//! The users of a run that Locust runs, as a worker sees them.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use actix::dev::ToEnvelope;
+use actix::{Actor, Addr, Handler, MailboxError, Message};
+use akrida_actors::clock::PlanClock;
+use akrida_actors::engine::RunLinks;
+use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::limits::STOP_GRACE;
+use akrida_actors::user::context::{StopMode, UserSpec};
+use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::Plan;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::measurements::Measurements;
+use akrida_scenario::model::Scenario;
+use futures_util::future::LocalBoxFuture;
+use serde_json::Value;
+
+use crate::bridge::messages::{
+    Begin, Dismiss, Drain, EndRun, Leaving, Listen, SetClock, Spawned, StartProcesses, StartUsers, StopUsers,
+};
+use crate::bridge::{Bridge, BridgeMode};
+use crate::chosen_classes::ChosenClasses;
+use crate::message::to_worker::File;
+use crate::python::load_shape::Shape;
+use crate::python::process::Launch;
+use crate::session::Run;
+use crate::session::class_settings::{ClassSettings, common_host};
+
+/// Runs the users of a run in Locust.
+#[derive(Clone, Debug)]
+pub struct LocustRunner {
+    /// Who runs them.
+    pub processes: Processes,
+    /// Options that the code of the locustfile may look at, and `tags` and `exclude_tags`.
+    pub options: BTreeMap<String, Value>,
+    /// How its user classes are in the run, and perhaps others.
+    pub settings: Vec<ClassSettings>,
+    /// Its load shape, which may choose the classes of users.
+    pub shape: Option<Shape>,
+}
+
+/// Locust processes that run users.
+#[derive(Clone, Debug)]
+pub enum Processes {
+    /// Some that are started for a run, and end with it.
+    Own {
+        /// What they run.
+        launch: Launch,
+        /// How many there are; at least 1.
+        count: usize,
+    },
+    /// Those that connect to this bridge, which stay for further runs.
+    Connected(Addr<Bridge>),
+}
+
+/// The users of a run.
+#[derive(Debug)]
+struct LocustUsers {
+    bridge: Addr<Bridge>,
+    /// Whether the bridge is there for this run alone.
+    ends_with_run: bool,
+    /// What a load shape chooses.
+    chosen: Option<ChosenClasses>,
+    clock: PlanClock,
+    /// How long users that stop have for their tasks, as the processes know it.
+    stop_timeout: Duration,
+    /// Resident memory of the processes that were started for the run; 0 if there are none.
+    memory_bytes: Arc<AtomicU64>,
+}
+
+/// Opens a port to which Locust workers connect, and gives them these files if they ask for a locustfile. Needs a running
+/// actix system.
+///
+/// # Errors
+/// When the port cannot be had.
+pub async fn listen(address: &str, files: Vec<File>) -> io::Result<Addr<Bridge>> {
+    let bridge = Bridge::open(BridgeMode::Serving { files });
+    let opened = bridge.send(Listen { address: address.to_owned() }).await.map_err(io::Error::other)??;
+    tracing::info!("Locust workers can connect to {opened}");
+    Ok(bridge)
+}
+
+impl ExternalRunner for LocustRunner {
+    fn prepare(
+        &self,
+        scenario: &Scenario,
+        assignment: &Assignment,
+        links: &RunLinks,
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
+        let Self { processes, mut options, mut settings, shape } = self.clone();
+        let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
+        let stop_timeout = Duration::from_millis(assignment.stop_timeout_ms).max(STOP_GRACE);
+        let plan = &assignment.plan;
+        let chosen = shape.and_then(|shape| ChosenClasses::of(&shape, plan, &classes, &assignment.shares));
+        settings.retain(|settings| classes.iter().any(|class| **class == *settings.class));
+        let host = common_host(&settings);
+        options.extend(options_of_run(plan, host.as_deref()));
+        let Assignment { position, workers, .. } = *assignment;
+        let mut run = Run { classes, host, options, settings, stop_timeout };
+        let users = plan.stages().first().map_or(0, |stage| stage.to_users);
+        let spawned = Spawned { at_us: plan.target_reached_us(0), users };
+        let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
+        Box::pin(async move {
+            let (mut users, processes) = match processes {
+                Processes::Own { launch, count } => {
+                    // Locustfiles share test data out by these numbers. Nobody knows how many processes other workers have:
+                    // as many as this one, if they are alike.
+                    run.options.insert("expect_workers".to_owned(), Value::from(workers * count));
+                    (started(Launch { first: position * count, ..launch }, count).await?, count)
+                }
+                Processes::Connected(bridge) => (LocustUsers::behind(bridge, false), 1),
+            };
+            (users.chosen, users.stop_timeout) = (chosen, stop_timeout);
+            users.bridge.send(Begin { run, spawned, processes, exhausted }).await.map_err(gone)??;
+            Ok(Box::new(users) as Box<dyn UserPool>)
+        })
+    }
+}
+
+/// What code may look at of Locust's own options, by their names there. Only the processes that we start take them.
+fn options_of_run(plan: &Plan, host: Option<&str>) -> [(String, Value); 4] {
+    let rate_per_s = plan.stages().first().map(|stage| stage.rate.as_per_second());
+    let run_time = plan.ends_at_us().map(|end_us| end_us.div_ceil(1_000_000));
+    [
+        ("num_users".to_owned(), Value::from(plan.users_max())),
+        ("spawn_rate".to_owned(), Value::from(rate_per_s)),
+        ("run_time".to_owned(), Value::from(run_time)),
+        ("host".to_owned(), Value::from(host)),
+    ]
+}
+
+/// Starts processes for a run.
+async fn started(launch: Launch, count: usize) -> Result<LocustUsers, Arc<str>> {
+    let users = LocustUsers::behind(Bridge::open(BridgeMode::Owning), true);
+    let opened = users.bridge.send(Listen { address: "127.0.0.1:0".to_owned() }).await.map_err(gone)?;
+    opened.map_err(|error| format!("no port for Locust processes can be opened: {error}"))?;
+    let memory_bytes = Arc::clone(&users.memory_bytes);
+    users.bridge.send(StartProcesses { launch, count, memory_bytes }).await.map_err(gone)?;
+    Ok(users)
+}
+
+fn gone(_: MailboxError) -> Arc<str> {
+    "the bridge to Locust has ended".into()
+}
+
+impl LocustUsers {
+    fn behind(bridge: Addr<Bridge>, ends_with_run: bool) -> Self {
+        let clock = PlanClock::anchored_at(Instant::now());
+        let memory_bytes = Arc::default();
+        Self { bridge, ends_with_run, chosen: None, clock, stop_timeout: STOP_GRACE, memory_bytes }
+    }
+
+    fn stop(&self, users: Leaving, mode: StopMode, is_awaited: bool) -> Taken {
+        tell(&self.bridge, StopUsers { users, stop_timeout: stop_timeout(mode), is_awaited })
+    }
+}
+
+/// Tells the bridge something; done when it has answered.
+fn tell<M>(bridge: &Addr<Bridge>, message: M) -> Taken
+where
+    M: Message<Result = ()> + Send + 'static,
+    Bridge: Handler<M>,
+    <Bridge as Actor>::Context: ToEnvelope<Bridge, M>,
+{
+    let told = bridge.send(message);
+    Box::pin(async move {
+        if let Err(error) = told.await {
+            tracing::error!(%error, "the bridge to Locust takes no orders");
+        }
+    })
+}
+
+/// Locust has no grace for requests in flight: what is cut off would reach the target and not be counted.
+fn stop_timeout(mode: StopMode) -> Duration {
+    match mode {
+        StopMode::Now => STOP_GRACE,
+        StopMode::AfterTask(timeout) => timeout.max(STOP_GRACE),
+    }
+}
+
+impl UserPool for LocustUsers {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+        self.clock = clock;
+        tell(&self.bridge, SetClock(clock))
+    }
+
+    fn start(&self, mut specs: Vec<UserSpec>) -> Taken {
+        if let Some(chosen) = &self.chosen {
+            let now_us = self.clock.now_us();
+            specs.iter_mut().for_each(|spec| spec.class = chosen.class_of(spec.index.0, now_us).unwrap_or(spec.class));
+        }
+        tell(&self.bridge, StartUsers(specs))
+    }
+
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+        Self::stop(self, Leaving::Users(users), mode, false)
+    }
+
+    fn move_slots(&mut self, slots: SlotSet, _: u64, mode: StopMode) -> Taken {
+        Self::stop(self, Leaving::OutsideOf(slots), mode, true)
+    }
+
+    fn suspend(&self, mode: StopMode) -> Taken {
+        Self::stop(self, Leaving::All, mode, true)
+    }
+
+    fn resume(&self, _: u64) -> Taken {
+        Box::pin(std::future::ready(()))
+    }
+
+    fn stop_all(&self, mode: StopMode) -> Taken {
+        if !matches!(mode, StopMode::AfterTask(timeout) if timeout < self.stop_timeout) {
+            return tell(&self.bridge, EndRun);
+        }
+        // The order to end does not say how long users have. The one that leaves a process without users does.
+        let (stopped, bridge) = (Self::stop(self, Leaving::All, mode, true), self.bridge.clone());
+        Box::pin(async move {
+            stopped.await;
+            tell(&bridge, EndRun).await;
+        })
+    }
+
+    fn give_rows(&self, _: u32, _: &[RowRange]) {}
+
+    fn memory_bytes(&self) -> u64 {
+        self.memory_bytes.load(Ordering::Relaxed)
+    }
+
+    fn drain(&self) -> LocalBoxFuture<'static, Sealed> {
+        let drained = self.bridge.send(Drain);
+        Box::pin(async move {
+            drained.await.unwrap_or_else(|error| {
+                tracing::error!(%error, "the bridge to Locust has ended: what it had measured is lost");
+                Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() }
+            })
+        })
+    }
+}
+
+impl Drop for LocustUsers {
+    fn drop(&mut self) {
+        if self.ends_with_run {
+            self.bridge.do_send(Dismiss);
+        } else {
+            // It has ended already, but for a run that was given up.
+            self.bridge.do_send(EndRun);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::plan::rate::SpawnRate;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn code_sees_the_load_of_the_run_by_the_names_of_locust() {
+        let rate = SpawnRate::per_second(2.5).expect("a rate");
+        let told = |plan: Plan, host: Option<&str>| Value::from_iter(options_of_run(&plan, host));
+        let expected = json!({"num_users": 20, "spawn_rate": 2.5, "run_time": 60, "host": "http://a"});
+        assert_eq!(told(Plan::new(20, rate, Some(59_400_000)), Some("http://a")), expected);
+        let endless = json!({"num_users": 20, "spawn_rate": 2.5, "run_time": null, "host": null});
+        assert_eq!(told(Plan::new(20, rate, None), None), endless);
+    }
+}

@@ -1,0 +1,124 @@
+//! What a master writes into its log of the runs that there were, of what came of them, and of who did what.
+//!
+//! Masters remember the latest runs and actions only; a log is kept for as long as its operator wants. Each master writes
+//! down what it applies. What was done before this life of it began stands in the logs of others, or of its last one.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use akrida_model::ids::RunId;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_report::load_text::stop_reason;
+use akrida_state::ClusterState;
+use akrida_state::audit::Audited;
+use akrida_state::run::{Run, RunPhase};
+use akrida_state::view::line::RunLine;
+use akrida_telemetry::logging::AUDIT;
+
+use super::control::Control;
+
+/// The diary of one life of a master.
+#[derive(Debug)]
+pub(super) struct EventLog {
+    began: Instant,
+    told: LogCursor,
+}
+
+/// How far it goes.
+#[derive(Clone, Copy, Debug, Default)]
+struct LogCursor {
+    /// The newest run of which it says that it goes on.
+    begun: Option<RunId>,
+    /// The newest run of which it says that it has ended.
+    ended: Option<RunId>,
+    /// The number of the newest action.
+    action: u64,
+}
+
+/// What is to be written down, oldest first.
+#[derive(Debug)]
+struct PendingEvents {
+    actions: Vec<Audited>,
+    runs: Vec<Arc<Run>>,
+}
+
+impl EventLog {
+    /// An empty one. Whatever is done from now on is written down.
+    pub(super) fn begin() -> Self {
+        Self { began: Instant::now(), told: LogCursor::default() }
+    }
+
+    /// Writes down what has happened since the last time.
+    pub(super) async fn write(&mut self, control: &Control) {
+        let told = self.told;
+        let looked = control.look(move |sight| (sight.state.time_ms(), told.news(sight.state))).await;
+        let Ok((time_ms, news)) = looked else { return };
+        // A master that was started again applies its log anew. There, runs go on that have ended long ago.
+        if !self.saw(time_ms) {
+            return;
+        }
+        for action in &news.actions {
+            self.told.action = action.number;
+            if self.saw(action.time_ms) {
+                log_action(action);
+            }
+        }
+        news.runs.iter().for_each(|run| self.tell_run(run));
+    }
+
+    fn tell_run(&mut self, run: &Run) {
+        let is_new = self.told.begun.replace(run.id()) != Some(run.id());
+        if is_new && (run.ended_unix_ms().is_none() || self.saw(run.started_unix_ms())) {
+            log_begin(&RunLine::of(run));
+        }
+        if let Some(ended_unix_ms) = run.ended_unix_ms() {
+            self.told.ended = Some(run.id());
+            if self.saw(ended_unix_ms) {
+                log_end(&RunLine::of(run));
+            }
+        }
+    }
+
+    /// Whether this life of the master had begun by then. Ages are compared, since a clock may be set in the meantime.
+    fn saw(&self, unix_ms: u64) -> bool {
+        Duration::from_millis(now_unix_ms().saturating_sub(unix_ms)) <= self.began.elapsed()
+    }
+}
+
+impl LogCursor {
+    fn news(self, state: &ClusterState) -> PendingEvents {
+        let actions = state.audit().actions_after(self.action).cloned().collect();
+        let untold = state.runs().take_while(|run| Some(run.id()) != self.ended);
+        let changed = untold.filter(|run| Some(run.id()) != self.begun || run.phase() == RunPhase::Ended);
+        let mut runs: Vec<_> = changed.cloned().collect();
+        runs.reverse();
+        PendingEvents { actions, runs }
+    }
+}
+
+fn log_action(action: &Audited) {
+    let (author, refusal) = (&action.author, action.refusal.as_deref());
+    let done = format!("{} {}", author.what, action.detail);
+    tracing::info!(target: AUDIT, who = %author.who, from = %author.from, refusal, "{}", done.trim_end());
+}
+
+fn log_begin(RunLine { run, .. }: &RunLine) {
+    let (host, profile) = (run.host.as_deref(), run.profile.as_deref());
+    tracing::info!(run = %run.id, scenario = &*run.scenario, host, profile, users = run.users_max, "a run goes on");
+}
+
+fn log_end(line: &RunLine) {
+    let run = &line.run;
+    tracing::info!(
+        run = %run.id,
+        scenario = &*run.scenario,
+        profile = run.profile.as_deref(),
+        reason = run.stop_reason.map(stop_reason),
+        lasted_s = run.ended_unix_ms.map(|ended| ended.saturating_sub(run.started_unix_ms) / 1_000),
+        requests = line.requests,
+        failures = line.failures,
+        thresholds_missed = line.thresholds_missed,
+        validity = line.validity.as_str(),
+        "the run has ended"
+    );
+}

@@ -1,0 +1,162 @@
+//! The figures of a master or worker that monitoring shows.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_model::stats::histogram::Histogram;
+use akrida_state::view::RunView;
+
+/// The figures of a master or worker.
+#[derive(Clone, Debug)]
+pub enum NodeMetrics {
+    /// Of a master.
+    Master(Box<MasterMetrics>),
+    /// Of a worker.
+    Worker(Box<WorkerMetrics>),
+}
+
+/// The figures of a master.
+#[derive(Clone, Debug, Default)]
+pub struct MasterMetrics {
+    /// Whether it leads.
+    pub is_leader: bool,
+    /// Whether it knows of a leader, itself included.
+    pub has_leader: bool,
+    /// The term that it knows.
+    pub term: u64,
+    /// The last entry of its log.
+    pub last_index: u64,
+    /// The last entry that it knows to be committed.
+    pub commit_index: u64,
+    /// The last entry that it has applied.
+    pub applied_index: u64,
+    /// How often it has heard of another leader than before since it started; a return of the same one in a later term
+    /// counts too.
+    pub leader_changes: u64,
+    /// Connections of workers.
+    pub connections: u64,
+    /// The most connections of workers and masters that it takes.
+    pub connections_max: u64,
+    /// The disk under its data folder, if the system tells.
+    pub disk: Option<DiskMetrics>,
+    /// What its process uses and may use.
+    pub process: ProcessMetrics,
+    /// What only the leader tells: on another master it would be old, or told twice.
+    pub leader: Option<LeaderMetrics>,
+}
+
+/// The disk under a data folder.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DiskMetrics {
+    /// What the data folder takes.
+    pub data_bytes: u64,
+    /// What is free for it.
+    pub free_bytes: u64,
+    /// What the disk holds.
+    pub size_bytes: u64,
+}
+
+/// What a process uses and may use, beyond what the system tells of each process.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct ProcessMetrics {
+    /// The memory that it may use.
+    pub memory_limit_bytes: Option<u64>,
+    /// Limits that it is near, or beyond.
+    pub limits_near: u64,
+    /// Log lines of it that were written.
+    pub log_lines: u64,
+    /// Log lines of it that could not be written.
+    pub log_lines_lost: u64,
+    /// When its certificate for other masters and workers expires, in seconds since the Unix epoch.
+    pub certificate_expires_unix_s: Option<i64>,
+}
+
+/// What only a leader tells.
+#[derive(Clone, Debug, Default)]
+pub struct LeaderMetrics {
+    /// Workers that a run waits for when it starts by itself.
+    pub workers_expected: u64,
+    /// The workers.
+    pub workers: Vec<WorkerObservation>,
+    /// The other masters.
+    pub peers: Vec<PeerObservation>,
+    /// The run that goes on, or the last one.
+    pub run: Option<Arc<RunView>>,
+    /// Entries that it has proposed and that are not applied yet.
+    pub proposals_pending: u64,
+    /// How far the merged statistics are behind the run, in microseconds.
+    pub merge_lag_us: u64,
+    /// Deltas of workers that came once more and were not counted again.
+    pub repeated_deltas: u64,
+    /// How often users had to move from one worker to another.
+    pub rebalances: u64,
+    /// Actions and logins that the audit has noted, ever.
+    pub audited: u64,
+}
+
+/// A worker as its leader sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct WorkerObservation {
+    /// Its name.
+    pub name: String,
+    /// Where it stands, in Locust's words and some more.
+    pub state: String,
+    /// Its users.
+    pub users: u64,
+    /// Whether it can take part in a run.
+    pub is_present: bool,
+}
+
+/// Another master as its leader sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PeerObservation {
+    /// Its name.
+    pub name: String,
+    /// The last entry that it is known to have; `None` until it has answered this leader.
+    pub match_index: Option<u64>,
+    /// Entries that it lacks; known when `match_index` is.
+    pub lag: Option<u64>,
+    /// Whether it was heard within an election time-out.
+    pub is_healthy: bool,
+    /// How long ago it was heard; `None` if it never was.
+    pub heard_ago: Option<Duration>,
+}
+
+/// The figures of a worker.
+#[derive(Clone, Debug)]
+pub struct WorkerMetrics {
+    /// Users that it runs.
+    pub users: u64,
+    /// The most that it runs; any number if `None`.
+    pub users_max: Option<u64>,
+    /// Whether a leader knows it and listens to it.
+    pub is_connected: bool,
+    /// Masters that it has a link to.
+    pub masters_linked: u64,
+    /// How often a link to a master came up again.
+    pub reconnects: u64,
+    /// Deltas of statistics that are not known to be safe.
+    pub unsafe_deltas: u64,
+    /// CPU that the busiest of its threads with users takes of its core, from 0 to 1.
+    pub cpu_ratio: f64,
+    /// Requests since it started, failed ones included.
+    pub requests: u64,
+    /// Failures among them.
+    pub failures: u64,
+    /// How long its requests took since it started, in microseconds.
+    pub latency: Histogram,
+    /// How late it started what it had planned since it started, in microseconds.
+    pub schedule_lag: Histogram,
+    /// Names whose addresses were known when a user connected.
+    pub names_known: u64,
+    /// Names that were looked up.
+    pub names_looked_up: u64,
+    /// Idle connections that were closed because their user may keep no more.
+    pub connections_displaced: u64,
+    /// Connections of its users on which a request is under way.
+    pub connections_busy: u64,
+    /// Connections of its users that wait for the next request.
+    pub connections_idle: u64,
+    /// What its process uses and may use.
+    pub process: ProcessMetrics,
+}

@@ -1,0 +1,138 @@
+//! The picture that all live feeds of a master show.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use akrida_model::ids::LogIndex;
+use akrida_transport::partition_switch::PartitionSwitch;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use super::snapshot::{Event, FeedSnapshot};
+use super::throttle::FeedThrottle;
+use crate::app_state::WebSetup;
+use crate::cluster_handle::ClusterHandle;
+use crate::limits;
+
+/// The picture, and what tells feeds to look at it.
+#[derive(Debug)]
+pub(crate) struct Broadcaster {
+    shown: Mutex<Shown>,
+    beats: watch::Sender<Tick>,
+    places: Arc<Semaphore>,
+    partition_switch: PartitionSwitch,
+}
+
+#[derive(Debug)]
+struct Shown {
+    picture: FeedSnapshot,
+    /// What was said of it, by what the other side knew: feeds at the same entry are told the same.
+    made: BTreeMap<Option<LogIndex>, Event>,
+}
+
+impl Shown {
+    fn event(&mut self, after: Option<LogIndex>) -> Event {
+        self.made.entry(after).or_insert_with(|| self.picture.event(after)).clone()
+    }
+}
+
+/// That there is something to say.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Tick {
+    /// Whether it is the last, because this master is about to end.
+    pub(super) is_last: bool,
+}
+
+impl Broadcaster {
+    /// The board of a master.
+    pub(crate) fn new(setup: &WebSetup) -> Self {
+        let picture = FeedSnapshot::new(Arc::clone(&setup.name), setup.renderers, setup.cluster.leadership());
+        let places = Arc::new(Semaphore::new(limits::WEB_FEEDS_MAX));
+        let shown = Mutex::new(Shown { picture, made: BTreeMap::new() });
+        Self {
+            shown,
+            beats: watch::channel(Tick::default()).0,
+            places,
+            partition_switch: setup.cluster.partition_switch(),
+        }
+    }
+
+    /// The place of one more feed, if there is one.
+    pub(super) fn take_place(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.places).try_acquire_owned().ok()
+    }
+
+    /// Tells when there is something to say.
+    pub(super) fn beats(&self) -> watch::Receiver<Tick> {
+        self.beats.subscribe()
+    }
+
+    /// The event for a client that knows everything up to an entry, or nothing.
+    pub(super) fn event(&self, after: Option<LogIndex>) -> Event {
+        self.shown().event(after)
+    }
+
+    /// Whether nothing leaves this master.
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.partition_switch.is_pulled()
+    }
+
+    /// Up to where this master has applied the log.
+    pub(super) fn index(&self) -> LogIndex {
+        self.shown().picture.index()
+    }
+
+    fn shown(&self) -> MutexGuard<'_, Shown> {
+        self.shown.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the picture, and says whether that is worth telling at once.
+    fn change(&self, change: impl FnOnce(&mut FeedSnapshot) -> bool) -> bool {
+        let mut shown = self.shown();
+        shown.made.clear();
+        change(&mut shown.picture)
+    }
+}
+
+/// Keeps the picture true for as long as the master lives, and tells all feeds to look.
+pub(crate) async fn follow(broadcaster: Arc<Broadcaster>, cluster: ClusterHandle) {
+    let mut views = cluster.placed_views();
+    // What was published before is worth a look, too.
+    views.mark_changed();
+    let mut look = interval(limits::WEB_FEED_LOOK_EVERY);
+    look.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut pace = FeedThrottle::new(Instant::now());
+    loop {
+        let is_urgent = tokio::select! {
+            published = views.changed() => {
+                if published.is_err() {
+                    return;
+                }
+                pace.hear();
+                let placed = views.borrow_and_update().clone();
+                broadcaster.change(|picture| picture.look(placed.index, placed.view))
+            }
+            _ = look.tick() => broadcaster.change(|picture| picture.lead(cluster.leadership())),
+        };
+        let is_last = cluster.health().is_draining;
+        if pace.says(is_urgent || is_last, Instant::now()) {
+            broadcaster.beats.send_replace(Tick { is_last });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::snapshot::tests::picture;
+    use super::*;
+
+    #[test]
+    fn an_event_is_made_once_for_all_that_know_the_same() {
+        let mut shown = Shown { picture: picture(), made: BTreeMap::new() };
+        shown.picture.look(LogIndex(4), None);
+        let of_both = [None, Some(LogIndex(3))].map(|after| shown.event(after));
+        for (after, first) in [None, Some(LogIndex(3))].into_iter().zip(&of_both) {
+            assert!(Arc::ptr_eq(&shown.event(after).text, &first.text), "{after:?}");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Decides when live feeds send something.
+
+use tokio::time::Instant;
+
+use crate::limits;
+
+/// Decides when all feeds are to say something: news as they come, and that there are none after some silence.
+///
+/// Statistics come once a second, but now and then sooner. Whoever kept the second between two events would tell those late,
+/// and all that follow. So there is an allowance instead: each event uses up `limits::WEB_FEED_NEWS_EVERY` of it, and up to
+/// `limits::WEB_FEED_NEWS_AT_ONCE_MAX` events are saved.
+#[derive(Debug)]
+pub(super) struct FeedThrottle {
+    said: Instant,
+    /// When the allowance is whole again.
+    whole: Instant,
+    has_news: bool,
+}
+
+impl FeedThrottle {
+    /// Nothing was said yet, and there are no news.
+    pub(super) fn new(now: Instant) -> Self {
+        Self { said: now, whole: now, has_news: false }
+    }
+
+    /// There is something that feeds have not said.
+    pub(super) fn hear(&mut self) {
+        self.has_news = true;
+    }
+
+    /// Whether to say something now; then it counts as said. What is urgent does not wait for the allowance.
+    pub(super) fn says(&mut self, is_urgent: bool, now: Instant) -> bool {
+        let (every, most) = (limits::WEB_FEED_NEWS_EVERY, limits::WEB_FEED_NEWS_AT_ONCE_MAX);
+        let tells = is_urgent || self.has_news && now + every * (most - 1) >= self.whole;
+        if tells {
+            self.has_news = false;
+            self.whole = self.whole.clamp(now, now + every * (most - 1)) + every;
+        }
+        let speaks = tells || now - self.said >= limits::WEB_FEED_EVERY * 3 / 2;
+        if speaks {
+            self.said = now;
+        }
+        speaks
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    /// How late each of these news is told by whoever looks every 10 ms, and how many events there were, in milliseconds.
+    fn told(news_ms: impl IntoIterator<Item = u64>) -> (Vec<u64>, usize) {
+        let (began, mut news) = (Instant::now(), news_ms.into_iter().peekable());
+        let (mut pace, mut waiting, mut late_ms, mut events) = (FeedThrottle::new(began), Vec::new(), Vec::new(), 0);
+        for now_ms in (0..).step_by(10) {
+            while let Some(came_ms) = news.next_if(|came_ms| *came_ms <= now_ms) {
+                waiting.push(came_ms);
+                pace.hear();
+            }
+            if pace.says(false, began + Duration::from_millis(now_ms)) {
+                events += 1;
+                late_ms.extend(waiting.drain(..).map(|came_ms| now_ms - came_ms));
+            }
+            if news.peek().is_none() && waiting.is_empty() {
+                return (late_ms, events);
+            }
+        }
+        unreachable!("time does not end")
+    }
+
+    #[test]
+    fn what_comes_once_a_second_or_now_and_then_sooner_is_told_at_once() {
+        let uneven = (1..100).map(|second| second * 1_000 + second % 7 * 50);
+        assert_eq!(told(uneven), (vec![0; 99], 99));
+        let with_others = (1..100).flat_map(|second| {
+            let other = (second % 10 == 0).then_some(second * 1_000 + 300);
+            std::iter::once(second * 1_000).chain(other)
+        });
+        let (late_ms, events) = told(with_others);
+        assert_eq!((late_ms.iter().max(), events), (Some(&0), 108));
+    }
+
+    #[test]
+    fn what_comes_all_the_time_is_told_about_once_a_second() {
+        let (late_ms, events) = told((0..1_000).map(|tenth| tenth * 100));
+        assert!((100..=130).contains(&events), "{events}");
+        assert!(late_ms.iter().all(|late| *late < 1_000), "{late_ms:?}");
+    }
+
+    #[test]
+    fn silence_is_told_and_costs_no_news() {
+        let (late_ms, events) = told([60_000, 60_010, 60_020]);
+        assert_eq!((late_ms, events), (vec![0; 3], 42));
+    }
+
+    #[test]
+    fn what_is_urgent_waits_for_nothing_and_does_not_silence_what_follows_for_long() {
+        let began = Instant::now();
+        let mut pace = FeedThrottle::new(began);
+        assert!((0..100).all(|_| pace.says(true, began)));
+        pace.hear();
+        assert!(!pace.says(false, began));
+        assert!(pace.says(false, began + limits::WEB_FEED_NEWS_EVERY));
+    }
+}

@@ -1,0 +1,165 @@
+//! The people whom the configuration names.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Instant;
+
+use akrida_config::credentials::{Proof, WebUser};
+use akrida_config::limits::WEB_USERS_MAX;
+use akrida_state::access::{RelayKey, Role};
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use hmac::{Hmac, KeyInit, Mac};
+use sha2::Sha256;
+
+use super::credential::{new_secret, random_bytes, same};
+use super::password;
+use crate::limits;
+
+/// A configured hash that no password can fit.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the hash of {0:?} in master.web is none of argon2id; make one with 'akrida hash-password'")]
+pub(crate) struct UnusableHash(String);
+
+/// People, and whose password was right recently.
+pub(super) struct Accounts {
+    by_name: BTreeMap<String, Account>,
+    /// For programs that send name and password with each request: what was right, hashed with a key that only this process
+    /// knows, and when.
+    right: Mutex<BTreeMap<[u8; 32], Instant>>,
+    key: [u8; 32],
+}
+
+struct Account {
+    role: Role,
+    proof: Proof,
+}
+
+impl Accounts {
+    pub(super) fn new(users: &[WebUser]) -> Result<Self, UnusableHash> {
+        let mut by_name = BTreeMap::new();
+        for WebUser { name, proof, role } in users {
+            if let Proof::Hash(hash) = proof
+                && !password::is_usable(hash.expose())
+            {
+                return Err(UnusableHash(name.clone()));
+            }
+            by_name.insert(name.clone(), Account { role: *role, proof: proof.clone() });
+        }
+        Ok(Self { by_name, right: Mutex::default(), key: random_bytes() })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_name.is_empty()
+    }
+
+    pub(super) fn role_of(&self, name: &str) -> Option<Role> {
+        self.by_name.get(name).map(|person| person.role)
+    }
+
+    /// Whether a session was opened with the password that somebody has now; `key` is known to masters alone.
+    pub(super) fn opened(&self, name: &str, session: &str, key: &RelayKey) -> bool {
+        let parts = session.split_once('.');
+        parts.is_some_and(|(secret, seal)| {
+            self.seal(name, secret, key).is_some_and(|own| same(own.as_bytes(), seal.as_bytes()))
+        })
+    }
+
+    /// The secret of a new session, sealed with the password of its owner: it is worth nothing once that is another one.
+    pub(super) fn new_session(&self, name: &str, key: &RelayKey) -> Option<String> {
+        let secret = new_secret();
+        let seal = self.seal(name, &secret, key)?;
+        Some(format!("{secret}.{seal}"))
+    }
+
+    fn seal(&self, name: &str, secret: &str, key: &RelayKey) -> Option<String> {
+        let (Proof::Password(proof) | Proof::Hash(proof)) = &self.by_name.get(name)?.proof;
+        let mut mac = Hmac::<Sha256>::new_from_slice(&key.0).expect("HMAC takes keys of any length");
+        // No secret has a colon.
+        [secret, ":", proof.expose()].iter().for_each(|part| mac.update(part.as_bytes()));
+        Some(BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
+    }
+
+    /// The role of somebody whose password this is. It takes a while, the same for names that nobody has.
+    pub(super) fn role_by_password(&self, name: &str, given: &str) -> Option<Role> {
+        let person = self.by_name.get(name);
+        let is_right = match person.map(|person| &person.proof) {
+            Some(Proof::Hash(hash)) => password::is_right(given, hash.expose()),
+            Some(Proof::Password(known)) => {
+                password::is_right(given, password::OF_NOBODY);
+                same(known.expose().as_bytes(), given.as_bytes())
+            }
+            None => password::is_right(given, password::OF_NOBODY),
+        };
+        let role = person.filter(|_| is_right)?.role;
+        let mut right = self.right.lock().unwrap_or_else(PoisonError::into_inner);
+        right.retain(|_, since| since.elapsed() < limits::PASSWORD_REMEMBERED);
+        if right.len() < WEB_USERS_MAX {
+            right.insert(self.mark(name, given), Instant::now());
+        }
+        Some(role)
+    }
+
+    /// The same if this password was right recently, at once.
+    pub(super) fn role_by_earlier_check(&self, name: &str, given: &str) -> Option<Role> {
+        let right = self.right.lock().unwrap_or_else(PoisonError::into_inner);
+        let since = right.get(&self.mark(name, given))?;
+        if since.elapsed() < limits::PASSWORD_REMEMBERED { self.role_of(name) } else { None }
+    }
+
+    fn mark(&self, name: &str, given: &str) -> [u8; 32] {
+        let mut mac = Hmac::<Sha256>::new_from_slice(&self.key).expect("HMAC takes keys of any length");
+        // No name has a colon.
+        [name, ":", given].iter().for_each(|part| mac.update(part.as_bytes()));
+        mac.finalize().into_bytes().into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_config::secret::Secret;
+
+    use super::*;
+
+    fn user(name: &str, proof: Proof, role: Role) -> WebUser {
+        WebUser { name: name.to_owned(), proof, role }
+    }
+
+    #[test]
+    fn a_session_is_worth_nothing_after_a_change_of_the_password() {
+        let people = |password: &str| {
+            Accounts::new(&[user("ann", Proof::Password(Secret::new(password)), Role::Operator)]).expect("usable")
+        };
+        let (key, before) = (RelayKey([7; 32]), people("old"));
+        let session = before.new_session("ann", &key).expect("a session");
+        assert!(people("old").opened("ann", &session, &key), "on another master");
+        assert!(!people("new").opened("ann", &session, &key));
+        assert!(!before.opened("bob", &session, &key) && !before.opened("ann", &session, &RelayKey([8; 32])));
+        assert!(!before.opened("ann", "x", &key) && !before.opened("ann", "", &key));
+        assert_eq!(before.new_session("bob", &key), None);
+    }
+
+    #[test]
+    fn a_password_is_checked_as_it_is_configured() {
+        let hash = password::hash("hashed").expect("a hash");
+        let people = Accounts::new(&[
+            user("ann", Proof::Password(Secret::new("plain")), Role::Operator),
+            user("bob", Proof::Hash(Secret::new(hash)), Role::Viewer),
+        ]);
+        let people = people.expect("usable");
+        assert_eq!(people.role_by_earlier_check("ann", "plain"), None);
+        for (name, given, role) in [
+            ("ann", "plain", Some(Role::Operator)),
+            ("bob", "hashed", Some(Role::Viewer)),
+            ("ann", "hashed", None),
+            ("bob", "plain", None),
+            ("eve", "plain", None),
+            ("ann", "", None),
+        ] {
+            assert_eq!(people.role_by_password(name, given), role, "{name} {given}");
+            assert_eq!(people.role_by_earlier_check(name, given), role, "{name} {given}, again");
+        }
+        let bad = Accounts::new(&[user("eve", Proof::Hash(Secret::new("x")), Role::Viewer)]);
+        assert_eq!(bad.err(), Some(UnusableHash("eve".to_owned())));
+    }
+}
