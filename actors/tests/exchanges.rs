@@ -3,7 +3,7 @@
 use akrida_http::limits;
 use akrida_model::stats::endpoint::EndpointKey;
 
-use crate::support::{Reply, Served, counts, failures, header, requests, response, run_steps};
+use crate::support::{Reply, Served, counts, failures, header, once, requests, response, run, run_steps};
 
 fn failed_with(text: &str) -> Vec<(String, u64)> {
     vec![(text.to_owned(), 1)]
@@ -258,4 +258,22 @@ async fn cookies_are_kept_by_each_user_and_not_shared() {
     let cookies: Vec<Option<String>> =
         served.log().iter().map(|request| header(request, "cookie").map(str::to_owned)).collect();
     assert_eq!(cookies, [None, Some("id=0".into()), None, Some("id=2".into())]);
+}
+
+/// The two clients differ in a body that ends with its connection, which shows which one sent the request.
+#[actix::test]
+async fn a_scenario_chooses_the_client_that_sends_its_requests() {
+    for (client, failed) in
+        [("builtin", Vec::new()), ("awc", failed_with("a response without a length is not supported"))]
+    {
+        let served = Served::with(|request, _| match request.split(' ').nth(1).unwrap() {
+            "/sized" => response("200 OK", "", "hello"),
+            _ => Reply::SendAndClose(b"HTTP/1.1 200 OK\r\n\r\nhello".to_vec()),
+        })
+        .await;
+        let users = once("- { get: /sized, check: { body: hello } }\n- get: /unsized");
+        let measured = run(&format!("connection: {{ client: {client} }}\n{users}"), &served.url()).await;
+        assert_eq!(served.lines(), ["GET /sized", "GET /unsized"], "{client}");
+        assert_eq!(failures(&measured), failed, "{client}");
+    }
 }

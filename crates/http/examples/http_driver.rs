@@ -10,23 +10,25 @@ use akrida_http::client::Client;
 use akrida_http::connect::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
-use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, TransportKind, USER_AGENT};
+use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, USER_AGENT};
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::{Recorder, Sample};
+use akrida_scenario::connection::{ConnectionRules, HttpClient};
 use akrida_scenario::limits;
 use akrida_tls::client::{self, TlsOptions};
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [url, transport, users, requests, pause_ms] = &arguments[..] else {
-        eprintln!("usage: http_driver URL lean|awc USERS REQUESTS PAUSE_MS");
+        eprintln!("usage: http_driver URL builtin|awc USERS REQUESTS PAUSE_MS");
         std::process::exit(2);
     };
     let number = |text: &String| text.parse::<u64>().expect("a number");
     let (users, requests, pause) = (number(users), number(requests), Duration::from_millis(number(pause_ms)));
+    let client = if transport == "awc" { HttpClient::Awc } else { HttpClient::Builtin };
+    let rules = Rc::new(ConnectionRules { client, ..ConnectionRules::default() });
     let options = HttpOptions {
-        transport: if transport == "awc" { TransportKind::Awc } else { TransportKind::Lean },
         tls: url
             .starts_with("https")
             .then(|| client::build(&TlsOptions { insecure: true, ..TlsOptions::default() }).expect("TLS")),
@@ -42,7 +44,7 @@ fn main() {
         keep_body: false,
     });
     let (started, cpu) = (Instant::now(), cpu_ticks());
-    let (sent, failed) = actix_rt::System::new().block_on(run(options, request, users, requests, pause));
+    let (sent, failed) = actix_rt::System::new().block_on(run(options, rules, request, users, requests, pause));
     let cpu_s = (cpu_ticks() - cpu) as f64 / 100.0;
     println!(
         "transport={transport} requests={sent} failed={failed} wall_s={:.2} cpu_s={cpu_s:.2} per_cpu_s={:.0} rss_kb={}",
@@ -52,14 +54,21 @@ fn main() {
     );
 }
 
-async fn run(options: HttpOptions, request: Rc<Outgoing>, users: u64, requests: u64, pause: Duration) -> (u64, u64) {
+async fn run(
+    options: HttpOptions,
+    rules: Rc<ConnectionRules>,
+    request: Rc<Outgoing>,
+    users: u64,
+    requests: u64,
+    pause: Duration,
+) -> (u64, u64) {
     let network = Rc::new(Network::new(&options));
     let recorder = Rc::new(RefCell::new(Recorder::default()));
     let (left, failed) = (Rc::new(Cell::new(requests)), Rc::new(Cell::new(0_u64)));
     let endpoint = recorder.borrow_mut().endpoint(&EndpointKey::request("GET", "/"));
     let tasks: Vec<_> = (0..users)
         .map(|user| {
-            let mut client = Client::new(Rc::clone(&network), UserIndex(user));
+            let mut client = Client::with_rules(Rc::clone(&network), UserIndex(user), Rc::clone(&rules));
             let (request, recorder) = (Rc::clone(&request), Rc::clone(&recorder));
             let (left, failed) = (Rc::clone(&left), Rc::clone(&failed));
             actix_rt::spawn(async move {

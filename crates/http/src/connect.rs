@@ -27,7 +27,7 @@ use crate::meter::Meter;
 use crate::observe::Observer;
 use crate::stream::Stream;
 use crate::target::Target;
-use crate::{HttpOptions, TransportKind, counts, proxy};
+use crate::{HttpOptions, counts, proxy};
 
 /// What the connections of an arbiter share.
 pub struct Network {
@@ -35,7 +35,6 @@ pub struct Network {
     tls: Option<TlsConnectorService>,
     /// The same, which also offers HTTP/2.
     tls_http2: Option<TlsConnectorService>,
-    pub(super) transport: TransportKind,
     pub(super) scratch: Scratch,
     /// Servers to which one user keeps an idle connection.
     pub(super) idle_servers_max: usize,
@@ -62,7 +61,6 @@ impl Network {
                 offering.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
                 TlsConnector::service(Arc::new(offering))
             }),
-            transport: options.transport,
             scratch: Scratch::default(),
             idle_servers_max: options.kept.idle_servers,
             allowed: options.allowed.clone(),

@@ -83,8 +83,6 @@ pub struct HttpOptions {
     pub addresses: KnownAddresses,
     /// The hosts that requests may go to; any if there is no list.
     pub allowed: Option<Arc<[AllowedHost]>>,
-    /// What speaks HTTP.
-    pub transport: TransportKind,
     /// How much is kept for later.
     pub kept: KeptMax,
 }
@@ -102,14 +100,4 @@ impl Default for KeptMax {
     fn default() -> Self {
         Self { idle_servers: limits::IDLE_SERVERS_MAX, names: limits::RESOLVED_NAMES_MAX }
     }
-}
-
-/// The implementations of HTTP/1.1.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TransportKind {
-    /// Ours, on the socket.
-    #[default]
-    Lean,
-    /// The client of actix-web.
-    Awc,
 }

@@ -1,7 +1,7 @@
 //! The interface of an HTTP implementation: one request out, one response back.
 
 use actix_http::header;
-use akrida_scenario::connection::Proxy;
+use akrida_scenario::connection::{HttpClient, Proxy};
 
 use crate::awc_client::AwcTransport;
 use crate::connect::UserConnector;
@@ -11,7 +11,7 @@ use crate::lean::LeanTransport;
 use crate::request::Outgoing;
 use crate::response::Response;
 use crate::target::Target;
-use crate::{HeaderName, HeaderValue, Method, TransportKind};
+use crate::{HeaderName, HeaderValue, Method};
 
 /// One exchange: a request, or a hop of one that is being redirected.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ pub(super) trait Transport {
     async fn exchange(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError>;
 }
 
-/// The implementation that the options ask for.
+/// The implementation that the rules of the user ask for.
 pub(super) enum AnyTransport {
     Lean(LeanTransport),
     Awc(Box<AwcTransport>),
@@ -46,11 +46,11 @@ pub(super) enum AnyTransport {
 
 impl AnyTransport {
     pub(super) fn new(connector: UserConnector) -> Self {
-        match connector.network.transport {
+        match connector.rules.client {
             _ if connector.rules.http2 => Self::Http2(Box::new(Http2Transport::new(connector))),
             // awc cannot name the server in the request line, as a proxy wants it.
-            TransportKind::Awc if connector.rules.proxy.is_none() => Self::Awc(Box::new(AwcTransport::new(connector))),
-            TransportKind::Lean | TransportKind::Awc => Self::Lean(LeanTransport::new(connector)),
+            HttpClient::Awc if connector.rules.proxy.is_none() => Self::Awc(Box::new(AwcTransport::new(connector))),
+            HttpClient::Builtin | HttpClient::Awc => Self::Lean(LeanTransport::new(connector)),
         }
     }
 }

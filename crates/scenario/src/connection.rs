@@ -1,5 +1,5 @@
-//! The connection rules of a user class: age, number of requests, source addresses, proxy, HTTP/2 and
-//! look-ups of names.
+//! The connection rules of a user class: age, number of requests, source addresses, proxy, HTTP/2,
+//! look-ups of names, and the HTTP client.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +25,18 @@ pub struct ConnectionRules {
     pub http2: bool,
     /// When names are looked up.
     pub dns: DnsPolicy,
+    /// What speaks HTTP/1.1.
+    pub client: HttpClient,
+}
+
+/// The implementations of HTTP/1.1.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HttpClient {
+    /// Akrida's own, on the socket.
+    #[default]
+    Builtin,
+    /// The client of actix-web. It goes through no proxy, and speaks no HTTP/2 here.
+    Awc,
 }
 
 impl ConnectionRules {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_scenario::connection::{ConnectionRules, Proxy};
+use akrida_scenario::connection::{ConnectionRules, HttpClient, Proxy};
 use akrida_scenario::dns::DnsPolicy;
 use akrida_scenario::{Format, Source, load};
 
@@ -67,6 +67,9 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
             "dns: never",
             "f:1:20: connection.dns: found \"never\", expected `once`, `connection` or a time such as `30s`",
         ),
+        ("client: curl", "f:1:23: connection.client: found \"curl\", expected `builtin` or `awc`"),
+        ("client: awc, http2: auto", "f:1:13: connection: `client: awc` cannot be combined with `http2: auto`"),
+        ("client: awc, proxy: 'http://a:1'", "f:1:13: connection: `client: awc` cannot be combined with `proxy`"),
         ("dns: 100000h", "f:1:20: connection.dns: \"100000h\" is too long"),
         ("max_agee: 1s", "f:1:15: connection.max_agee: unknown key `max_agee`, did you mean `max_age`?"),
         ("max_age: 100000h", "f:1:24: connection.max_age: \"100000h\" is too long"),
@@ -74,4 +77,16 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
         let problems = rules(text, "max_age: 1s").unwrap_err();
         assert!(problems.len() == 1 && problems[0].starts_with(problem), "{text}: {problems:?}");
     }
+}
+
+#[test]
+fn each_class_may_have_another_client() {
+    let clients = |document, class| -> Vec<HttpClient> {
+        rules(document, class).unwrap().into_iter().map(|rules| rules.client).collect()
+    };
+    assert_eq!(clients("max_requests: 5", "client: awc"), [HttpClient::Builtin, HttpClient::Awc]);
+    assert_eq!(clients("client: awc", "max_requests: 5"), [HttpClient::Awc; 2]);
+    assert_eq!(clients("client: awc", "client: builtin, http2: auto"), [HttpClient::Awc, HttpClient::Builtin]);
+    let problems = rules("client: awc", "http2: auto").unwrap_err();
+    assert!(problems.len() == 1 && problems[0].contains("users.B.connection: `client: awc` cannot"), "{problems:?}");
 }

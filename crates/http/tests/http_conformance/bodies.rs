@@ -1,7 +1,8 @@
 //! Bodies of responses: how much is kept, and how it is decoded.
 
 use akrida_http::request::Outgoing;
-use akrida_http::{Method, TransportKind, limits};
+use akrida_http::{Method, limits};
+use akrida_scenario::connection::HttpClient;
 
 use super::play::{BOTH, OK, client, play, request};
 use super::server::{Server, Step, answer, hold};
@@ -49,7 +50,7 @@ async fn responses_without_a_body_leave_the_connection_usable() {
         let requests =
             |address| [Method::HEAD, Method::GET, Method::GET].map(|method| request(address, method)).to_vec();
         let (lines, connections) = play(transport, scripts, requests, false).await;
-        let first = if transport == TransportKind::Awc { "response body cannot be decoded x1" } else { "200 0B x1" };
+        let first = if transport == HttpClient::Awc { "response body cannot be decoded x1" } else { "200 0B x1" };
         assert_eq!(lines, [first, "204 0B x1", "200 ok 2B x1"], "{transport:?}");
         assert_eq!(connections, [3], "{transport:?}");
     }

@@ -8,19 +8,23 @@ use akrida_http::connect::Network;
 use akrida_http::error::GeneratorFault;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
-use akrida_http::{HttpOptions, KeptMax, Method, TransportKind};
+use akrida_http::{HttpOptions, KeptMax, Method};
 use akrida_model::ids::UserIndex;
-use akrida_scenario::connection::{ConnectionRules, Proxy};
+use akrida_scenario::connection::{ConnectionRules, HttpClient, Proxy};
 use akrida_tls::client::{self, TlsOptions};
 use tokio::net::TcpListener;
 
-use super::play::{BOTH, OK, line_of, request};
+use super::play::{BOTH, OK, client_with, line_of, request};
 use super::server::{Server, Step, answer, hold};
 
-fn client(transport: TransportKind, user: u64, rules: ConnectionRules) -> Client {
+fn client(transport: HttpClient, user: u64, rules: ConnectionRules) -> Client {
     let tls = client::build(&TlsOptions { insecure: true, ..TlsOptions::default() }).unwrap();
-    let options = HttpOptions { transport, tls: Some(tls), ..HttpOptions::default() };
-    Client::with_rules(Rc::new(Network::new(&options)), UserIndex(user), Rc::new(rules))
+    let options = HttpOptions { tls: Some(tls), ..HttpOptions::default() };
+    Client::with_rules(
+        Rc::new(Network::new(&options)),
+        UserIndex(user),
+        Rc::new(ConnectionRules { client: transport, ..rules }),
+    )
 }
 
 #[actix_rt::test]
@@ -52,8 +56,8 @@ async fn a_user_keeps_connections_to_as_many_servers_as_it_may() {
             let scripts = expected.iter().map(|requests| hold(vec![answer(&[OK]); *requests].concat())).collect();
             let (server, other) = (Server::start(scripts).await, Server::start(vec![hold(answer(&[OK]))]).await);
             let kept = KeptMax { idle_servers, ..KeptMax::default() };
-            let options = HttpOptions { transport, kept, ..HttpOptions::default() };
-            let mut client = Client::new(Rc::new(Network::new(&options)), UserIndex(0));
+            let options = HttpOptions { kept, ..HttpOptions::default() };
+            let mut client = client_with(transport, &options);
             for address in [server.address, other.address, server.address] {
                 let outcome = client.send(&request(address, Method::POST)).await;
                 assert_eq!(line_of(&outcome), "200 ok 2B x1", "{idle_servers} on {transport:?}");
@@ -147,7 +151,7 @@ async fn a_proxy_that_gives_no_tunnel_says_why() {
 #[actix_rt::test]
 async fn a_tunnel_is_a_connection_to_the_server() {
     let server = Server::start(vec![hold(answer(&["HTTP/1.1 200 OK\r\n\r\n", "no TLS at all"]))]).await;
-    let mut client = client(TransportKind::Lean, 0, through(&server, ""));
+    let mut client = client(HttpClient::Builtin, 0, through(&server, ""));
     let line = line_of(&client.send(&to("https://no-such-name.invalid/")).await);
     assert_eq!(line, "TLS handshake failed: peer does not speak TLS x0");
 }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use akrida_http::Method;
 use akrida_http::request::Outgoing;
-use akrida_http::{Method, TransportKind};
+use akrida_scenario::connection::HttpClient;
 use bytes::Bytes;
 
 use super::play::{BOTH, OK, client, gets, line_of, play, request};
@@ -29,7 +30,7 @@ async fn a_connection_is_used_again_while_it_can_be() {
             let (lines, connections) = play(transport, scripts, gets::<2>, false).await;
             assert_eq!(lines, ["200 ok 2B x1", "200 ok 2B x1"], "{name} on {transport:?}");
             // awc takes version 1.0 for 1.1, and drops what nobody asked for.
-            let lax = transport == TransportKind::Awc && ["1.0 closes", "surplus"].contains(&name);
+            let lax = transport == HttpClient::Awc && ["1.0 closes", "surplus"].contains(&name);
             assert_eq!(connections, if lax { vec![2] } else { expected.clone() }, "{name} on {transport:?}");
         }
     }
@@ -85,7 +86,7 @@ async fn a_response_may_come_before_the_request_is_written_in_full() {
             vec![large, request(address, Method::GET)]
         };
         // awc reads nothing until all is written.
-        let (lines, connections) = play(TransportKind::Lean, scripts, requests, false).await;
+        let (lines, connections) = play(HttpClient::Builtin, scripts, requests, false).await;
         assert_eq!(lines, [first, "200 ok 2B x1"], "{name}");
         assert_eq!(connections, expected, "{name}");
     }

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::play::{BOTH, line_of, request};
+use super::play::{BOTH, client_with, line_of, request};
 use super::server::{Server, Step};
 use crate::certificates::server_config;
 
@@ -49,8 +49,8 @@ async fn https_is_spoken_on_a_connection_that_is_kept() {
         let connections = Arc::new(AtomicUsize::new(0));
         let (address, server) = tls_server(Arc::clone(&connections)).await;
         let tls = client::build(&TlsOptions { insecure: true, ..TlsOptions::default() }).unwrap();
-        let options = HttpOptions { transport, tls: Some(tls), ..HttpOptions::default() };
-        let mut client = Client::new(Rc::new(Network::new(&options)), UserIndex(0));
+        let options = HttpOptions { tls: Some(tls), ..HttpOptions::default() };
+        let mut client = client_with(transport, &options);
         for (body, expected) in
             [(None, "200 /x 0 4B x1"), (Some(3_000_000), "200 /x 3000000 10B x1"), (None, "200 /x 0 4B x1")]
         {

@@ -8,8 +8,9 @@ use akrida_http::client::{Client, Outcome};
 use akrida_http::connect::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
-use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, TransportKind};
+use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
 use akrida_model::ids::UserIndex;
+use akrida_scenario::connection::{ConnectionRules, HttpClient};
 
 use super::server::{Server, Step};
 
@@ -25,10 +26,15 @@ pub(crate) fn request(address: SocketAddr, method: Method) -> Outgoing {
     }
 }
 
-pub(crate) const BOTH: [TransportKind; 2] = [TransportKind::Lean, TransportKind::Awc];
+pub(crate) const BOTH: [HttpClient; 2] = [HttpClient::Builtin, HttpClient::Awc];
 
-pub(crate) fn client(transport: TransportKind) -> Client {
-    Client::new(Rc::new(Network::new(&HttpOptions { transport, ..HttpOptions::default() })), UserIndex(0))
+pub(crate) fn client(transport: HttpClient) -> Client {
+    client_with(transport, &HttpOptions::default())
+}
+
+pub(crate) fn client_with(transport: HttpClient, options: &HttpOptions) -> Client {
+    let rules = ConnectionRules { client: transport, ..ConnectionRules::default() };
+    Client::with_rules(Rc::new(Network::new(options)), UserIndex(0), Rc::new(rules))
 }
 
 /// What matters of an outcome, in one line.
@@ -46,7 +52,7 @@ pub(crate) fn line_of(outcome: &Outcome) -> String {
 
 /// Runs requests one after the other, each after the scripts of the connections before have ended if `wait` says so.
 pub(crate) async fn play(
-    transport: TransportKind,
+    transport: HttpClient,
     scripts: Vec<Vec<Step>>,
     requests: impl Fn(SocketAddr) -> Vec<Outgoing>,
     wait: bool,

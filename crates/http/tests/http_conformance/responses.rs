@@ -1,6 +1,6 @@
 //! Responses: what both transports make of them.
 
-use akrida_http::TransportKind;
+use akrida_scenario::connection::HttpClient;
 use proptest::prelude::*;
 
 use super::bodies::compressed;
@@ -90,7 +90,7 @@ async fn a_response_means_the_same_to_both() {
     let mut wrong = Vec::new();
     for case in CASES {
         for transport in BOTH {
-            let expected = case.awc.filter(|_| transport == TransportKind::Awc).unwrap_or(case.expected);
+            let expected = case.awc.filter(|_| transport == HttpClient::Awc).unwrap_or(case.expected);
             let script = answer(&[&case.response.replace('|', "\r\n")]);
             let script = if case.closes { script } else { hold(script) };
             let (lines, _) = play(transport, vec![script], gets::<1>, false).await;
@@ -154,7 +154,7 @@ proptest! {
     /// Whatever a server sends before it closes, a request ends with it.
     #[test]
     fn a_request_ends_when_the_server_closes(bytes in server_bytes(), lean in any::<bool>()) {
-        let transport = if lean { TransportKind::Lean } else { TransportKind::Awc };
+        let transport = if lean { HttpClient::Builtin } else { HttpClient::Awc };
         let lines = actix_rt::System::new().block_on(async {
             play(transport, vec![vec![Step::Request, Step::Send(bytes)]], gets::<1>, false).await.0
         });

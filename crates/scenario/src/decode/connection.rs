@@ -5,10 +5,12 @@ use akrida_model::document::problem::shown;
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::CONNECTION;
-use crate::connection::{ConnectionRules, Proxy};
+use crate::connection::{ConnectionRules, HttpClient, Proxy};
 use crate::dns::DnsPolicy;
 use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
 use core::net::IpAddr;
+
+const CLIENT: &str = "`builtin` or `awc`";
 
 const DNS: &str = "`once`, `connection` or a time such as `30s`";
 
@@ -33,14 +35,33 @@ impl<'n> Decoder<'n> {
         let proxy = self.optional(&object, "proxy", Self::proxy);
         let http2 = self.optional(&object, "http2", Self::http2);
         let dns = self.optional(&object, "dns", Self::dns);
-        Some(ConnectionRules {
+        let client = self.optional(&object, "client", Self::client);
+        let rules = ConnectionRules {
             max_age: max_age?.or(around.max_age),
             max_requests: max_requests?.or(around.max_requests),
             sources: sources?.map_or_else(|| around.sources.clone(), Into::into),
             proxy: proxy?.or_else(|| around.proxy.clone()),
             http2: http2?.unwrap_or(around.http2),
             dns: dns?.unwrap_or(around.dns),
-        })
+            client: client?.unwrap_or(around.client),
+        };
+        if rules.client == HttpClient::Awc && (rules.http2 || rules.proxy.is_some()) {
+            let other = if rules.http2 { "`http2: auto`" } else { "`proxy`" };
+            self.problem(cursor, format!("`client: awc` cannot be combined with {other}; use `client: builtin`"));
+            return None;
+        }
+        Some(rules)
+    }
+
+    fn client(&mut self, cursor: &Cursor<'n>) -> Option<HttpClient> {
+        match self.text(cursor, CLIENT)? {
+            "builtin" => Some(HttpClient::Builtin),
+            "awc" => Some(HttpClient::Awc),
+            other => {
+                self.problem(cursor, format!("found {:?}, expected {CLIENT}", shown(other)));
+                None
+            }
+        }
     }
 
     fn http2(&mut self, cursor: &Cursor<'n>) -> Option<bool> {
