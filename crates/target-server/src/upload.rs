@@ -1,7 +1,11 @@
 //! Uploads as `multipart/form-data`.
 
-use actix_web::http::header::CONTENT_TYPE;
-use actix_web::{HttpRequest, HttpResponse, web};
+use std::future::ready;
+
+use actix_multipart::{Multipart, MultipartError};
+use actix_web::error::PayloadError;
+use actix_web::{HttpMessage, HttpRequest, HttpResponse, web};
+use futures_util::{TryStreamExt, stream};
 use serde_json::json;
 use thiserror::Error;
 
@@ -10,8 +14,7 @@ use crate::limits::PARTS_MAX;
 
 /// `POST /upload`: how many parts the body has, and how many bytes they hold without their headers.
 pub(super) async fn upload(request: HttpRequest, body: web::Bytes) -> HttpResponse {
-    let content_type = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    match boundary(content_type).and_then(|boundary| measure(&body, boundary)) {
+    match measure(&request, body).await {
         Ok(upload) => HttpResponse::Ok().json(json!({"parts": upload.parts, "bytes": upload.bytes})),
         Err(problem) => bad_request(&problem.to_string()),
     }
@@ -25,97 +28,100 @@ struct Upload {
 }
 
 /// Why a body is not a multipart one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
 enum UploadProblem {
     #[error("the content type is not multipart/form-data with a boundary")]
     ContentType,
-    #[error("the body does not begin with the boundary")]
-    NoBoundary,
-    #[error("a part has no empty line after its headers")]
-    NoHeaderEnd,
-    #[error("the body does not end with the closing boundary")]
-    NotClosed,
+    #[error("invalid multipart body: {0}")]
+    Body(String),
     #[error("the body has more than {PARTS_MAX} parts")]
     TooManyParts,
 }
 
-/// The boundary that a content type names.
-fn boundary(content_type: &str) -> Result<&str, UploadProblem> {
-    let mut fields = content_type.split(';').map(str::trim);
-    if !fields.next().is_some_and(|kind| kind.eq_ignore_ascii_case("multipart/form-data")) {
-        return Err(UploadProblem::ContentType);
+impl From<MultipartError> for UploadProblem {
+    fn from(error: MultipartError) -> Self {
+        Self::Body(error.to_string())
     }
-    fields
-        .filter_map(|field| field.split_once('='))
-        .find(|(name, _)| name.eq_ignore_ascii_case("boundary"))
-        .map(|(_, value)| value.trim_matches('"'))
-        .filter(|value| (1..=70).contains(&value.len()))
-        .ok_or(UploadProblem::ContentType)
 }
 
-/// Walks over the parts of a body (RFC 2046, section 5.1.1). What follows the closing boundary is ignored.
-fn measure(body: &[u8], boundary: &str) -> Result<Upload, UploadProblem> {
-    let delimiter = format!("\r\n--{boundary}").into_bytes();
-    let mut rest = body.strip_prefix(&delimiter[2..]).ok_or(UploadProblem::NoBoundary)?;
+async fn measure(request: &HttpRequest, body: web::Bytes) -> Result<Upload, UploadProblem> {
+    // The library takes any kind of multipart.
+    let content_type = request.mime_type().ok().flatten().filter(|kind| kind.essence_str() == "multipart/form-data");
+    if content_type.is_none_or(|kind| kind.get_param("boundary").is_none_or(|boundary| boundary == "")) {
+        return Err(UploadProblem::ContentType);
+    }
+    let mut parts = Multipart::new(request.headers(), stream::once(ready(Ok::<_, PayloadError>(body))));
     let mut upload = Upload::default();
-    while !rest.starts_with(b"--") {
+    while let Some(mut part) = parts.try_next().await? {
         if upload.parts == PARTS_MAX {
             return Err(UploadProblem::TooManyParts);
         }
-        let content = find(rest, b"\r\n\r\n").ok_or(UploadProblem::NoHeaderEnd)? + 4;
-        let length = find(&rest[content..], &delimiter).ok_or(UploadProblem::NotClosed)?;
         upload.parts += 1;
-        upload.bytes += length;
-        rest = &rest[content + length + delimiter.len()..];
+        while let Some(chunk) = part.try_next().await? {
+            upload.bytes += chunk.len();
+        }
     }
     Ok(upload)
 }
 
-/// Where `needle`, which begins with a carriage return, first occurs.
-fn find(haystack: &[u8], needle: &[u8]) -> Option<usize> {
-    let mut from = 0;
-    while let Some(offset) = haystack[from..].iter().position(|byte| *byte == b'\r') {
-        if haystack[from + offset..].starts_with(needle) {
-            return Some(from + offset);
-        }
-        from += offset + 1;
-    }
-    None
-}
-
 #[cfg(test)]
 mod tests {
+    use actix_web::test::TestRequest;
     use proptest::prelude::*;
 
     use super::*;
 
+    const HEAD: &str = "content-disposition: form-data; name=\"a\"\r\n\r\n";
+
+    fn measured(content_type: &str, body: impl Into<web::Bytes>) -> Result<Upload, UploadProblem> {
+        let request = TestRequest::default().insert_header(("content-type", content_type)).to_http_request();
+        actix_web::rt::System::new().block_on(measure(&request, body.into()))
+    }
+
+    fn with_boundary(boundary: &str, body: impl Into<web::Bytes>) -> Result<Upload, UploadProblem> {
+        measured(&format!("multipart/form-data; boundary={boundary}"), body)
+    }
+
     #[test]
     fn the_boundary_is_taken_from_the_content_type() {
-        for (content_type, expected) in [
-            ("multipart/form-data; boundary=abc", Ok("abc")),
-            ("Multipart/Form-Data; charset=utf-8; BOUNDARY=\"a b\"", Ok("a b")),
-            ("multipart/form-data", Err(UploadProblem::ContentType)),
-            ("multipart/form-data; boundary=", Err(UploadProblem::ContentType)),
-            ("application/json; boundary=abc", Err(UploadProblem::ContentType)),
-            ("", Err(UploadProblem::ContentType)),
+        let one_part = Ok(Upload { parts: 1, bytes: 1 });
+        for (content_type, boundary, expected) in [
+            ("multipart/form-data; boundary=abc", "abc", one_part.clone()),
+            ("Multipart/Form-Data; charset=utf-8; BOUNDARY=\"a b\"", "a b", one_part),
+            ("multipart/form-data", "abc", Err(UploadProblem::ContentType)),
+            ("multipart/form-data; boundary=", "", Err(UploadProblem::ContentType)),
+            ("multipart/mixed; boundary=abc", "abc", Err(UploadProblem::ContentType)),
+            ("application/json; boundary=abc", "abc", Err(UploadProblem::ContentType)),
+            ("", "abc", Err(UploadProblem::ContentType)),
         ] {
-            assert_eq!(boundary(content_type), expected, "{content_type}");
+            let body = format!("--{boundary}\r\n{HEAD}x\r\n--{boundary}--\r\n");
+            assert_eq!(measured(content_type, body), expected, "{content_type}");
         }
     }
 
     #[test]
     fn what_is_no_multipart_body_is_refused_with_the_reason() {
-        for (body, problem) in [
-            ("", UploadProblem::NoBoundary),
-            ("hello", UploadProblem::NoBoundary),
-            ("--b\r\nheader: x\r\n", UploadProblem::NoHeaderEnd),
-            ("--b\r\n\r\nunfinished", UploadProblem::NotClosed),
-            ("--b\r\n\r\none\r\n--b\r\n\r\ntwo", UploadProblem::NotClosed),
+        for body in [
+            String::new(),
+            "hello".to_owned(),
+            "--b\r\nheader: x\r\n".to_owned(),
+            format!("--b\r\n{HEAD}unfinished"),
+            format!("--b\r\n{HEAD}one\r\n--b\r\n{HEAD}two"),
         ] {
-            assert_eq!(measure(body.as_bytes(), "b"), Err(problem), "{body:?}");
+            let refused = with_boundary("b", body.clone());
+            assert!(
+                matches!(&refused, Err(UploadProblem::Body(reason)) if !reason.is_empty()),
+                "{body:?}: {refused:?}"
+            );
         }
-        let many = "--b\r\n\r\n\r\n".repeat(PARTS_MAX + 1) + "--b--";
-        assert_eq!(measure(many.as_bytes(), "b"), Err(UploadProblem::TooManyParts));
+        let many = format!("--b\r\n{HEAD}\r\n").repeat(PARTS_MAX + 1) + "--b--";
+        assert_eq!(with_boundary("b", many), Err(UploadProblem::TooManyParts));
+    }
+
+    #[test]
+    fn a_large_part_is_measured_and_the_last_line_needs_no_end() {
+        let body = format!("--b\r\n{HEAD}{}\r\n--b--", "x".repeat(1_000_000));
+        assert_eq!(with_boundary("b", body), Ok(Upload { parts: 1, bytes: 1_000_000 }));
     }
 
     proptest! {
@@ -125,20 +131,20 @@ mod tests {
         ) {
             let mut body = Vec::new();
             for part in &parts {
-                body.extend_from_slice(b"--zzzzzzzzzzzz\r\ncontent-disposition: form-data; name=\"a\"\r\n\r\n");
+                body.extend_from_slice(format!("--zzzzzzzzzzzz\r\n{HEAD}").as_bytes());
                 body.extend_from_slice(part);
                 body.extend_from_slice(b"\r\n");
             }
             body.extend_from_slice(b"--zzzzzzzzzzzz--\r\n");
             let expected = Upload { parts: parts.len(), bytes: parts.iter().map(Vec::len).sum() };
-            prop_assert_eq!(measure(&body, "zzzzzzzzzzzz"), Ok(expected));
+            prop_assert_eq!(with_boundary("zzzzzzzzzzzz", body), Ok(expected));
         }
 
         #[test]
         fn no_body_makes_the_parser_panic(body in proptest::collection::vec(prop_oneof![
             Just(b'\r'), Just(b'\n'), Just(b'-'), Just(b'b'), any::<u8>(),
         ], 0..100)) {
-            let _ = measure(&body, "b");
+            let _ = with_boundary("b", body);
         }
     }
 }
