@@ -1,13 +1,13 @@
 //! `akrida cluster`: shows a cluster, changes its masters, and lets workers in again.
 
 use akrida_api::{AddMember, MasterUrl};
-use akrida_client::{ClusterClient, RetryPolicy, limits, status_text};
+use akrida_client::{ClusterClient, RetryPolicy, limits};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::exit::Exit;
 use akrida_state::ClusterState;
 use akrida_storage::store::backup;
 
-use super::{ask, restore};
+use super::{ask, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// What is said of a state that names large data files.

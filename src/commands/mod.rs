@@ -13,6 +13,8 @@ mod password;
 mod restore;
 mod run;
 mod runs;
+mod runs_text;
+mod status_text;
 mod target;
 
 use akrida_api::MasterUrl;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use akrida_api::{MasterUrl, run_id};
-use akrida_client::{ClusterClient, RetryPolicy, runs_text};
+use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_all;
 use akrida_report::compare::Comparison;
@@ -17,7 +17,7 @@ use akrida_run::outputs;
 use akrida_state::view::RunView;
 use anyhow::Context;
 
-use super::ask;
+use super::{ask, runs_text};
 use crate::cli::{ExportTo, RunsCommand};
 
 /// Does what was asked of the runs of a cluster.

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use akrida_report::table::{self, Column};
 use serde_json::{Value, json};
 
 use super::{Finding, Verdict};
@@ -15,14 +16,11 @@ pub fn is_fit(findings: &[Finding]) -> bool {
 /// A line for each finding, with what to do below it, and a line that sums up.
 #[must_use]
 pub fn text(findings: &[Finding]) -> String {
-    let width = findings.iter().map(|finding| finding.check.len()).max().unwrap_or(0);
-    let mut text = String::new();
-    for Finding { check, verdict, found, advice } in findings {
-        let _ = writeln!(text, "{:<4}  {check:<width$}  {found}", verdict.as_str());
-        if !advice.is_empty() {
-            let _ = writeln!(text, "{:<4}  {:<width$}  -> {advice}", "", "");
-        }
-    }
+    let rows = findings.iter().flat_map(|Finding { check, verdict, found, advice }| {
+        let advice = (!advice.is_empty()).then(|| [String::new(), String::new(), format!("-> {advice}")]);
+        std::iter::once([verdict.as_str(), check, found].map(str::to_owned)).chain(advice)
+    });
+    let mut text = table::render(&[Column::left(4, 2), Column::TEXT, Column::TEXT], rows);
     let count = |verdict| findings.iter().filter(|finding| finding.verdict == verdict).count();
     let _ = writeln!(
         text,

@@ -5,9 +5,25 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use akrida_api::Drill;
+use akrida_report::table::{self, Column};
 
 use super::outcome::Outcome;
 use super::verdict::Goals;
+
+/// Rows are printed as they come, so each column has room for its usual cells.
+const COLUMNS: [Column; 11] = [
+    Column::left(16, 1),
+    Column::left(12, 1),
+    Column::right(8, 1),
+    Column::right(8, 2),
+    Column::right(25, 1),
+    Column::right(7, 1),
+    Column::right(14, 1),
+    Column::right(7, 1),
+    Column::right(5, 1),
+    Column::right(8, 2),
+    Column::TEXT,
+];
 
 /// The heads of the columns, in two lines.
 #[must_use]
@@ -42,7 +58,7 @@ pub fn row(outcome: &Outcome, goals: &Goals) -> String {
     let load = load.as_ref();
     let mut text = line([
         drill.as_str(),
-        &node.replace(char::is_control, "?"),
+        node,
         &seconds(*leaderless),
         &attached.map_or_else(|| "never".to_owned(), seconds),
         &load.map_or_else(none, rates),
@@ -97,13 +113,8 @@ fn seconds(span: Duration) -> String {
     format!("{:.2} s", span.as_secs_f64())
 }
 
-fn line(cells: [&str; 11]) -> String {
-    let [drill, node, leader, back, load, worst, lag, feed, lost, doubled, verdict] = cells;
-    let line = format!(
-        "{drill:16} {node:12} {leader:>8} {back:>8}  {load:>25} {worst:>7} {lag:>14} {feed:>7} {lost:>5} {doubled:>8}  \
-         {verdict}"
-    );
-    format!("{}\n", line.trim_end())
+fn line(cells: [&str; COLUMNS.len()]) -> String {
+    table::render(&COLUMNS, [cells])
 }
 
 #[cfg(test)]

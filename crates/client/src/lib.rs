@@ -13,8 +13,6 @@ mod follow;
 mod http_client;
 pub mod limits;
 mod retry;
-pub mod runs_text;
-pub mod status_text;
 
 pub use cluster_client::ClusterClient;
 pub use error::ClientError;

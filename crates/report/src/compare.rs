@@ -9,6 +9,7 @@ use std::fmt::Write;
 use akrida_state::view::{EndpointView, RunView};
 use serde_json::{Value, json};
 
+use crate::table::{self, Column};
 use crate::{milliseconds, utc};
 
 /// Less than this much more latency is noise, in microseconds.
@@ -82,22 +83,22 @@ impl Comparison {
     /// For people.
     #[must_use]
     pub fn to_text(&self) -> String {
-        let mut text = self.head.clone();
-        let width = self.lines.iter().map(|line| line.endpoint.chars().count()).max().unwrap_or_default();
-        let _ = writeln!(text, "\n{:width$}  {:<9} {:>12} {:>12} {:>10}", "ENDPOINT", "FIGURE", "A", "B", "CHANGE");
+        let mut rows = vec![["ENDPOINT", "FIGURE", "A", "B", "CHANGE", ""].map(str::to_owned)];
         let mut before = "";
         for line in &self.lines {
             let endpoint = if line.endpoint == before { "" } else { &line.endpoint };
             before = &line.endpoint;
             let [base, new] = line.values.map(|value| line.figure.shown(value));
             let worse = match (line.is_regression, line.is_noise) {
-                (true, _) => "  WORSE",
-                (false, true) => "  noise",
+                (true, _) => "WORSE",
+                (false, true) => "noise",
                 (false, false) => "",
             };
-            let name = line.figure.name();
-            let _ = writeln!(text, "{endpoint:width$}  {name:<9} {base:>12} {new:>12} {:>10}{worse}", line.change());
+            rows.push([endpoint.to_owned(), line.figure.name().to_owned(), base, new, line.change(), worse.to_owned()]);
         }
+        let value = Column::right(12, 1);
+        let columns = [Column::TEXT, Column::left(9, 1), value, value, Column::right(10, 2), Column::TEXT];
+        let mut text = format!("{}\n{}", self.head, table::render(&columns, rows));
         let worse = self.lines.iter().filter(|line| line.is_regression).count();
         // Without the error of binary fractions, by which 0.07 is 7.000000000000001 %.
         let percent = (self.tolerance * 1e6).round() / 1e4;

@@ -7,6 +7,7 @@
 //!
 //! - [`console`]: the tables on standard error
 //! - [`live`]: the live view in a terminal
+//! - [`table`]: the layout of all other text tables
 //! - [`compare`]: two runs side by side
 //! - [`csv`]: the four files of `--csv`
 //! - [`json`]: `--json`, the entries in Locust's form
@@ -42,6 +43,7 @@ pub mod percentiles;
 pub mod stats_requests;
 
 pub mod summary;
+pub mod table;
 pub mod utc;
 pub mod validity_text;
 pub mod worker_report;

@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use akrida_api::{ClusterStatus, MasterRole, MemberStatus, WorkerStatus};
+use akrida_report::table::render_with_headers;
 
-use crate::runs_text::{self, table};
+use super::runs_text;
 
 /// The state of a cluster: who leads, the masters, the workers, the run.
-#[must_use]
-pub fn status(status: &ClusterStatus) -> String {
+pub(super) fn status(status: &ClusterStatus) -> String {
     let mut text = String::new();
     let leader = status.leader.as_ref().map_or("no leader", |leader| leader.name.as_str());
     let ready = if status.ready { "ready" } else { "not ready" };
@@ -18,12 +18,15 @@ pub fn status(status: &ClusterStatus) -> String {
     let _ =
         writeln!(text, "Log: applied {}, committed {} (as {} knows)", status.applied, status.committed, status.name);
     let _ = writeln!(text, "\nMasters");
-    text += &table(&["NAME", "ROLE", "ADDRESS", "WEB", "PRIORITY", "BEHIND", "ID"], &rows_of(&status.members));
+    text += &render_with_headers(
+        &["NAME", "ROLE", "ADDRESS", "WEB", "PRIORITY", "BEHIND", "ID"],
+        &rows_of(&status.members),
+    );
     let present = status.workers.iter().filter(|worker| worker.is_present()).count();
     let _ = writeln!(text, "\nWorkers: {present} connected, {} expected", status.expected_workers);
     if !status.workers.is_empty() {
         let rows: Vec<_> = status.workers.iter().map(worker_row).collect();
-        text += &table(&["NAME", "STATE", "USERS", "CPU", "MEMORY", "LOST", "VERSION", "TAGS"], &rows);
+        text += &render_with_headers(&["NAME", "STATE", "USERS", "CPU", "MEMORY", "LOST", "VERSION", "TAGS"], &rows);
     }
     match &status.run {
         None => text += "\nNo run yet\n",

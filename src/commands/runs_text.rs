@@ -1,0 +1,49 @@
+//! Formats the runs of a cluster for people.
+
+use akrida_api::RunListed;
+use akrida_report::table::render_with_headers;
+use jiff::Timestamp;
+
+/// A table of runs.
+pub(super) fn list(runs: &[RunListed]) -> String {
+    let heads =
+        ["ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "PROFILE"];
+    render_with_headers(&heads, &runs.iter().map(row).collect::<Vec<_>>())
+}
+
+fn row(run: &RunListed) -> Vec<String> {
+    let lasted_ms = run.ended_unix_ms.map(|end| end.saturating_sub(run.started_unix_ms));
+    vec![
+        run.id.clone(),
+        run.scenario.clone(),
+        run.status.clone(),
+        utc(run.started_unix_ms),
+        lasted_ms.map_or_else(|| "-".to_owned(), |ms| format!("{:.1} s", ms as f64 / 1e3)),
+        run.requests.to_string(),
+        run.failures.to_string(),
+        run.thresholds_missed.to_string(),
+        run.validity.clone(),
+        run.profile.clone().unwrap_or_default(),
+    ]
+}
+
+/// A point in time in whole seconds of UTC.
+fn utc(unix_ms: u64) -> String {
+    let at = i64::try_from(unix_ms / 1_000).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
+    at.map_or_else(|| "?".to_owned(), |at| at.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_runs_are_a_table_without_lines() {
+        assert_eq!(list(&[]).lines().count(), 1);
+    }
+
+    #[test]
+    fn times_that_cannot_be_are_no_error() {
+        assert_eq!(utc(u64::MAX), "?");
+    }
+}
