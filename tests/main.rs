@@ -1,45 +1,12 @@
 //! The program as a whole: real processes, real sockets, and the real tools that surround it.
+//!
+//! One test binary, because each is linked with the whole program. Modules are grouped by what they need.
 
-mod allowed_hosts;
-mod bad_peers;
-mod broken_outputs;
-mod cli;
-mod cluster;
-mod cluster_files;
-mod cluster_members;
-mod cluster_restore;
 mod config;
-mod debug_user;
-mod demo;
-mod deployment;
-mod documentation;
-mod drills;
-mod feed;
-mod feeders;
-mod fuzz_corpus;
-mod host_login;
-mod hostile_target;
-mod http2;
+mod e2e;
 mod layout;
-mod live_terminal;
-mod load_balancers;
-mod locust;
 mod log_store;
-mod login;
-mod native;
-mod nemesis;
-mod one_machine;
-mod open_model;
-mod operations;
-mod proxy;
-mod raft;
+mod privileged;
 mod released;
-mod roles;
-mod scenarios;
 mod support;
-mod target;
-mod test_servers;
-mod thresholds;
-mod truth;
-mod ui;
-mod web;
+mod system;

@@ -48,7 +48,7 @@ fn a_package_is_installed_used_upgraded_and_removed() {
     let package = folder.path().join("akrida.deb");
     let mut make = Command::new(sources().join("scripts/package-deb.sh"));
     succeed(make.args(["--profile", profile()]).arg(&package).args(["--fast", "--compress-type=gz"]));
-    fs::copy(sources().join("tests/deployment/check.sh"), folder.path().join("check.sh")).unwrap();
-    let said = succeed(Command::new(sources().join("tests/deployment/boot.sh")).arg(folder.path()));
+    fs::copy(sources().join("tests/system/deployment/check.sh"), folder.path().join("check.sh")).unwrap();
+    let said = succeed(Command::new(sources().join("tests/system/deployment/boot.sh")).arg(folder.path()));
     assert!(said.ends_with("all is well\n"), "{said}");
 }

@@ -7,7 +7,7 @@ use crate::support::browser::{Browser, ENTER, ESCAPE, TAB};
 use crate::support::cluster::Options;
 
 /// A tool that finds what people with a screen reader, a keyboard or weak eyes cannot use.
-const AXE: &str = include_str!("../../ui/node_modules/axe-core/axe.min.js");
+const AXE: &str = include_str!("../../../ui/node_modules/axe-core/axe.min.js");
 
 /// Rules that are broken in a way that keeps people out.
 const SERIOUS: &str = "window.broken.filter(rule => ['serious', 'critical'].includes(rule.impact))\

@@ -11,7 +11,7 @@ const METHODS: [&str; 4] = ["get", "post", "put", "delete"];
 
 /// The paths that are registered below `/api/v1`.
 fn registered() -> BTreeSet<&'static str> {
-    let literals = include_str!("../../crates/api/src/paths.rs").split('"').skip(1).step_by(2);
+    let literals = include_str!("../../../crates/api/src/paths.rs").split('"').skip(1).step_by(2);
     literals.filter(|text| text.starts_with("/api/v1")).collect()
 }
 

@@ -50,9 +50,9 @@ fn basic(user: &str, password: &str) -> String {
 /// Every path that the web port knows, taken from where they are registered.
 fn paths() -> BTreeSet<String> {
     let sources = [
-        include_str!("../../crates/web/src/routes.rs"),
-        include_str!("../../crates/web/src/documents.rs"),
-        include_str!("../../crates/api/src/paths.rs"),
+        include_str!("../../../crates/web/src/routes.rs"),
+        include_str!("../../../crates/web/src/documents.rs"),
+        include_str!("../../../crates/api/src/paths.rs"),
     ];
     let literals = sources.iter().flat_map(|text| text.split('"').skip(1).step_by(2));
     let paths = literals.filter(|text| text.starts_with('/') && !text.contains(char::is_whitespace));

@@ -5,13 +5,13 @@
 use std::fs;
 use std::path::Path;
 
-#[path = "../fuzz/src/config.rs"]
+#[path = "../../fuzz/src/config.rs"]
 mod config;
-#[path = "../fuzz/src/locust.rs"]
+#[path = "../../fuzz/src/locust.rs"]
 mod locust;
-#[path = "../fuzz/src/readers.rs"]
+#[path = "../../fuzz/src/readers.rs"]
 mod readers;
-#[path = "../fuzz/src/talk.rs"]
+#[path = "../../fuzz/src/talk.rs"]
 mod talk;
 
 /// Tries every input of a target; there must be some.

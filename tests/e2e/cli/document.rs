@@ -3,7 +3,7 @@
 use akrida::cli::option_table::options;
 use akrida::cli::{Exit, command};
 
-const MANUAL: &str = include_str!("../../docs/command-line.md");
+const MANUAL: &str = include_str!("../../../docs/command-line.md");
 
 #[test]
 fn every_option_is_in_the_manual_with_its_variable() {

@@ -19,7 +19,7 @@ const SECRETS: [(&str, &str); 3] = [
 /// Renders and validates; see `render.py`.
 fn rendered(arguments: &[&str]) -> Objects {
     let mut command = Command::new(sources().join("target/tools/deployment/bin/python"));
-    let output = command.current_dir(sources()).arg("tests/deployment/render.py").args(arguments).output();
+    let output = command.current_dir(sources()).arg("tests/system/deployment/render.py").args(arguments).output();
     let output = output.expect("scripts/install-test-tools.sh installs it");
     assert!(output.status.success(), "{arguments:?}: {}", super::text_of(&output));
     Objects(serde_json::from_slice(&output.stdout).unwrap())
