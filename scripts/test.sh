@@ -100,7 +100,7 @@ if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]]; then
 else
   printf '\nadvisories are not checked: there is no database (cargo deny fetch db)\n'
 fi
-check shellcheck shellcheck scripts/*.sh benches/*.sh tests/system/deployment/*.sh tests/released/*.sh debian/p* .ci/run
+check shellcheck shellcheck scripts/*.sh benches/*.sh tests/privileged/package/*.sh tests/released/*.sh debian/p* .ci/run
 # By itself, so that compiling and running have a time limit each.
 check build "${test_command[@]}" --no-run
 tests tests "${test_command[@]}" --no-fail-fast

@@ -17,9 +17,10 @@ use crate::support::unread::fill;
 use crate::support::waiting::{eventually, gets_to};
 
 /// Nothing listens there: what a run measures does not matter here.
-const SCENARIO: &str = "host: http://127.0.0.1:1\nusers: { Visitor: { wait_time: 20ms, tasks: { home: GET / } } }";
+pub(crate) const SCENARIO: &str =
+    "host: http://127.0.0.1:1\nusers: { Visitor: { wait_time: 20ms, tasks: { home: GET / } } }";
 
-const BRIEF: [&str; 6] = ["-t", "300ms", "--exit-code-on-error", "0", "-r", "10"];
+pub(crate) const BRIEF: [&str; 6] = ["-t", "300ms", "--exit-code-on-error", "0", "-r", "10"];
 
 fn full() -> Stdio {
     OpenOptions::new().write(true).open("/dev/full").expect("Linux has it").into()
@@ -78,23 +79,6 @@ fn every_output_that_fails_at_the_end_is_named() {
         assert!(ended.stderr.contains(&format!("cannot write {name}: No space")), "{name}: {}", ended.stderr);
     }
     assert_eq!(ended.summary["run"]["status"], "stopped", "what can be written is");
-}
-
-#[test]
-fn a_file_that_is_mounted_by_itself_gets_the_report() {
-    let folder = TempDir::new().expect("a folder");
-    for (name, text) in [("scenario.yml", SCENARIO), ("host.json", ""), ("out.json", "")] {
-        std::fs::write(folder.path().join(name), text).expect("a file");
-    }
-    // As `docker run -v host.json:out.json` does it.
-    let mounted = "mount --bind host.json out.json && exec \"$0\" \"$@\"";
-    let mut command = Command::new("unshare");
-    command.current_dir(folder.path()).args(["--mount", "sh", "-c", mounted, env!("CARGO_BIN_EXE_akrida")]);
-    command.args(["-f", "scenario.yml", "--headless", "--only-summary", "--summary-json", "out.json"]).args(BRIEF);
-    let output = command.stdin(Stdio::null()).output().expect("unshare (util-linux) is part of every Debian");
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    let summary = std::fs::read_to_string(folder.path().join("host.json")).expect("a file");
-    assert!(summary.contains("schema_version"), "{summary}");
 }
 
 #[test]

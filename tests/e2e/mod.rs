@@ -1,8 +1,8 @@
 //! Tests that need the binary, loopback and common tools (curl, openssl, Python): no other server, and no root.
 
 mod allowed_hosts;
-mod bad_peers;
-mod broken_outputs;
+pub(crate) mod bad_peers;
+pub(crate) mod broken_outputs;
 mod cli;
 mod cluster;
 mod cluster_files;

@@ -1,3 +1,8 @@
 //! Tests that need root, for namespaces, mounts or systemd. Only `scripts/test.sh --full` runs them.
 
+mod documentation;
+mod load_balancers;
 mod nemesis;
+mod outputs;
+mod package;
+mod ui;

@@ -46,7 +46,7 @@ fn started(program: &str, arguments: &[&str], device: &str) -> Child {
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::null());
     let started = command.spawn();
     let mut started =
-        started.unwrap_or_else(|_| panic!("{program} is missing: run scripts/test.sh, which installs it"));
+        started.unwrap_or_else(|_| panic!("{program} is missing: run scripts/test.sh --full, which installs it"));
     let listed = format!("{device}:");
     let is_there = || fs::read_to_string("/proc/thread-self/net/dev").is_ok_and(|devices| devices.contains(&listed));
     assert!(gets_to(&mut started, is_there), "{program} makes no device: it needs the rights of root and /dev/net/tun");

@@ -118,12 +118,12 @@ fn new_namespace() -> File {
 /// Changes what is lost on the switch.
 fn nft(command: &str) {
     let output = Command::new("nft").arg(command).env("PATH", "/usr/sbin:/sbin:/usr/bin:/bin").output();
-    let output = output.expect("nft is missing: run scripts/test.sh, which installs it");
+    let output = output.expect("nft is missing: run scripts/test.sh --full, which installs it");
     assert!(output.status.success(), "nft {command}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
 fn ip(arguments: &str) {
     let output = Command::new("ip").args(arguments.split_whitespace()).output();
-    let output = output.expect("ip is missing: run scripts/test.sh, which installs it");
+    let output = output.expect("ip is missing: run scripts/test.sh --full, which installs it");
     assert!(output.status.success(), "ip {arguments}: {}", String::from_utf8_lossy(&output.stderr));
 }

@@ -12,19 +12,19 @@ mod machine;
 mod systemd;
 
 /// The folder of the sources.
-fn sources() -> &'static Path {
+pub(crate) fn sources() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// The program under test.
-const PROGRAM: &str = env!("CARGO_BIN_EXE_akrida");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_akrida");
 
 fn text_of(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
 }
 
 /// Runs a command that must succeed, and tells what it printed.
-fn succeed(command: &mut Command) -> String {
+pub(crate) fn succeed(command: &mut Command) -> String {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(output.status.success(), "{command:?}\n{}", text_of(&output));
     text_of(&output)

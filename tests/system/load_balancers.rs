@@ -3,6 +3,6 @@
 
 mod stand_in;
 
-mod configuration;
-mod failover;
+pub(crate) mod configuration;
+pub(crate) mod failover;
 mod repeating;

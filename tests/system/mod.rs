@@ -1,12 +1,13 @@
 //! Tests with other real programs: nginx, HAProxy, Chromium, Locust, Prometheus, Helm. None needs root.
 
-mod deployment;
-mod documentation;
+mod clocks;
+pub(crate) mod deployment;
+pub(crate) mod documentation;
 mod http2;
-mod load_balancers;
+pub(crate) mod load_balancers;
 mod locust;
 mod operations;
 mod proxy;
 mod test_servers;
 mod truth;
-mod ui;
+pub(crate) mod ui;

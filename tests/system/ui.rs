@@ -242,7 +242,11 @@ fn a_page_of_a_follower_goes_on_when_the_leader_is_killed() {
 
 /// Somebody signs in through a balancer and starts a run. Then `fault` happens to the master that serves the page, which leads.
 /// The run is watched, edited and stopped in the same page, which is never loaded again, and held against another one.
-fn a_page_outlives_its_master(kind: Kind, network: Option<Rc<Network>>, fault: impl Fn(&mut Cluster, usize)) {
+pub(crate) fn a_page_outlives_its_master(
+    kind: Kind,
+    network: Option<Rc<Network>>,
+    fault: impl Fn(&mut Cluster, usize),
+) {
     let login = Some("ann:of-ann".to_owned());
     let mut site = Site::start_as(&[], Options { login, network, ..Options::default() });
     let masters = [0, 1, 2].map(|master| site.cluster.url(master).trim_start_matches("http://").to_owned());
@@ -360,12 +364,6 @@ fn a_page_behind_nginx_outlives_its_master_that_is_killed() {
 #[test]
 fn a_page_behind_haproxy_outlives_its_master_that_is_frozen() {
     a_page_outlives_its_master(Kind::Haproxy, None, |cluster, master| cluster.pause_master(master));
-}
-
-#[test]
-fn a_page_behind_nginx_outlives_its_master_that_is_cut_off() {
-    let network = Rc::new(Network::enter(3));
-    a_page_outlives_its_master(Kind::Nginx, Some(Rc::clone(&network)), |_, master| network.pull(master));
 }
 
 const PAGES: [&str; 13] = [

@@ -23,7 +23,12 @@ impl Tool {
         let mut strace = Command::new("strace");
         strace.args(["-f", "-qq", "-o", "/dev/null", "-e", &format!("trace={calls}")]);
         strace.args(["-e", &format!("inject={calls}:{fault}"), "-p", &process.to_string()]);
-        Self(strace.stdin(Stdio::null()).spawn().expect("strace is missing: run scripts/test.sh, which installs it"))
+        Self(
+            strace
+                .stdin(Stdio::null())
+                .spawn()
+                .expect("strace is missing: run scripts/test.sh --full, which installs it"),
+        )
     }
 }
 

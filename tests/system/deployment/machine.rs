@@ -1,5 +1,4 @@
-//! Installations on a machine: by the script, and by a package that is installed, used, upgraded and removed under a
-//! real systemd.
+//! Installation by `scripts/install.sh`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,11 +6,6 @@ use std::path::Path;
 use std::process::Command;
 
 use super::{PROGRAM, sources, succeed};
-
-/// The profile that the program under test was built with.
-fn profile() -> &'static str {
-    Path::new(PROGRAM).parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap()
-}
 
 #[test]
 fn the_script_installs_and_keeps_what_was_configured() {
@@ -39,16 +33,4 @@ fn the_script_installs_and_keeps_what_was_configured() {
     assert_eq!(fs::read_to_string(&own).unwrap(), "worker: {}\n");
     install(&["--remove"]);
     assert!(!root.path().join("usr/bin/akrida").exists() && own.exists());
-}
-
-/// See `check.sh` for what is held there.
-#[test]
-fn a_package_is_installed_used_upgraded_and_removed() {
-    let folder = tempfile::tempdir().unwrap();
-    let package = folder.path().join("akrida.deb");
-    let mut make = Command::new(sources().join("scripts/package-deb.sh"));
-    succeed(make.args(["--profile", profile()]).arg(&package).args(["--fast", "--compress-type=gz"]));
-    fs::copy(sources().join("tests/system/deployment/check.sh"), folder.path().join("check.sh")).unwrap();
-    let said = succeed(Command::new(sources().join("tests/system/deployment/boot.sh")).arg(folder.path()));
-    assert!(said.ends_with("all is well\n"), "{said}");
 }

@@ -11,8 +11,7 @@ use akrida_config::limits;
 use akrida_web::limits::WEB_NEWS_WAIT_MAX;
 
 use super::stand_in::{Answer, Front};
-use crate::support::balancer::{Kind, program, text_of};
-use crate::support::network::Network;
+use crate::support::balancer::{Kind, text_of};
 use crate::support::raw_http;
 
 const BOTH: [Kind; 2] = [Kind::Nginx, Kind::Haproxy];
@@ -293,7 +292,7 @@ fn nginx_counts_its_requests_for_an_exporter_on_its_own_machine() {
 }
 
 /// The configuration of keepalived that the manual has.
-fn documented_pair() -> &'static str {
+pub(crate) fn documented_pair() -> &'static str {
     let documentation = include_str!("../../../docs/load-balancing.md");
     let (_, rest) = documentation.split_once("```keepalived\n").unwrap();
     rest.split_once("```").unwrap().0
@@ -307,17 +306,4 @@ fn keepalived_asks_nginx_for_the_site_that_is_ours() {
     let (name, _) = rest.split_once(';').unwrap();
     let check = documented_pair().lines().find(|line| line.trim().starts_with("script \"")).unwrap();
     assert!(check.contains(&format!(" -H Host:{name} ")) && check.contains("/lb-health"), "{check}");
-}
-
-#[test]
-fn keepalived_accepts_the_documented_pair() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("keepalived.conf");
-    std::fs::write(&file, documented_pair()).unwrap();
-    // It wants to see the interface that the text names.
-    let host = Network::enter(1);
-    let mut check = Command::new(program("keepalived"));
-    check.arg("-t").arg("-f").arg(&file);
-    let checked = host.within(0, || check.output()).unwrap();
-    assert!(checked.status.success() && text_of(&checked).is_empty(), "{}", text_of(&checked));
 }

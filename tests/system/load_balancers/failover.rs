@@ -26,8 +26,8 @@ const REQUESTS: usize = 480;
 const EVERY: Duration = Duration::from_millis(25);
 
 /// When the leader is taken away, and when it comes back, in requests.
-const TAKEN_AFTER: usize = 160;
-const BACK_AFTER: usize = 320;
+pub(crate) const TAKEN_AFTER: usize = 160;
+pub(crate) const BACK_AFTER: usize = 320;
 
 /// Rounds of each test; the variable `AKRIDA_FAILOVER_ROUNDS` asks for more.
 fn rounds() -> usize {
@@ -104,14 +104,14 @@ fn start_run(cluster: &Cluster, client: &TlsClient) -> String {
 
 /// How far a round is.
 #[derive(Debug, Default)]
-struct Progress {
+pub(crate) struct Progress {
     sent: AtomicUsize,
     answered: AtomicUsize,
 }
 
 impl Progress {
     /// Waits until so many requests have been sent.
-    fn await_sent(&self, count: usize) {
+    pub(crate) fn await_sent(&self, count: usize) {
         await_count(&self.sent, count);
     }
 
@@ -176,7 +176,7 @@ fn send(client: &TlsClient, path: &str, round: usize, number: usize) -> Outcome 
 }
 
 /// Rounds in which each request takes effect once.
-fn all_take_effect_once(kind: Kind, network: Option<Rc<Network>>, fault: impl Fn(&mut Cluster, &Progress)) {
+pub(crate) fn all_take_effect_once(kind: Kind, network: Option<Rc<Network>>, fault: impl Fn(&mut Cluster, &Progress)) {
     let mut stage = Stage::set(kind, network);
     for round in 1..=rounds() {
         let outcomes = stage.round(round, &fault);
@@ -226,18 +226,6 @@ fn frozen_for_long(cluster: &mut Cluster, progress: &Progress) {
     cluster.resume_master(leader);
 }
 
-/// The leader is cut off from everybody, and connected again later.
-fn cut_off(network: &Network) -> impl Fn(&mut Cluster, &Progress) {
-    |cluster, progress| {
-        progress.await_sent(TAKEN_AFTER);
-        let leader = cluster.leader();
-        network.pull(leader);
-        cluster.leader_other_than(Some(leader));
-        progress.await_sent(BACK_AFTER);
-        network.plug(leader);
-    }
-}
-
 #[test]
 fn a_killed_leader_costs_no_request_through_nginx() {
     all_take_effect_once(Kind::Nginx, None, killed);
@@ -266,16 +254,4 @@ fn a_leader_frozen_for_long_costs_no_request_through_nginx() {
 #[test]
 fn a_leader_frozen_for_long_costs_no_request_through_haproxy() {
     all_take_effect_once(Kind::Haproxy, None, frozen_for_long);
-}
-
-#[test]
-fn a_leader_that_is_cut_off_costs_no_request_through_nginx() {
-    let network = Rc::new(Network::enter(3));
-    all_take_effect_once(Kind::Nginx, Some(Rc::clone(&network)), cut_off(&network));
-}
-
-#[test]
-fn a_leader_that_is_cut_off_costs_no_request_through_haproxy() {
-    let network = Rc::new(Network::enter(3));
-    all_take_effect_once(Kind::Haproxy, Some(Rc::clone(&network)), cut_off(&network));
 }

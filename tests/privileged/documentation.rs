@@ -1,0 +1,80 @@
+//! The commands of the manual work as written. They use fixed ports, so each page gets a network namespace.
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Command;
+
+use crate::system::documentation::{PROGRAM, blocks, sources};
+
+/// Types what a page says, in a folder with the files that it names and where they are in the sources, on a host of its own.
+/// Runs are shorter than there, and what serves until it is ended goes to the background.
+fn follow(page: &str, files: &[(&str, &str)]) {
+    let text = fs::read_to_string(sources().join("docs").join(page)).unwrap();
+    let lines: Vec<String> = blocks(&text, "console").iter().flat_map(|block| block.lines()).map(typed).collect();
+    let folder = tempfile::tempdir().unwrap();
+    assert!(!lines.is_empty(), "{page} has nothing to type");
+    for (name, source) in [("config", "config"), ("scenarios", "scenarios")].iter().chain(files) {
+        symlink(sources().join(source), folder.path().join(name)).unwrap();
+    }
+    let programs = Path::new(PROGRAM).parent().unwrap().display().to_string();
+    let script = format!("set -ex\nip link set lo up\nPATH={programs}:$PATH\n{}\n", lines.join("\n"));
+    let mut host = Command::new("unshare");
+    host.args(["--net", "--pid", "--fork", "--kill-child", "bash", "-c", &script]).current_dir(folder.path());
+    let output = host.env("HOME", folder.path()).output().unwrap();
+    let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
+    assert!(output.status.success(), "{page}\n{script}\n{said}");
+}
+
+fn typed(line: &str) -> String {
+    let command = line.split(" #").next().unwrap().trim_end();
+    let serves = command == "akrida" || command.starts_with("akrida --config ");
+    match command {
+        // It has tests of its own.
+        "akrida demo" => String::new(),
+        // People are slower than masters, workers and targets.
+        "akrida target" | "akrida target &" => {
+            "akrida target & until (exec 3<>/dev/tcp/127.0.0.1/8000); do sleep 0.1; done".to_owned()
+        }
+        "akrida cluster status" => {
+            "until akrida cluster status | grep -q 'Workers: 1 connected'; do sleep 0.1; done".to_owned()
+        }
+        _ if command.starts_with("akrida doctor ") => format!("until {command}; do sleep 0.1; done"),
+        // Other tests take their time of the machine, so that it may fail; but it is done, and judged.
+        _ if command.starts_with("akrida drill ") => format!("{command} | grep ' of 1 drills'"),
+        _ if serves => format!("{command} &"),
+        _ => command.replace("-t 30s", "-t 1s").replace("-t 1m", "-t 1s"),
+    }
+}
+
+#[test]
+fn the_first_run_works_as_it_is_told() {
+    follow("first-run.md", &[]);
+}
+
+#[test]
+fn the_cluster_on_one_machine_works_as_it_is_told() {
+    follow("cluster.md", &[]);
+}
+
+#[test]
+fn a_drill_works_as_it_is_told() {
+    follow("drills.md", &[]);
+}
+
+#[test]
+fn the_worked_scenarios_can_be_tried_as_it_is_told() {
+    follow("scenarios.md", &[]);
+}
+
+#[test]
+fn files_of_other_tools_are_imported_as_it_is_told() {
+    let samples = [
+        ("shop.har", "import/samples/shop.har"),
+        ("openapi.yml", "import/samples/pets.yml"),
+        ("shop.postman_collection.json", "import/samples/shop.postman_collection.json"),
+        ("locustfile.py", "import/samples/locustfile.py"),
+    ];
+    follow("moving.md", &samples);
+}

@@ -1,0 +1,38 @@
+//! Masters and workers whose wall clocks libfaketime shifts.
+
+use std::fs;
+
+use crate::e2e::bad_peers::LOAD;
+use crate::support::cluster::run::{Run, assert_exact, await_requests};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::target::Target;
+
+/// What makes the wall clock of a process that far off. Its monotonic clock is that of the machine.
+fn clock_of(node: &str, offset: &str) -> Vec<[String; 3]> {
+    let library = fs::read_dir("/usr/lib").expect("a folder").filter_map(|entry| {
+        let library = entry.ok()?.path().join("faketime/libfaketimeMT.so.1");
+        library.is_file().then(|| library.display().to_string())
+    });
+    let library = library.last().expect("libfaketime is there; scripts/install-test-tools.sh installs it");
+    let variables = [("LD_PRELOAD", library.as_str()), ("FAKETIME", offset), ("FAKETIME_DONT_FAKE_MONOTONIC", "1")];
+    variables.map(|(variable, value)| [node, variable, value].map(str::to_owned)).to_vec()
+}
+
+#[test]
+fn clocks_that_are_hours_away_change_nothing() {
+    let target = Target::start(&[]);
+    let variables = [clock_of("master-1", "+9h"), clock_of("master-2", "-30h"), clock_of("worker-1", "-5h")].concat();
+    let mut cluster = Cluster::start(&Options { variables, ..Options::default() }, &["worker-1", "worker-2"]);
+    let run = Run::start(&cluster, &target, &LOAD);
+    await_requests(&target, 300);
+    let old = cluster.leader();
+    cluster.kill_master(old);
+    cluster.leader_other_than(Some(old));
+    await_requests(&target, 300);
+    cluster.start_master(old);
+    let ended = run.stop(&cluster);
+    assert_exact(&ended, &cluster, &target);
+    // The clocks were really that far off: lines of the log begin with them.
+    let hour = |log: String| log.lines().next().and_then(|line| line.get(..13).map(str::to_owned));
+    assert_ne!(hour(cluster.worker_log(0)), hour(cluster.worker_log(1)));
+}
