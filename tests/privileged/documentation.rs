@@ -71,10 +71,10 @@ fn the_worked_scenarios_can_be_tried_as_it_is_told() {
 #[test]
 fn files_of_other_tools_are_imported_as_it_is_told() {
     let samples = [
-        ("shop.har", "import/samples/shop.har"),
-        ("openapi.yml", "import/samples/pets.yml"),
-        ("shop.postman_collection.json", "import/samples/shop.postman_collection.json"),
-        ("locustfile.py", "import/samples/locustfile.py"),
+        ("shop.har", "crates/import/samples/shop.har"),
+        ("openapi.yml", "crates/import/samples/pets.yml"),
+        ("shop.postman_collection.json", "crates/import/samples/shop.postman_collection.json"),
+        ("locustfile.py", "crates/import/samples/locustfile.py"),
     ];
     follow("moving.md", &samples);
 }

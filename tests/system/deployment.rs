@@ -1,8 +1,10 @@
 //! The shipped files that deploy masters and workers: units, packages, containers, Kubernetes.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+
+use serde_json::Value;
 
 mod container;
 mod crates;
@@ -28,4 +30,25 @@ pub(crate) fn succeed(command: &mut Command) -> String {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(output.status.success(), "{command:?}\n{}", text_of(&output));
     text_of(&output)
+}
+
+/// A crate of the workspace.
+struct Member {
+    name: String,
+    directory: PathBuf,
+    is_published: bool,
+}
+
+fn members() -> Vec<Member> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--offline", "--format-version", "1"]).current_dir(sources());
+    let output = cargo.output().unwrap();
+    assert!(output.status.success(), "{}", text_of(&output));
+    let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let member = |package: &Value| Member {
+        name: package["name"].as_str().unwrap().to_owned(),
+        directory: Path::new(package["manifest_path"].as_str().unwrap()).parent().unwrap().to_owned(),
+        is_published: package["publish"].is_null(),
+    };
+    metadata["packages"].as_array().unwrap().iter().map(member).collect()
 }

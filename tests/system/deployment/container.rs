@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::sources;
+use super::{members, sources};
 
 /// There is no container engine where the tests run, so this holds what breaks such a file most often.
 #[test]
@@ -25,11 +25,9 @@ fn the_image_is_made_from_what_exists_and_runs_without_privileges() {
         assert!(stages.contains(&name), "no stage named {name}");
     }
     let ignored = fs::read_to_string(sources().join(".dockerignore")).unwrap();
-    let manifest = fs::read_to_string(sources().join("Cargo.toml")).unwrap();
-    let members = manifest.lines().find_map(|line| line.strip_prefix("members = ")).expect("members of the workspace");
-    let members: Vec<String> = serde_json::from_str(members).expect("a list");
-    let needed = ["Cargo.lock", "build.rs", "src", "ui"].into_iter().chain(members.iter().map(String::as_str));
-    for name in needed {
-        assert!(sources().join(name).exists() && !ignored.lines().any(|line| line == name), "{name} is not there");
+    let needed = ["Cargo.lock", "build.rs", "src", "ui"].map(|name| sources().join(name));
+    for path in needed.into_iter().chain(members().into_iter().map(|member| member.directory)) {
+        let is_ignored = ignored.lines().any(|line| !line.is_empty() && path.starts_with(sources().join(line)));
+        assert!(path.exists() && !is_ignored, "{} is not there", path.display());
     }
 }

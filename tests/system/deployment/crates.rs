@@ -5,16 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::{sources, succeed};
-
-/// The crates that are published, and their folders.
-const CRATES: [(&str, &str); 5] = [
-    ("akrida-core", "core"),
-    ("akrida-actors", "actors"),
-    ("akrida-import", "import"),
-    ("akrida-locust", "locust"),
-    ("akrida", ""),
-];
+use super::{Member, members, sources, succeed};
 
 /// The files that a source file has built in, as it names them.
 fn included(source: &str) -> impl Iterator<Item = &str> {
@@ -25,16 +16,20 @@ fn included(source: &str) -> impl Iterator<Item = &str> {
 /// Without one of them the sources build, and the crate does not.
 #[test]
 fn a_crate_has_every_file_that_its_code_includes() {
-    for (name, folder) in CRATES {
+    let (published, private): (Vec<_>, Vec<_>) = members().into_iter().partition(|member| member.is_published);
+    let private: Vec<_> = private.iter().map(|member| member.name.as_str()).collect();
+    assert_eq!(private, ["akrida-sim"], "scripts/package-crates.sh excludes no other");
+    let mut count = 0;
+    for Member { name, directory, .. } in &published {
         let mut list = Command::new(env!("CARGO"));
         list.args(["package", "--list", "--allow-dirty", "--offline", "--package", name]).current_dir(sources());
         let list = succeed(&mut list);
         let listed: BTreeSet<&Path> = list.lines().map(Path::new).collect();
         let code =
             listed.iter().filter(|file| file.starts_with("src") && file.extension().is_some_and(|kind| kind == "rs"));
-        let mut count = 0;
+        assert!(listed.contains(Path::new("src/lib.rs")), "{name} has no sources: {list}");
         for file in code {
-            let folder = sources().join(folder).canonicalize().unwrap();
+            let folder = directory.canonicalize().unwrap();
             let source = fs::read_to_string(folder.join(file)).unwrap();
             for wanted in included(&source) {
                 let path = folder.join(file).with_file_name(wanted).canonicalize().unwrap();
@@ -43,6 +38,6 @@ fn a_crate_has_every_file_that_its_code_includes() {
             }
             count += 1;
         }
-        assert!(count > 10, "{name} has {count} source files");
     }
+    assert!(count > 10 * published.len(), "{} crates have {count} source files", published.len());
 }

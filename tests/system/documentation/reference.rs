@@ -33,7 +33,7 @@ fn is_of_name(character: char) -> bool {
 
 #[test]
 fn every_path_of_the_api_is_in_the_manual() {
-    let code = fs::read_to_string(sources().join("src/api/paths.rs")).unwrap();
+    let code = fs::read_to_string(sources().join("crates/api/src/paths.rs")).unwrap();
     let known: BTreeSet<String> = texts_in(&code, "/api/").into_iter().collect();
     let belongs = |character: char| character.is_alphanumeric() || "/{}_-.".contains(character);
     let told = words_in(&page("http.md"), "/api/", belongs);
@@ -44,7 +44,8 @@ fn every_path_of_the_api_is_in_the_manual() {
 
 /// The names of metrics in the code: those of our own, and all. One that ends with `_` is completed by the code.
 fn metrics() -> [BTreeSet<String>; 2] {
-    let mut folders: Vec<PathBuf> = vec![sources().join("src"), sources().join("actors/src")];
+    let crates = fs::read_dir(sources().join("crates")).unwrap().map(|entry| entry.unwrap().path().join("src"));
+    let mut folders: Vec<PathBuf> = crates.chain(["src", "actors/src"].map(|path| sources().join(path))).collect();
     let (mut own, mut known) = (BTreeSet::new(), BTreeSet::new());
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
