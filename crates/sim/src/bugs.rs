@@ -1,7 +1,7 @@
 //! Known bugs, put into the harness on purpose: what is not caught would not be found either.
 //!
 //! A forgotten vote needs so much bad luck at once that hundreds of seeds do not catch it; all others are caught within 200
-//! (`tests/seeds.rs`).
+//! (`tests/seeds/many_seeds.rs`).
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,6 +1,8 @@
-//! Clusters that seeds decide hold the invariants, and known bugs are caught.
+//! 2 000 seeds, and every planted bug. Too slow without optimisation: `scripts/test.sh --full` runs them in release.
 
 use akrida_sim::{Bug, Counts, TraceMode, live};
+
+use super::run_seeds;
 
 /// Seeds of each of the tests below.
 const SEEDS: u64 = 250;
@@ -10,14 +12,7 @@ const SEEDS_PER_BUG: u64 = 200;
 
 /// Seeds hold the invariants, and what could go wrong has happened in them.
 fn hold(part: u64) {
-    let mut counts = Counts::default();
-    for seed in part * SEEDS..(part + 1) * SEEDS {
-        let outcome = live(seed, None, TraceMode::Off);
-        if let Some(violation) = outcome.violation {
-            panic!("seed {seed}: {violation}");
-        }
-        counts.add(&outcome.counts);
-    }
+    let counts = run_seeds(part * SEEDS..(part + 1) * SEEDS);
     let Counts { requests, deltas, refused_batches, leads, snapshots, moves, drains, losses, .. } = counts;
     let Counts { repeats, member_changes, rows, arrivals, .. } = counts;
     let rare = [refused_batches, snapshots, moves, drains, losses, repeats, member_changes, rows, arrivals];
@@ -63,15 +58,6 @@ fn seeds_hold_7_of_8() {
 #[test]
 fn seeds_hold_8_of_8() {
     hold(7);
-}
-
-#[test]
-fn a_seed_is_lived_through_in_the_same_way_every_time() {
-    for seed in [3, 71] {
-        let (first, second) = (live(seed, None, TraceMode::Hash), live(seed, None, TraceMode::Hash));
-        assert_eq!(first, second);
-        assert_ne!(first.trace_hash, live(seed + 1, None, TraceMode::Hash).trace_hash);
-    }
 }
 
 /// A bug is caught, by an invariant that it breaks.
