@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use akrida::config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides, read};
+use akrida_config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides, read};
 
 /// A configuration is understood, or has problems; what is understood can be printed.
 pub fn config(bytes: &[u8]) {
