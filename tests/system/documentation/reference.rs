@@ -53,6 +53,9 @@ fn metrics() -> [BTreeSet<String>; 2] {
                 folders.push(path);
                 continue;
             }
+            if path.extension().is_none_or(|extension| extension != "rs") {
+                continue;
+            }
             let code = fs::read_to_string(&path).unwrap();
             let texts = texts_in(code.split("\nmod tests {").next().unwrap(), "locust_");
             let names = texts.iter().map(|text| text.split(|letter| !is_of_name(letter)).next().unwrap().to_owned());
