@@ -13,7 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 readonly SCHEMATHESIS="$PWD/target/tools/schemathesis/bin/schemathesis"
 readonly PORT=28089 LINK_PORT=28057
 readonly MASTER="http://127.0.0.1:$PORT"
-[[ -x "$SCHEMATHESIS" ]] || { echo "missing: schemathesis; scripts/install-test-tools.sh installs it"; exit 1; }
+[[ -x "$SCHEMATHESIS" ]] || { echo "missing: schemathesis; scripts/install-test-tools.sh --full installs it"; exit 1; }
 
 cd "$(mktemp -d)"
 trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$PWD"' EXIT

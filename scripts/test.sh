@@ -1,25 +1,43 @@
 #!/usr/bin/env bash
-# Runs everything that must pass: formatting, lints (of the web pages, too), documentation, rules for dependencies, tests and scripts.
+# Runs the lints and the tests, after installing what they need.
 #
-# Installs what the tests need if it is missing. Runs every step even if one fails, names the failures at the end, and
-# ends with the line `N passed, N failed`, in which a test counts as one and so does any other step.
+# usage: scripts/test.sh [--full]
+#
+# --full  adds what needs root or takes long; CONTRIBUTING.md lists the steps of both tiers
+#
+# Runs every step even if one fails, names the failures at the end, and ends with the line `N passed, N failed`, in which
+# a test counts as one and so does any other step.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 exec </dev/null
+
+if [[ $# -eq 0 ]]; then
+  is_full=false
+elif [[ $# -eq 1 && "$1" == --full ]]; then
+  is_full=true
+else
+  sed -n '2,6s/^# \{0,1\}//p' scripts/test.sh >&2
+  exit 2
+fi
+if "$is_full" && [[ "$(id -u)" -ne 0 ]]; then
+  echo "--full needs root: its tests create network namespaces, mount file systems and boot systemd" >&2
+  exit 2
+fi
 
 export CARGO_TERM_COLOR=never
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
 export PATH="$PWD/target/tools/bin:$PATH"
 
-# One profile for everything that is built, so that nothing is compiled twice. Cargo.lock is never changed.
-readonly PROFILE=(--locked --workspace --profile ci)
+# Cargo resolves features for the selected packages, so each profile has one selection and nothing is compiled twice.
+readonly WORKSPACE=(--locked --workspace)
+readonly RELEASE=(--locked --release --package akrida --package akrida-sim)
 # Only there to end a step that hangs: on two slow cores that are shared, building alone can take more than half an hour.
 readonly STEP_TIME_MAX=45m
 readonly INSTRUCTIONS_PER_REQUEST_MAX=16000
 
 # Most tests wait for other processes most of the time.
-NEXTEST_TEST_THREADS="$((2 * $(nproc)))"
-export NEXTEST_TEST_THREADS
+threads="$((2 * $(nproc)))"
+export NEXTEST_TEST_THREADS="$threads" RUST_TEST_THREADS="$threads"
 
 passed=0
 failed=0
@@ -29,10 +47,12 @@ trap 'rm -f "$log"' EXIT
 
 # run NAME COMMAND...: runs a command with a time limit, shows its output and keeps it in $log.
 run() {
-  local name="$1" began="$SECONDS" status=0
+  local name="$1" began="$SECONDS" status=0 limit=(timeout --kill-after=30s)
   shift
+  # In the background, where `timeout` puts a command, sudo cannot ask for a password.
+  if [[ "$name" == tools ]]; then limit+=(--foreground); fi
   printf '\n== %s\n' "$name"
-  timeout --kill-after=30s "$STEP_TIME_MAX" "$@" 2>&1 | tee "$log" || status=$?
+  "${limit[@]}" "$STEP_TIME_MAX" "$@" 2>&1 | tee "$log" || status=$?
   printf -- '-- %s: %s s\n' "$name" "$((SECONDS - began))"
   return "$status"
 }
@@ -84,32 +104,53 @@ failed_tests_in_log() {
   ' "$log" | sort -u
 }
 
-test_command=(cargo test "${PROFILE[@]}" --all-targets)
+has_nextest=false
+runner=(cargo test)
+test_command=(cargo test "${WORKSPACE[@]}" --profile ci)
 if cargo nextest --version >/dev/null 2>&1; then
-  test_command=(cargo nextest run --locked --workspace --cargo-profile ci)
+  has_nextest=true
+  runner=(cargo nextest run)
+  test_command=(cargo nextest run "${WORKSPACE[@]}" --cargo-profile ci)
 fi
 
-check tools bash scripts/install-test-tools.sh
-check format cargo fmt --all --check
-check pages bash -c 'cd ui && npm ci --no-audit --no-fund && npm run check'
-check clippy cargo clippy "${PROFILE[@]}" --all-targets -- -D warnings
-check documentation env RUSTDOCFLAGS='-D warnings' cargo doc "${PROFILE[@]}" --no-deps
-check dependencies cargo deny --locked check --hide-inclusion-graph bans licenses sources
-if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]]; then
-  check advisories cargo deny --locked --offline check advisories
-else
-  printf '\nadvisories are not checked: there is no database (cargo deny fetch db)\n'
-fi
-check shellcheck shellcheck scripts/*.sh benches/*.sh tests/privileged/package/*.sh tests/released/*.sh debian/p* .ci/run
-# By itself, so that compiling and running have a time limit each.
-check build "${test_command[@]}" --no-run
-tests tests "${test_command[@]}" --no-fail-fast
-tests doctests cargo test "${PROFILE[@]}" --doc --no-fail-fast
-# Bounded, as are all tests: without a second argument it takes much longer.
-check api bash scripts/check-api.sh target/ci/akrida 3
-# A count, not a time: the same on a busy machine. It was 11 866 when the limit was set.
-check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/ci/akrida
-check release bash scripts/release.sh --trial ci
+# A test's module path decides its tier. Those in `many_seeds` are too slow without optimisation.
+skipped=(--skip many_seeds::)
+if ! "$is_full"; then skipped+=(--skip privileged::); fi
+
+default_steps() {
+  check format cargo fmt --all --check
+  check shellcheck bash scripts/check-shell.sh
+  check python bash scripts/check-python.sh
+  check pages bash -c 'cd ui && npm ci --no-audit --no-fund && npm run check'
+  check clippy cargo clippy "${WORKSPACE[@]}" --profile ci --all-targets -- -D warnings
+  # By itself, so that compiling and running have a time limit each.
+  check build "${test_command[@]}" --no-run
+  tests tests "${test_command[@]}" --no-fail-fast -- "${skipped[@]}"
+  # `cargo test` has run them already.
+  if "$has_nextest"; then tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast; fi
+}
+
+full_steps() {
+  check documentation env RUSTDOCFLAGS='-D warnings' cargo doc "${WORKSPACE[@]}" --profile ci --no-deps
+  check dependencies cargo deny --locked check --hide-inclusion-graph bans licenses sources
+  if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]]; then
+    check advisories cargo deny --locked --offline check advisories
+  else
+    printf '\nadvisories are not checked: there is no database (cargo deny fetch db)\n'
+  fi
+  # Bounded, as are all tests: without a second argument it takes much longer.
+  check api bash scripts/check-api.sh target/ci/akrida 3
+  tests upgrade bash scripts/check-upgrade.sh
+  check release-trial bash scripts/release.sh --trial ci
+  check release-build cargo build "${RELEASE[@]}" --bin akrida --test seeds
+  tests seeds "${runner[@]}" "${RELEASE[@]}" --test seeds --no-fail-fast many_seeds::
+  # A count, not a time: the same on a busy machine.
+  check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
+}
+
+check tools bash scripts/install-test-tools.sh "$@"
+default_steps
+if "$is_full"; then full_steps; fi
 
 if [[ ${#failures[@]} -gt 0 ]]; then
   printf '\nfailed:\n'
