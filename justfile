@@ -1,23 +1,30 @@
+set positional-arguments
+
 # Lists the recipes.
 default:
     @just --list
 
-# Checks formatting, lints, documentation and dependencies; writes nothing but build output.
+# Runs the lints of the default test tier; changes no source file.
 check:
     cargo fmt --all --check
-    cargo clippy --locked --profile ci --workspace --all-targets -- -D warnings
+    bash scripts/check-shell.sh
+    bash scripts/check-python.sh
     cd ui && npm run check
-    RUSTDOCFLAGS='-D warnings' cargo doc --locked --profile ci --workspace --no-deps
-    PATH="$PWD/target/tools/bin:$PATH" cargo deny --locked check bans licenses sources
+    cargo clippy --locked --workspace --profile ci --all-targets -- -D warnings
 
-# Formats, and applies what clippy can mend by itself.
+# Formats, and applies the fixes of clippy and ruff.
 fix:
-    cargo clippy --profile ci --workspace --all-targets --fix --allow-dirty --allow-staged
+    cargo clippy --workspace --profile ci --all-targets --fix --allow-dirty --allow-staged
     cargo fmt --all
+    bash scripts/check-python.sh --fix
 
-# Runs everything that must pass, after installing what it needs.
-test:
-    bash scripts/test.sh
+# Runs the default test tier, or the tests of one crate: `just test report [FILTER...]`.
+test *arguments:
+    @bash scripts/{{ if arguments == "" { "test.sh" } else { "test-crate.sh" } }} "$@"
+
+# Runs both test tiers; needs root.
+test-full:
+    bash scripts/test.sh --full
 
 # Shows a run against the built-in target.
 demo:
