@@ -7,7 +7,7 @@
 FROM node:22-bookworm-slim AS node
 
 FROM rust:1.95-slim-bookworm AS build
-# The web pages are built by build.rs, with npm.
+# The web pages are built by crates/web/build.rs, with npm.
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
 COPY --from=node /usr/local/lib/node_modules /usr/local/lib/node_modules
 RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
@@ -16,7 +16,7 @@ COPY . .
 ARG COMMIT=""
 ENV AKRIDA_COMMIT=$COMMIT
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/source/target \
-    cargo build --locked --release && install -D target/release/akrida /out/akrida
+    cargo build --locked --profile dist && install -D target/dist/akrida /out/akrida
 
 FROM debian:bookworm-slim AS runtime
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/* \

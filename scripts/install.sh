@@ -4,7 +4,7 @@
 # usage: scripts/install.sh [--root DIR] [--binary FILE]
 #        scripts/install.sh [--root DIR] --remove
 #
-# --binary FILE  the program; otherwise ./akrida of a release, or target/release/akrida
+# --binary FILE  the program; otherwise ./akrida of a release, target/dist/akrida or target/release/akrida
 # --root DIR     install below DIR instead of /: no user is made there, and systemd is not told
 # --remove       take away all but configuration, data and logs
 #
@@ -55,11 +55,11 @@ remove_all() {
 
 find_binary() {
   local candidate
-  for candidate in "$binary" ./akrida target/release/akrida; do
+  for candidate in "$binary" ./akrida target/dist/akrida target/release/akrida; do
     if [[ -n "$candidate" && -f "$candidate" && -x "$candidate" ]]; then echo "$candidate"; return; fi
     if [[ -n "$binary" ]]; then break; fi
   done
-  echo "there is no program to install: build it with 'cargo build --release', or name it with --binary" >&2
+  echo "there is no program to install: build it with 'cargo build --profile dist', or name it with --binary" >&2
   return 1
 }
 

@@ -3,12 +3,12 @@
 #
 # usage: scripts/package-deb.sh [--profile PROFILE] OUTPUT [OPTION OF cargo deb...]
 #
-# OUTPUT is a folder or the name of the package. The program of the profile (`release` by default) must have been built.
+# OUTPUT is a folder or the name of the package. The program of the profile (`dist` by default) must have been built.
 # Needs cargo-deb: cargo install cargo-deb
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-profile=release
+profile=dist
 if [[ "${1:-}" == --profile ]]; then
   profile="$2"
   shift 2

@@ -14,15 +14,17 @@
 #   SHA256SUMS
 #
 # The tests of clusters run first, as upgrades from the last tag such as v0.2.0, or from 0.1.0 if there is none. Needs
-# cargo-deb, which scripts/install-test-tools.sh installs. CONTRIBUTING.md says what a version may change.
+# cargo-deb, which scripts/install-test-tools.sh --full installs. CONTRIBUTING.md says what a version may change.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export PATH="$PWD/target/tools/bin:$PATH"
 
-profile=release
+is_trial=false
+profile=dist
 files=release-files
 verify=()
 if [[ "${1:-}" == --trial ]]; then
+  is_trial=true
   profile="${2:?--trial needs a profile}"
   files=release-trial
   verify=(--no-verify)
@@ -35,7 +37,7 @@ version="$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)"
 machine="$(uname -m)-linux"
 readonly NAME="akrida-$version-$machine"
 
-if [[ "$profile" == release ]]; then
+if ! "$is_trial"; then
   if ! grep -q "^## $version" CHANGELOG.md; then
     echo "CHANGELOG.md has no section '## $version': what is new?" >&2
     exit 1
@@ -58,7 +60,7 @@ mkdir -p "$OUT/$NAME"
 bash scripts/package-crates.sh "${verify[@]}"
 cp target/package/akrida*-"$version".crate "$OUT"
 
-if [[ "$profile" == release ]]; then cargo build --locked --release; fi
+if ! "$is_trial"; then cargo build --locked --profile dist; fi
 # All that the manual names, and files in place of links to them: one leads to a crate.
 cp -rL --parents -t "$OUT/$NAME" systemd config nginx haproxy monitoring scenarios docs helm k8s k8s-overlays distributed \
   scripts/{install,make-certs,start-master,start-worker,stay-with,deploy-distributed}.sh examples \
@@ -68,7 +70,7 @@ python3 scripts/contents.py licenses >"$OUT/$NAME/THIRD-PARTY-LICENSES"
 tar -C "$OUT" --owner=0 --group=0 -czf "$OUT/$NAME.tar.gz" "$NAME"
 rm -r "${OUT:?}/$NAME"
 
-if [[ "$profile" == release ]]; then scripts/package-deb.sh "$OUT"; fi
+if ! "$is_trial"; then scripts/package-deb.sh "$OUT"; fi
 
 python3 scripts/contents.py sbom >"$OUT/akrida-$version.cdx.json"
 
