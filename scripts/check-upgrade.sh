@@ -31,7 +31,7 @@ fi
 export AKRIDA_EARLIER_BUILD="$PROGRAM"
 "$AKRIDA_EARLIER_BUILD" --version
 if cargo nextest --version >/dev/null 2>&1; then
-  cargo nextest run --locked --cargo-profile ci --no-fail-fast -E "test(${2:-/^cluster/})"
+  cargo nextest run --locked --workspace --cargo-profile ci --no-fail-fast -E "package(akrida) & test(${2:-/^e2e::cluster/})"
 else
-  cargo test --locked --profile ci --no-fail-fast --test tests "${2:-cluster}"
+  cargo test --locked --workspace --profile ci --no-fail-fast --test tests "${2:-e2e::cluster}"
 fi

@@ -30,7 +30,6 @@ export PATH="$PWD/target/tools/bin:$PATH"
 
 # Cargo resolves features for the selected packages, so each profile has one selection and nothing is compiled twice.
 readonly WORKSPACE=(--locked --workspace)
-readonly RELEASE=(--locked --release --package akrida --package akrida-sim)
 # Only there to end a step that hangs: on two slow cores that are shared, building alone can take more than half an hour.
 readonly STEP_TIME_MAX=45m
 readonly INSTRUCTIONS_PER_REQUEST_MAX=16000
@@ -105,11 +104,11 @@ failed_tests_in_log() {
 }
 
 has_nextest=false
-runner=(cargo test)
+seeds_command=(cargo test --profile sim)
 test_command=(cargo test "${WORKSPACE[@]}" --profile ci)
 if cargo nextest --version >/dev/null 2>&1; then
   has_nextest=true
-  runner=(cargo nextest run)
+  seeds_command=(cargo nextest run --cargo-profile sim)
   test_command=(cargo nextest run "${WORKSPACE[@]}" --cargo-profile ci)
 fi
 
@@ -142,8 +141,8 @@ full_steps() {
   check api bash scripts/check-api.sh target/ci/akrida 3
   tests upgrade bash scripts/check-upgrade.sh
   check release-trial bash scripts/release.sh --trial ci
-  check release-build cargo build "${RELEASE[@]}" --bin akrida --test seeds
-  tests seeds "${runner[@]}" "${RELEASE[@]}" --test seeds --no-fail-fast many_seeds::
+  tests seeds "${seeds_command[@]}" --locked --package akrida-sim --test seeds --no-fail-fast many_seeds::
+  check release-build cargo build --locked --release
   # A count, not a time: the same on a busy machine.
   check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
 }
