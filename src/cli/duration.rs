@@ -75,4 +75,17 @@ mod tests {
         assert!(parse_positive("0s").is_err());
         assert!(parse_positive("1ms").is_ok());
     }
+
+    #[test]
+    fn each_error_has_its_message() {
+        let invalid = "is not a span of time; allowed: such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s";
+        for (text, reason) in [
+            (" 1d", invalid),
+            ("-1", invalid),
+            ("87601h", "is too long; allowed: up to 87600h"),
+            ("0ms", "is no time at all; allowed: more than 0s"),
+        ] {
+            assert_eq!(parse_positive(text), Err(format!("\"{text}\" {reason}")));
+        }
+    }
 }

@@ -171,6 +171,41 @@ mod tests {
         }
     }
 
+    #[test]
+    fn durations_are_exact_and_units_have_long_names() {
+        for (texts, nanoseconds) in [
+            (&["0", "0s", "0y", "0M", "0weeks", "0d"][..], 0),
+            (&["7ns", "7nsec", "7nanos", "0.007us"], 7),
+            (&["7us", "7µs", "7usec"], 7_000),
+            (&["15ms", "15msec", "15millis", "15 ms", "1 5ms", "0.015s"], 15_000_000),
+            (&["2s", "2sec", "2secs", "2second", "2seconds", "1s 1s"], 2_000_000_000),
+            (&["1.5m", "1.5min", "1.5mins", "1.5minute", "1. 5 minutes", "30s1m"], 90_000_000_000),
+            (&["0.1h", "0.1hr", "0.1hrs", "0.1hour", "0.1hours"], 360_000_000_000),
+            (&["0.005d", "0.005day", "0.005days"], 432_000_000_000),
+        ] {
+            for text in texts {
+                assert_eq!(time(text), Ok(Duration::from_nanos(nanoseconds)), "{text:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn each_invalid_duration_has_its_message() {
+        let malformed = ["", "s", "00", "1m30", "-1s", "+1s", ".5s", "5.s", "1.2.3s", "1e3s", "1H", "1S"];
+        let inexact = ["1.0ns", "0.0001us", "0.001h", "99999999999999999999s", "99999999999999999ms"];
+        for text in malformed.into_iter().chain(inexact) {
+            assert_eq!(time(text).unwrap_err().to_string(), format!("\"{text}\" is not a time such as 5ms or 1s"));
+        }
+        for text in ["10m1ns", "1w", "1wk", "1wks", "1week", "1month", "1months", "1yr", "1yrs", "1year", "1years"] {
+            assert_eq!(time(text).unwrap_err().to_string(), format!("\"{text}\" is longer than 10m"));
+        }
+    }
+
+    #[test]
+    fn a_latency_is_written_without_spaces_in_its_durations() {
+        assert_eq!(Latency::Uniform(ms(0), Duration::new(90, 1_002_003)).to_string(), "0s..1m30s1ms2us3ns");
+    }
+
     fn any_latency() -> impl Strategy<Value = Latency> {
         let time = || (0..=DELAY_MAX.as_nanos() as u64).prop_map(Duration::from_nanos);
         prop_oneof![

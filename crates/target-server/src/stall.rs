@@ -127,6 +127,19 @@ mod tests {
         }
     }
 
+    #[test]
+    fn errors_show_the_durations() {
+        let message = |text: &str| text.parse::<Stall>().unwrap_err().to_string();
+        assert_eq!(message("1 every 2s"), "\"1\" is not a time such as 100ms or 1s");
+        for (text, shown) in [
+            ("0 every 90 sec", "0s every 1m 30s"),
+            ("1y1M1d every 2y 2M 2w 1001001ns", "1year 1month 1day every 2years 2months 14days 1ms 1us 1ns"),
+        ] {
+            let rule = "a stall is longer than 0s and shorter than its period, which is at most 10m";
+            assert_eq!(message(text), format!("{rule}, but it is {shown}"));
+        }
+    }
+
     proptest! {
         #[test]
         fn release_is_never_early_never_frozen_and_waits_at_most_one_freeze(

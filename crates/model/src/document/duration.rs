@@ -63,4 +63,38 @@ mod tests {
             assert!(duration_of(text).is_err(), "{text:?}");
         }
     }
+
+    #[test]
+    fn the_edges_of_the_syntax_are_accepted() {
+        for (text, nanoseconds) in [
+            (" 2 ", 2_000_000_000),
+            ("1e-3", 1_000_000),
+            (".5", 500_000_000),
+            ("5.", 5_000_000_000),
+            (".5ms", 500_000),
+            ("5.us", 5_000),
+            ("0.0004us", 0),
+            ("0.0006us", 1),
+            ("0.001h", 3_600_000_000),
+            ("1s1m1s", 62_000_000_000),
+        ] {
+            assert_eq!(duration_of(text), Ok(Duration::from_nanos(nanoseconds)), "{text:?}");
+        }
+    }
+
+    #[test]
+    fn each_error_has_its_message() {
+        for (texts, reason) in [
+            (&["", "s", "5s3", "1.2.3s", "1e400", "99999999999999999999h"][..], "is no time"),
+            (&["-1s", "-1", "-"], "is negative"),
+            (
+                &["1 s", "+1", "1e3s", "1d", "1H", "1ns", "1µs", "1sec", "inf", "5%", "1.2.3x", "1s-1s"],
+                "has no unit that is known (us, ms, s, m, h)",
+            ),
+        ] {
+            for text in texts {
+                assert_eq!(duration_of(&format!(" {text} ")), Err(format!("{text:?} {reason}")));
+            }
+        }
+    }
 }

@@ -161,3 +161,40 @@ proptest::proptest! {
         let _ = parse(&format!("{metric}{tail}"), Options { abort: true, after_s: None });
     }
 }
+
+#[test]
+fn durations_are_exact_microseconds() {
+    for (text, microseconds) in [
+        ("0s", 0),
+        ("7us", 7),
+        ("300 ms", 300_000),
+        ("0.001ms", 1),
+        ("1.500000000000000000000s", 1_500_000),
+        ("0.001h", 3_600_000),
+        ("1m 30 s", 90_000_000),
+        ("1s1m1s", 62_000_000),
+        ("999999999999999999us", 999_999_999_999_999_999),
+    ] {
+        assert_eq!(time_us(text), Ok(microseconds), "{text:?}");
+    }
+}
+
+#[test]
+fn each_invalid_duration_has_its_message() {
+    let too_long = "18000000000000s18000000000000s";
+    for (texts, reason) in [
+        (
+            &["", "s", "-1s", "+1s", ".5s", "5.s", "1.2.3x", "9999999999999999999us", too_long][..],
+            "is no time, expected one such as 300ms, 1.5s or 1m30s",
+        ),
+        (&["1d", "1H", "1ns", "1sec", "1e3s"], "has no unit that is known (us, ms, s, m, h)"),
+        (&["0.5us", "0.0000001s", "999999999999999999h"], "is not a whole number of microseconds"),
+    ] {
+        for text in texts {
+            assert_eq!(time_us(text), Err(format!("{text:?} {reason}")));
+        }
+    }
+    for text in ["0", "300", "1m30", "1 0s", "5%", "1µs"] {
+        assert_eq!(time_us(text), Err(format!("{text:?} has no unit, expected one such as {text}ms or {text}s")));
+    }
+}
