@@ -17,6 +17,7 @@ pub mod openapi;
 pub mod paths;
 mod requested_bundle;
 pub mod runs;
+mod start_run;
 mod worker_policy;
 
 pub use access::{

@@ -1,0 +1,4 @@
+//! The request that starts a run.
+
+#[cfg(test)]
+mod tests;
