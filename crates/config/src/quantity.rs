@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_model::document::problem::shown;
+use akrida_model::duration::{self, Syntax};
 
 /// The units of sizes, each with its bytes.
 const SIZE_UNITS: [(&str, u64); 17] = [
@@ -110,19 +111,7 @@ pub fn bytes_text(bytes: u64) -> String {
 /// A time to the microsecond, such as `1m 30s` or `500ms`.
 #[must_use]
 pub fn span_text(span: Duration) -> String {
-    let micros = span.as_micros();
-    let parts: Vec<String> = [
-        (micros / 3_600_000_000, "h"),
-        (micros / 60_000_000 % 60, "m"),
-        (micros / 1_000_000 % 60, "s"),
-        (micros / 1_000 % 1_000, "ms"),
-        (micros % 1_000, "us"),
-    ]
-    .into_iter()
-    .filter(|(amount, _)| *amount > 0)
-    .map(|(amount, unit)| format!("{amount}{unit}"))
-    .collect();
-    if parts.is_empty() { "0s".to_owned() } else { parts.join(" ") }
+    duration::format(span, Syntax::Standard)
 }
 
 #[cfg(test)]

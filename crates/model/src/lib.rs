@@ -6,6 +6,7 @@
 //! seed that the caller passes in.
 //!
 //! - [`document`]: files of YAML, JSON or TOML as trees of located nodes; [`environment`]: variables in them
+//! - [`duration`]: durations as text
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
@@ -16,7 +17,9 @@
 pub mod bundle;
 pub mod chunks;
 pub mod class_change;
+mod decimal;
 pub mod document;
+pub mod duration;
 pub mod environment;
 pub mod http_token;
 pub mod ids;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
+use akrida_model::duration::{self, Syntax};
 use fastrand::Rng;
 use thiserror::Error;
 
@@ -104,14 +105,14 @@ impl FromStr for Latency {
 
 fn time(text: &str) -> Result<Duration, LatencyProblem> {
     let text = text.trim();
-    let time = humantime::parse_duration(text).map_err(|_| LatencyProblem::Time(text.to_owned()))?;
+    let time = duration::parse(text, Syntax::Target).map_err(|_| LatencyProblem::Time(text.to_owned()))?;
     if time > DELAY_MAX { Err(LatencyProblem::TooLong(text.to_owned())) } else { Ok(time) }
 }
 
 /// Writes the text that parses to the same value.
 impl fmt::Display for Latency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = |time: Duration| humantime::format_duration(time).to_string().replace(' ', "");
+        let text = |time: Duration| duration::format(time, Syntax::Target).replace(' ', "");
         match *self {
             Self::Fixed(latency) => f.write_str(&text(latency)),
             Self::Uniform(from, to) => write!(f, "{}..{}", text(from), text(to)),

@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
+use akrida_model::duration::{self, Syntax};
 use thiserror::Error;
 
 use crate::limits::DELAY_MAX;
@@ -29,7 +30,7 @@ pub enum StallProblem {
     Time(String),
     /// The lengths do not fit together.
     #[error("a stall is longer than 0s and shorter than its period, which is at most 10m, but it is {} every {}",
-        humantime::format_duration(*length), humantime::format_duration(*period))]
+        format_time(*length), format_time(*period))]
     Lengths {
         /// Length of the freeze.
         length: Duration,
@@ -72,13 +73,17 @@ impl FromStr for Stall {
 }
 
 fn time(text: &str) -> Result<Duration, StallProblem> {
-    humantime::parse_duration(text.trim()).map_err(|_| StallProblem::Time(text.trim().to_owned()))
+    duration::parse(text, Syntax::Target).map_err(|_| StallProblem::Time(text.trim().to_owned()))
+}
+
+fn format_time(time: Duration) -> String {
+    duration::format(time, Syntax::Target)
 }
 
 /// Writes the text that parses to the same value.
 impl fmt::Display for Stall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} every {}", humantime::format_duration(self.length), humantime::format_duration(self.period))
+        write!(f, "{} every {}", format_time(self.length), format_time(self.period))
     }
 }
 

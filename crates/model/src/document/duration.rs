@@ -3,43 +3,23 @@
 use std::time::Duration;
 
 use super::problem::shown;
+use crate::duration::{self, DurationError, Syntax};
 
 /// Reads `2`, `2s`, `1.5s`, `500ms`, `1m30s`; a number without a unit is in seconds.
 ///
 /// # Errors
 /// What is wrong with the text.
 pub fn duration_of(text: &str) -> Result<Duration, String> {
-    let text = text.trim();
-    let wrong = || format!("{:?} is no time", shown(text));
-    if text.starts_with('-') {
-        return Err(format!("{:?} is negative", shown(text)));
-    }
-    if text.parse::<f64>().is_ok() && text.starts_with(|first: char| first.is_ascii_digit() || first == '.') {
-        return seconds(text, 1.0).ok_or_else(wrong);
-    }
-    let mut total = Duration::ZERO;
-    let mut rest = text;
-    while !rest.is_empty() {
-        let digits = rest.find(|character: char| !character.is_ascii_digit() && character != '.').ok_or_else(wrong)?;
-        let (number, tail) = rest.split_at(digits);
-        let letters = tail.find(|character: char| !character.is_ascii_alphabetic()).unwrap_or(tail.len());
-        let (unit, tail) = tail.split_at(letters);
-        let unit_s = match unit {
-            "us" => 1e-6,
-            "ms" => 1e-3,
-            "s" => 1.0,
-            "m" => 60.0,
-            "h" => 3_600.0,
-            _ => return Err(format!("{:?} has no unit that is known (us, ms, s, m, h)", shown(text))),
-        };
-        total = seconds(number, unit_s).and_then(|part| total.checked_add(part)).ok_or_else(wrong)?;
-        rest = tail.trim_start();
-    }
-    if text.is_empty() { Err(wrong()) } else { Ok(total) }
-}
-
-fn seconds(number: &str, unit_s: f64) -> Option<Duration> {
-    Duration::try_from_secs_f64(number.parse::<f64>().ok()? * unit_s).ok()
+    duration::parse(text, Syntax::Standard).map_err(|error| {
+        let text = shown(text.trim());
+        match error {
+            DurationError::Negative => format!("{text:?} is negative"),
+            DurationError::MissingUnit | DurationError::UnknownUnit => {
+                format!("{text:?} has no unit that is known (us, ms, s, m, h)")
+            }
+            DurationError::Invalid | DurationError::Inexact => format!("{text:?} is no time"),
+        }
+    })
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@
 //! once a second behind the watermark and finally at the end of the run ([`evaluate`]), so that every master comes to
 //! the same verdict. Limits are whole numbers of small units and comparisons are exact: nothing here is a float.
 
-mod decimal;
 pub mod evaluate;
 mod measure;
 pub mod parse;

@@ -1,9 +1,10 @@
 //! The text of a threshold: `METRIC [(TARGET)] OPERATOR LIMIT [for SPAN]`.
 
-use super::decimal::Decimal;
 use super::quantity::{Quantity, Unit};
 use super::{Judged, Metric, Operator, Threshold};
+use crate::decimal::Decimal;
 use crate::document::closest;
+use crate::duration::{self, DurationError, Syntax};
 use crate::limits::{
     LATENCY_MAX, THRESHOLD_ABORT_AFTER, THRESHOLD_CHARS_MAX, THRESHOLD_RATE_MAX_PER_S, THRESHOLD_SPAN_MAX,
 };
@@ -321,30 +322,14 @@ pub fn ratio_ppm(text: &str) -> Result<u64, String> {
 
 /// A time: `300ms`, `1.5s`, `1m30s`, in microseconds.
 fn time_us(text: &str) -> Result<u64, String> {
-    let wrong = || format!("{text:?} is no time, expected one such as 300ms, 1.5s or 1m30s");
-    let mut total_us = 0_u64;
-    let mut rest = text;
-    while !rest.is_empty() {
-        let digits = rest.find(|character: char| !character.is_ascii_digit() && character != '.');
-        let (number, tail) = rest.split_at(digits.unwrap_or(rest.len()));
-        let tail = tail.trim_start();
-        let letters = tail.find(|character: char| !character.is_ascii_alphabetic()).unwrap_or(tail.len());
-        let (unit, tail) = tail.split_at(letters);
-        let number = Decimal::parse(number).ok_or_else(wrong)?;
-        let unit_us = match unit {
-            "us" => 1,
-            "ms" => 1_000,
-            "s" => 1_000_000,
-            "m" => 60_000_000,
-            "h" => 3_600_000_000,
-            "" => return Err(format!("{text:?} has no unit, expected one such as {text}ms or {text}s")),
-            _ => return Err(format!("{text:?} has no unit that is known (us, ms, s, m, h)")),
-        };
-        let part = number.times(unit_us).ok_or_else(|| format!("{text:?} is not a whole number of microseconds"))?;
-        total_us = total_us.checked_add(part).ok_or_else(wrong)?;
-        rest = tail.trim_start();
-    }
-    if text.is_empty() { Err(wrong()) } else { Ok(total_us) }
+    duration::parse(text, Syntax::Threshold).map(|parsed| parsed.as_micros() as u64).map_err(|error| match error {
+        DurationError::Invalid | DurationError::Negative => {
+            format!("{text:?} is no time, expected one such as 300ms, 1.5s or 1m30s")
+        }
+        DurationError::MissingUnit => format!("{text:?} has no unit, expected one such as {text}ms or {text}s"),
+        DurationError::UnknownUnit => format!("{text:?} has no unit that is known (us, ms, s, m, h)"),
+        DurationError::Inexact => format!("{text:?} is not a whole number of microseconds"),
+    })
 }
 
 #[cfg(test)]
