@@ -35,7 +35,7 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
         let context = Rc::new(context.with_natives(natives).observed_by(Rc::clone(&printer) as _));
         let mut signals = Signals::listen()?;
         tokio::select! {
-            () = watched::live(&context, 0, options.run_time) => {}
+            () = watched::live(&context, 0, options.params.run_time) => {}
             () = signals.next() => print_all("\ninterrupted\n")?,
         }
         let failures = printer.failures();

@@ -43,7 +43,7 @@ pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Resu
         }
         Invocation::List(options) => print_all(listings::list(&origin.all(&options)?.scenario))?,
         Invocation::TaskRatio { json, options } => {
-            print_all(listings::task_ratio(&origin.selected(&options)?.0.scenario, options.users, json))?;
+            print_all(listings::task_ratio(&origin.selected(&options)?.0.scenario, options.params.users, json))?;
         }
         Invocation::RunOnCluster { cluster, options } => return run::run(origin, &cluster, &options),
         Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),

@@ -32,9 +32,9 @@ pub use drills::{Drill, Fault, FaultBegins, FaultKind};
 pub use error::ApiError;
 pub use masters::MasterUrl;
 pub use runs::{
-    Chunks, ClassRequest, DescribeRun, Done, EditRun, KeepScenario, OfferedLoad, RunListed, ScenarioText, StartRun,
-    Started, run_id,
+    Chunks, ClassRequest, DescribeRun, Done, EditRun, KeepScenario, RunListed, ScenarioText, Started, run_id,
 };
+pub use start_run::{StartRun, offer_load};
 pub use worker_policy::{OnLoss, Strategy};
 
 /// The media type of JSON.

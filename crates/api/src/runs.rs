@@ -1,6 +1,5 @@
 //! Runs over HTTP.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
@@ -11,125 +10,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::openapi::of_core;
-use crate::worker_policy::{OnLoss, Strategy};
-
-/// A run to start.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct StartRun {
-    /// What the users do; that of the masters' own configuration if there is none.
-    #[serde(default)]
-    #[schema(schema_with = of_core::bundle)]
-    pub bundle: Option<Arc<Bundle>>,
-    /// The text of the scenario, in place of that of the bundle or of the masters; their data files stay.
-    #[serde(default)]
-    pub text: Option<String>,
-    /// The base URL of the target, in place of the scenario's.
-    #[serde(default)]
-    pub host: Option<String>,
-    /// The user classes that run; all that were selected if there are none.
-    #[serde(default)]
-    pub classes: Vec<ClassRequest>,
-    /// The peak number of users.
-    #[serde(default = "one")]
-    pub users: u64,
-    /// Users started per second.
-    #[serde(default = "one_per_second")]
-    pub spawn_rate_per_s: f64,
-    /// How long the run lasts, from its start; until it is stopped if `None`.
-    #[serde(default)]
-    pub run_time_ms: Option<u64>,
-    /// How long running tasks may take to end when the run stops.
-    #[serde(default)]
-    pub stop_timeout_ms: u64,
-    /// Whether the statistics start afresh once all users are spawned.
-    #[serde(default)]
-    pub reset_stats: bool,
-    /// The label of the run.
-    #[serde(default)]
-    pub profile: Option<String>,
-    /// What the run is held to, beside the thresholds of its scenario: texts such as `p95 < 300ms`.
-    #[serde(default)]
-    pub thresholds: Vec<String>,
-    /// Only workers with all these tags take part; all if there are none.
-    #[serde(default)]
-    pub select_tags: Vec<String>,
-    /// What happens when a worker is lost; as the masters are configured if `None`.
-    #[serde(default)]
-    pub on_loss: Option<OnLoss>,
-    /// How the users are dealt to the workers; as the masters are configured if `None`.
-    #[serde(default)]
-    pub strategy: Option<Strategy>,
-    /// Other values for the options that a locustfile adds, by their names, as texts: several for a list.
-    #[serde(default)]
-    pub options: BTreeMap<String, Vec<String>>,
-    /// The load shape of a locustfile that says how much load there is; its first one if `None`, and none if it is `Default`.
-    #[serde(default)]
-    pub shape: Option<String>,
-}
-
-impl Default for StartRun {
-    /// One user of the masters' own scenario, until it is stopped.
-    fn default() -> Self {
-        Self {
-            bundle: None,
-            text: None,
-            host: None,
-            classes: Vec::new(),
-            users: one(),
-            spawn_rate_per_s: one_per_second(),
-            run_time_ms: None,
-            stop_timeout_ms: 0,
-            reset_stats: false,
-            profile: None,
-            thresholds: Vec::new(),
-            select_tags: Vec::new(),
-            on_loss: None,
-            strategy: None,
-            options: BTreeMap::new(),
-            shape: None,
-        }
-    }
-}
-
-fn one() -> u64 {
-    1
-}
-
-fn one_per_second() -> f64 {
-    1.0
-}
-
-/// The load that a master offers for runs that are started from a page: what its own options say.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct OfferedLoad {
-    /// The peak number of users.
-    pub users: u64,
-    /// Users started per second.
-    pub spawn_rate_per_s: f64,
-    /// How long the run lasts; until it is stopped if `None`.
-    pub run_time_ms: Option<u64>,
-    /// How long running tasks may take to end when the run stops.
-    pub stop_timeout_ms: u64,
-    /// Whether the statistics start afresh once all users are spawned.
-    pub reset_stats: bool,
-    /// What the run is held to, beside the thresholds of its scenario.
-    pub thresholds: Vec<String>,
-}
-
-impl Default for OfferedLoad {
-    /// As runs are that say nothing.
-    fn default() -> Self {
-        let start = StartRun::default();
-        Self {
-            users: start.users,
-            spawn_rate_per_s: start.spawn_rate_per_s,
-            run_time_ms: start.run_time_ms,
-            stop_timeout_ms: start.stop_timeout_ms,
-            reset_stats: start.reset_stats,
-            thresholds: start.thresholds,
-        }
-    }
-}
 
 /// A user class of a run, and how much of it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -289,18 +169,5 @@ mod tests {
         for bad in ["", "1", "+000000000000001", "0123456789abcdeg", "00123456789abcdef", "０１２３４５"] {
             assert_eq!(run_id(bad), None, "{bad}");
         }
-    }
-
-    #[test]
-    fn a_start_needs_nothing_but_what_has_no_default() {
-        let start: StartRun = serde_json::from_str("{}").expect("a start");
-        assert_eq!((start.users, start.bundle), (1, None));
-    }
-
-    #[test]
-    fn a_start_says_how_workers_are_used_in_the_words_of_configuration_files() {
-        let start: StartRun =
-            serde_json::from_str(r#"{"on_loss": "continue", "strategy": "least_loaded"}"#).expect("a start");
-        assert_eq!((start.on_loss, start.strategy), (Some(OnLoss::Continue), Some(Strategy::LeastLoaded)));
     }
 }

@@ -51,7 +51,7 @@ pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
 async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Result<Option<Exit>> {
     let Runnable { scenario, natives, external_runner, outline, judgement } = runnable;
     let mut outputs = Outputs::open(options)?;
-    let spec = run_spec::of(scenario, &run_spec::asked_for(options)?)?;
+    let spec = run_spec::of(scenario, &options.params)?;
     let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
     run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));
     warn_of_limits(spec.plan.users_max());

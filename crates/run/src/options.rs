@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_model::class_change::ClassChange;
-use akrida_model::threshold::Threshold;
+use akrida_model::run_params::RunParams;
 use akrida_scenario::dns::DnsPolicy;
 
 use crate::option_problem::Problem;
@@ -30,16 +30,10 @@ pub struct RunOptions {
     /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own
     /// users.
     pub host: Option<String>,
-    /// The peak number of users; at least 1.
-    pub users: u64,
-    /// Users started per second; finite and more than 0.
-    pub spawn_rate_per_s: f64,
+    /// The load and the other parameters that the HTTP API takes, too.
+    pub params: RunParams,
     /// Which of the options for users and their rate were given.
     pub load_flags: Vec<&'static str>,
-    /// How long the run lasts, counted from its start; more than zero. `None` until it is stopped.
-    pub run_time: Option<Duration>,
-    /// How long running tasks may take to end when the run stops.
-    pub stop_timeout: Duration,
     /// What happens around the run.
     pub mode: StartMode,
     /// What to tell the user before the run.
@@ -60,18 +54,12 @@ pub struct RunOptions {
     pub class_changes: Vec<ClassChange>,
     /// Ignore the weights of user classes and tasks.
     pub equal_weights: bool,
-    /// Reset the statistics when all users have started.
-    pub reset_stats: bool,
     /// The number of arbiters that run users.
     pub processes: NonZeroUsize,
     /// The number of Locust processes that run the users of a locustfile.
     pub locust_processes: NonZeroUsize,
     /// The workers that a run waits for. A master has that in its configuration too.
     pub workers: ExpectedWorkers,
-    /// The label of the run.
-    pub profile: Option<String>,
-    /// What the run is held to, beside the thresholds of its scenario.
-    pub thresholds: Vec<Threshold>,
     /// The exit code of a run with failures, from 0 to 255.
     pub exit_code_on_error: i32,
     /// Whether an INVALID measurement has an exit code of its own.

@@ -10,8 +10,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{ClassSequence, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::{Options, parse};
+use akrida_model::run_params::RunParams;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
@@ -28,80 +27,66 @@ use crate::options::{RunOptions, SPAN_MAX};
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
 
-/// What is asked of a run beside its scenario.
-#[derive(Clone, Debug)]
-pub struct Asked {
-    users: u64,
-    rate: SpawnRate,
-    run_time: Option<Duration>,
-    stop_timeout_ms: u64,
-    reset_stats: bool,
-    profile: Option<Arc<str>>,
-    thresholds: Vec<Threshold>,
-    bundle: Option<Arc<Bundle>>,
-    distribution: WorkerPolicy,
-}
-
-/// What the options ask for.
-pub fn asked_for(options: &RunOptions) -> anyhow::Result<Asked> {
-    Ok(Asked {
-        users: options.users,
-        rate: SpawnRate::per_second(options.spawn_rate_per_s).context("--spawn-rate is out of range")?,
-        run_time: options.run_time,
-        stop_timeout_ms: options.stop_timeout.as_millis() as u64,
-        reset_stats: options.reset_stats,
-        profile: options.profile.as_deref().map(Arc::from),
-        thresholds: options.thresholds.clone(),
-        bundle: None,
-        distribution: WorkerPolicy::default(),
-    })
-}
-
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
-pub fn of(scenario: &Scenario, asked: &Asked) -> anyhow::Result<RunSpec> {
-    let thresholds = [&scenario.thresholds[..], &asked.thresholds[..]].concat();
+pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
+    let rate = SpawnRate::per_second(params.spawn_rate_per_s).context("--spawn-rate is out of range")?;
+    let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
     let shares = shares(scenario);
-    let users = ClassSequence::new(&shares).users_max().map_or(asked.users, |most| most.min(asked.users));
-    let run_time = [asked.run_time, scenario.load.length()].into_iter().flatten().min();
+    let users = ClassSequence::new(&shares).users_max().map_or(params.users, |most| most.min(params.users));
+    let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
     Ok(RunSpec {
-        plan: scenario.load.plan(users, asked.rate, asked.run_time),
+        plan: scenario.load.plan(users, rate, params.run_time),
         run_time_ms: run_time.map(|run_time| run_time.as_millis() as u64),
         scenario: Arc::clone(&scenario.name),
         host: one_host(scenario),
-        profile: asked.profile.clone(),
+        profile: params.profile.as_deref().map(Arc::from),
         classes: scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect(),
         shares,
-        stop_timeout_ms: asked.stop_timeout_ms,
-        reset_when_spawned: asked.reset_stats,
+        stop_timeout_ms: params.stop_timeout.as_millis() as u64,
+        reset_when_spawned: params.reset_stats,
         warm_up_ms: scenario.load.warm_up.as_millis() as u64,
         thresholds,
-        bundle: asked.bundle.clone(),
+        bundle: None,
         distribution: WorkerPolicy {
             unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, &scenario.load.model)).collect(),
-            ..asked.distribution.clone()
+            ..WorkerPolicy::default()
         },
         validity: scenario.validity,
     })
 }
 
+/// The same on a cluster, whose workers get the scenario.
+pub fn for_cluster(
+    scenario: &Scenario,
+    params: &RunParams,
+    bundle: Arc<Bundle>,
+    policy: WorkerPolicy,
+) -> anyhow::Result<RunSpec> {
+    let spec = of(scenario, params)?;
+    let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
+    Ok(RunSpec { bundle: Some(bundle), distribution, ..spec })
+}
+
 /// What of the options has no effect on a run of this scenario, or not the one that may be expected.
 /// `heeds_load` tells whether a scenario that says its load itself makes it of the load that is asked for.
 pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> Vec<String> {
+    let params = &options.params;
     let mut warnings = scenario.remarks.clone();
     let most = ClassSequence::new(&shares(scenario)).users_max();
-    if let Some(most) = most.filter(|most| *most < options.users) {
-        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", options.users));
+    if let Some(most) = most.filter(|most| *most < params.users) {
+        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", params.users));
     }
     if scenario.load.model != LoadModel::CommandLine && !heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
         warnings.push(format!("no effect of {flags}: the scenario says itself how much load it makes"));
     }
     if scenario.load.model == LoadModel::CommandLine {
-        let users = most.map_or(options.users, |most| most.min(options.users));
-        warnings.extend(too_slow_start(users, options.spawn_rate_per_s, options.run_time));
+        let users = most.map_or(params.users, |most| most.min(params.users));
+        warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }
-    let thresholds = [&scenario.thresholds[..], &options.thresholds[..]].concat();
+    // The flag has rejected invalid ones.
+    let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
     warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
     warnings
 }
@@ -120,13 +105,6 @@ pub(crate) fn of_idle_class(class: &str) -> String {
     format!("the user class {class} has no tasks, or none with these tags: it gets no users")
 }
 
-impl Asked {
-    /// The same on a cluster, whose workers get the scenario.
-    pub fn on_cluster(self, bundle: Arc<Bundle>, distribution: WorkerPolicy) -> Self {
-        Self { bundle: Some(bundle), distribution, ..self }
-    }
-}
-
 /// The run that a client asks for, with its scenario read from the bundle; `defaults` is how the masters are configured
 /// to use workers, and `own_file` the locustfile that this one was given.
 pub fn of_start(
@@ -137,18 +115,13 @@ pub fn of_start(
 ) -> anyhow::Result<RunSpec> {
     let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
     let bundle = custom_options::changed(bundle, &start.options)?;
-    ensure!((1..=limits::USERS_MAX).contains(&start.users), "a run has 1 to {} users", limits::USERS_MAX);
-    let run_time = start.run_time_ms.map(Duration::from_millis);
-    ensure!(
-        run_time.is_none_or(|time| !time.is_zero() && time <= SPAN_MAX),
-        "the run time is out of range; allowed: more than 0s, up to {}h",
-        SPAN_MAX.as_secs() / 3_600
-    );
-    ensure!(Duration::from_millis(start.stop_timeout_ms) <= SPAN_MAX, "the stop time-out is out of range");
+    let params = &start.params;
+    check_ranges(params)?;
     ensure!(start.select_tags.len() <= limits::TAGS_MAX, "a run selects by at most {} tags", limits::TAGS_MAX);
     let is_short = |text: &String| text.chars().count() <= limits::ENDPOINT_NAME_CHARS_MAX;
-    ensure!(start.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
-    let thresholds = start.thresholds.iter().map(|text| threshold(text)).collect::<anyhow::Result<Vec<_>>>()?;
+    ensure!(params.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
+    // Before the load shape, which may take seconds.
+    params.parse_thresholds().map_err(anyhow::Error::msg)?;
     let bundle = own_file.shaped(bundle, start)?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
@@ -156,23 +129,21 @@ pub fn of_start(
         select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
         unique_rows: Vec::new(),
     };
-    let asked = Asked {
-        users: start.users,
-        rate: SpawnRate::per_second(start.spawn_rate_per_s).with_context(SpawnRate::out_of_range)?,
-        run_time,
-        stop_timeout_ms: start.stop_timeout_ms,
-        reset_stats: start.reset_stats,
-        profile: start.profile.as_deref().map(Arc::from),
-        thresholds,
-        bundle: Some(Arc::clone(&bundle)),
-        distribution,
-    };
-    of(&*runnable::bundled(&bundle, read_large)?, &asked)
+    ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
+    let scenario = runnable::bundled(&bundle, read_large)?;
+    for_cluster(&scenario, params, bundle, distribution)
 }
 
-/// A threshold that a client asks for.
-fn threshold(text: &str) -> anyhow::Result<Threshold> {
-    parse(text, Options::default()).map_err(|error| anyhow!("thresholds: {text:?}: {error}"))
+/// Checks what the parsers of the flags check for the command line.
+fn check_ranges(params: &RunParams) -> anyhow::Result<()> {
+    ensure!((1..=limits::USERS_MAX).contains(&params.users), "a run has 1 to {} users", limits::USERS_MAX);
+    ensure!(
+        params.run_time.is_none_or(|time| !time.is_zero() && time <= SPAN_MAX),
+        "the run time is out of range; allowed: more than 0s, up to {}h",
+        SPAN_MAX.as_secs() / 3_600
+    );
+    ensure!(params.stop_timeout <= SPAN_MAX, "the stop time-out is out of range");
+    Ok(())
 }
 
 /// The scenario that the text of a bundle is, as it was selected.
@@ -244,18 +215,7 @@ mod tests {
         );
         let text = ScenarioText { name: "ids.yml".to_owned(), format: Format::Yaml, text };
         let scenario = text.understood(&|_| Ok(b"id\n1\n2\n".to_vec())).unwrap();
-        let asked = Asked {
-            users: 1,
-            rate: SpawnRate::ONE_PER_SECOND,
-            run_time: None,
-            stop_timeout_ms: 0,
-            reset_stats: false,
-            profile: None,
-            thresholds: Vec::new(),
-            bundle: None,
-            distribution: WorkerPolicy::default(),
-        };
-        let spec = of(&scenario, &asked).unwrap();
+        let spec = of(&scenario, &RunParams::default()).unwrap();
         let [Some(feeder)] = &spec.distribution.unique_rows[..] else { panic!("one feeder") };
         feeder.ends_with_last_row
     }

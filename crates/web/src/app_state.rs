@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use actix_web::web;
 use akrida_api::limits::CLIENT_CONNECT_WAIT;
-use akrida_api::{ClusterStatus, OfferedLoad, StartRun};
+use akrida_api::{ClusterStatus, StartRun};
 use akrida_config::credentials::WebUser;
 use akrida_config::network::TrustedProxy;
 use akrida_model::bundle::Bundle;
+use akrida_model::run_params::RunParams;
 use akrida_state::command::RunSpec;
 use akrida_state::view::{HistoryPoint, RunView};
 use serde_json::Value;
@@ -136,7 +137,7 @@ pub struct WebSetup {
     /// Makes outlines of scenarios.
     pub outline_scenario: OutlineScenario,
     /// The load that pages offer for runs.
-    pub load: OfferedLoad,
+    pub load: RunParams,
     /// Whether `/swarm` and `/user` choose and change user classes.
     pub has_class_picker: bool,
     /// The folder of another front end, which is served in place of the web pages.

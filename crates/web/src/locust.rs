@@ -14,6 +14,7 @@ use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::run_params::RunParams;
 use akrida_model::url_credentials::without_login;
 use akrida_state::command::Refusal;
 use akrida_state::request::Reply;
@@ -198,13 +199,13 @@ impl AppState {
                 .iter()
                 .map(|name| ClassRequest { name: name.clone(), ..ClassRequest::default() })
                 .collect(),
-            users,
-            spawn_rate_per_s: rate.as_per_second(),
-            run_time_ms: form.run_time_ms,
-            stop_timeout_ms: self.setup.load.stop_timeout_ms,
-            reset_stats: self.setup.load.reset_stats,
-            profile: form.profile.clone(),
-            thresholds: self.setup.load.thresholds.clone(),
+            params: RunParams {
+                users,
+                spawn_rate_per_s: rate.as_per_second(),
+                run_time: form.run_time_ms.map(Duration::from_millis),
+                profile: form.profile.clone(),
+                ..self.setup.load.clone()
+            },
             options: self.known_options(&form.others).await?,
             shape: shape.clone(),
             ..StartRun::default()

@@ -6,12 +6,12 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
-use akrida_api::{Done, KeepScenario, ScenarioText, StartRun};
+use akrida_api::{Done, KeepScenario, ScenarioText, StartRun, offer_load};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_state::access::Role;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::app_state::AppState;
 use crate::failure::Failure;
@@ -84,7 +84,7 @@ impl AppState {
         self.cluster().gather_files(Arc::clone(&bundle)).await?;
         let outline = Arc::clone(&self.setup.outline_scenario);
         let mut outline = self.made_apart(move || outline(&bundle)).await?;
-        outline["load"] = json!(self.setup.load);
+        outline["load"] = offer_load(&self.setup.load);
         Ok(outline)
     }
 }

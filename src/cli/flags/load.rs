@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use akrida_model::run_params::RunParams;
 use akrida_model::threshold::Threshold;
 
 use crate::cli::duration;
@@ -53,4 +54,20 @@ pub struct LoadFlags {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
+}
+
+impl LoadFlags {
+    /// The parameters of a run with this label.
+    pub(crate) fn to_params(&self, profile: Option<String>) -> RunParams {
+        let defaults = RunParams::default();
+        RunParams {
+            users: self.users.unwrap_or(defaults.users),
+            spawn_rate_per_s: self.spawn_rate.unwrap_or(defaults.spawn_rate_per_s),
+            run_time: self.run_time,
+            stop_timeout: self.stop_timeout.unwrap_or(defaults.stop_timeout),
+            reset_stats: self.reset_stats,
+            profile,
+            thresholds: self.threshold.iter().map(ToString::to_string).collect(),
+        }
+    }
 }

@@ -69,17 +69,7 @@ async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[LargeFile])
 
 /// The run that the options ask for.
 pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
-    StartRun {
-        bundle: Some(bundle),
-        users: options.users,
-        spawn_rate_per_s: options.spawn_rate_per_s,
-        run_time_ms: options.run_time.map(|time| time.as_millis() as u64),
-        stop_timeout_ms: options.stop_timeout.as_millis() as u64,
-        reset_stats: options.reset_stats,
-        profile: options.profile.clone(),
-        thresholds: options.thresholds.iter().map(ToString::to_string).collect(),
-        ..StartRun::default()
-    }
+    StartRun { bundle: Some(bundle), params: options.params.clone(), ..StartRun::default() }
 }
 
 /// How a run on a cluster ended.

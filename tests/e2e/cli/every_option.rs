@@ -228,7 +228,7 @@ fn booleans_take_every_form() {
     for (text, expected) in [("true", true), ("1", true), ("YES", true), ("False", false), ("0", false), ("no", false)]
     {
         let surroundings = Surroundings::with_scenario().variable("LOCUST_RESET_STATS", text);
-        assert_eq!(surroundings.run(&[]).reset_stats, expected, "{text}");
+        assert_eq!(surroundings.run(&[]).params.reset_stats, expected, "{text}");
     }
 }
 

@@ -79,7 +79,7 @@ proptest! {
     fn an_option_taken_alone_keeps_its_meaning(users in 1_u64..10_000_000, rate in 0.001_f64..1_000_000.0, seconds in 1_u64..1_000_000) {
         let (users_text, rate_text, time_text) = (users.to_string(), rate.to_string(), format!("{}m{}s", seconds / 60, seconds % 60));
         let run = Surroundings::with_scenario().run(&["-u", &users_text, "-r", &rate_text, "-t", &time_text]);
-        prop_assert_eq!((run.users, run.spawn_rate_per_s), (users, rate));
-        prop_assert_eq!(run.run_time.map(|span| span.as_secs()), Some(seconds));
+        prop_assert_eq!((run.params.users, run.params.spawn_rate_per_s), (users, rate));
+        prop_assert_eq!(run.params.run_time.map(|span| span.as_secs()), Some(seconds));
     }
 }

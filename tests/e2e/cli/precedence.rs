@@ -42,7 +42,7 @@ fn users_and_tags(layers: &[(&str, u64)]) -> (u64, Vec<String>) {
     let (surroundings, arguments) = layered(layers);
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let run = surroundings.run(&arguments);
-    (run.users, run.tags)
+    (run.params.users, run.tags)
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn an_empty_variable_is_not_set() {
         .variable("AKRIDA_USERS", "")
         .variable("LOCUST_HOST", "");
     let run = surroundings.run(&[]);
-    assert_eq!((run.users, run.host), (4, None));
+    assert_eq!((run.params.users, run.host), (4, None));
 }
 
 #[test]
@@ -95,5 +95,5 @@ fn a_toml_file_can_be_named_too() {
     let surroundings = Surroundings::with_scenario()
         .file("here/pyproject.toml", "[tool.locust]\nusers = 3\n")
         .file("here/more.toml", "[tool.locust]\nusers = 4\n");
-    assert_eq!(surroundings.run(&["--config", "more.toml"]).users, 4);
+    assert_eq!(surroundings.run(&["--config", "more.toml"]).params.users, 4);
 }

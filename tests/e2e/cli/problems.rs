@@ -141,7 +141,7 @@ fn files_that_cannot_be_used() {
 
 #[test]
 fn a_home_folder_that_is_closed_to_us_sets_nothing() {
-    assert_eq!(Surroundings::with_scenario().closed_home().run(&["-u", "3"]).users, 3);
+    assert_eq!(Surroundings::with_scenario().closed_home().run(&["-u", "3"]).params.users, 3);
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn a_file_makes_the_role() {
     assert_eq!((role.config.nodes.len(), role.config.bind.port, role.config.web.port), (2, 1_000, 1_001));
     assert_eq!((role.config.workers.expect_workers, role.options.log.config.level), (5, LogLevel::Error));
     let role = with_cluster().master(&["master", "--config", "c.yml", "--node=b", "--headless", "-u", "7"]);
-    assert_eq!((role.config.node.name.as_str(), role.options.users), ("b", 7));
+    assert_eq!((role.config.node.name.as_str(), role.options.params.users), ("b", 7));
     assert_eq!(role.options.mode, StartMode::Headless);
     let role = with_cluster().worker(&["--config", "w.yaml"]);
     let masters: Vec<String> = role.config.masters.iter().map(ToString::to_string).collect();
@@ -266,7 +266,7 @@ fn a_run_on_one_machine_has_the_web_ui_of_a_master_that_nobody_joins() {
     let half = surroundings.problems(&["--tls-cert=c.pem"]);
     assert_eq!(half, ["--tls-key is missing: HTTPS needs --tls-cert and --tls-key"]);
     let Ok(Invocation::Master(role)) = surroundings.parse_for_program(&["-u", "3"]) else { panic!("no web UI") };
-    assert_eq!((role.runs_users, role.options.users), (true, 3));
+    assert_eq!((role.runs_users, role.options.params.users), (true, 3));
 }
 
 #[test]
@@ -274,7 +274,7 @@ fn a_master_may_bring_a_scenario_and_start_by_itself() {
     let role = Surroundings::with_scenario().master(&["--master", "--autostart", "--autoquit=5", "-t", "1m"]);
     assert_eq!(role.scenario, Some(PathBuf::from("akrida.yml")));
     assert_eq!(role.options.mode, StartMode::Autostart { autoquit: Some(Duration::from_secs(5)) });
-    assert_eq!(role.options.run_time, Some(Duration::from_secs(60)));
+    assert_eq!(role.options.params.run_time, Some(Duration::from_secs(60)));
 }
 
 #[test]

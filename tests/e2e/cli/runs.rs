@@ -7,6 +7,7 @@ use std::time::Duration;
 use akrida::cli::flags::logging::LogLevel;
 use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, Tls};
 use akrida::cli::{Exit, ExpectedWorkers, Invocation, RunOptions, StartMode};
+use akrida_model::run_params::RunParams;
 
 use super::surroundings::Surroundings;
 
@@ -18,11 +19,16 @@ fn defaults_are_those_of_locust() {
         of_locustfile: Vec::new(),
         unknown_keys: Vec::new(),
         host: None,
-        users: 1,
-        spawn_rate_per_s: 1.0,
+        params: RunParams {
+            users: 1,
+            spawn_rate_per_s: 1.0,
+            run_time: None,
+            stop_timeout: Duration::ZERO,
+            reset_stats: false,
+            profile: None,
+            thresholds: Vec::new(),
+        },
         load_flags: Vec::new(),
-        run_time: None,
-        stop_timeout: Duration::ZERO,
         mode: StartMode::Headless,
         notices: Vec::new(),
         outputs: Outputs::default(),
@@ -33,12 +39,9 @@ fn defaults_are_those_of_locust() {
         user_classes: Vec::new(),
         class_changes: Vec::new(),
         equal_weights: false,
-        reset_stats: false,
         processes: NonZeroUsize::new(2).unwrap(),
         locust_processes: NonZeroUsize::MIN,
         workers: ExpectedWorkers::default(),
-        profile: None,
-        thresholds: Vec::new(),
         exit_code_on_error: 1,
         fail_on_invalid: false,
         tls: Tls { insecure: false, ca: None, client: None },
@@ -96,8 +99,11 @@ fn a_whole_command_line() {
     ]);
     assert_eq!(run.scenario, Path::new("first.yml"));
     assert_eq!(run.host.as_deref(), Some("http://127.0.0.1:8000"));
-    assert_eq!((run.users, run.spawn_rate_per_s), (1_000, 100.0));
-    assert_eq!((run.run_time, run.stop_timeout), (Some(Duration::from_secs(60)), Duration::from_millis(500)));
+    assert_eq!((run.params.users, run.params.spawn_rate_per_s), (1_000, 100.0));
+    assert_eq!(
+        (run.params.run_time, run.params.stop_timeout),
+        (Some(Duration::from_secs(60)), Duration::from_millis(500))
+    );
     let outputs = Outputs {
         csv_prefix: Some("out/run".into()),
         csv_full_history: true,
@@ -139,7 +145,10 @@ fn how_a_run_starts() {
 
 #[test]
 fn the_last_of_a_repeated_option_counts() {
-    assert_eq!(Surroundings::with_scenario().run(&["-u", "1", "--users=2", "--headless", "--headless"]).users, 2);
+    assert_eq!(
+        Surroundings::with_scenario().run(&["-u", "1", "--users=2", "--headless", "--headless"]).params.users,
+        2
+    );
 }
 
 #[test]
@@ -151,7 +160,7 @@ fn other_questions_take_the_same_options() {
         let Ok(Invocation::TaskRatio { json, options }) = surroundings.parse(&[flag, "-u", "3", "-T", "a"]) else {
             panic!("{flag} is no question");
         };
-        assert_eq!((json, options.users, options.tags), (as_json, 3, vec!["a".to_owned()]));
+        assert_eq!((json, options.params.users, options.tags), (as_json, 3, vec!["a".to_owned()]));
     }
 }
 
@@ -174,11 +183,11 @@ fn options_that_only_a_locustfile_knows_are_set_aside() {
     let arguments = ["-f", "l.py", "--title", "a", "-u", "5", "--quick", "--depth=2", "--", "Visitor"];
     let run = Surroundings::empty().run(&arguments);
     assert_eq!(run.of_locustfile, ["--title", "a", "--quick", "--depth=2"]);
-    assert_eq!((run.users, run.user_classes), (5, vec!["Visitor".to_owned()]));
+    assert_eq!((run.params.users, run.user_classes), (5, vec!["Visitor".to_owned()]));
     // Only Locust knows which of these words are values, and which are user classes.
     let run = Surroundings::empty().run(&["-f", "l.py", "--ids", "1", "-2", "3", "-u", "5", "--quick", "Visitor"]);
     assert_eq!(run.of_locustfile, ["--ids", "1", "-2", "3", "--quick", "Visitor"]);
-    assert_eq!((run.users, run.user_classes), (5, Vec::new()));
+    assert_eq!((run.params.users, run.user_classes), (5, Vec::new()));
     let run = Surroundings::empty().run(&["-f", "l.py", "--data-dir", "a", "--", "Visitor", "--data-dir", "b"]);
     assert_eq!(run.of_locustfile, ["--data-dir", "b"]);
     assert_eq!(run.user_classes, ["Visitor"]);
@@ -192,7 +201,7 @@ fn a_locustfile_gets_its_options_whoever_names_it() {
     let settings = "locustfile = l.py\nusers = 5\ntitle = a b\nids = [1, 2]\n";
     let run = Surroundings::empty().file("here/locust.conf", settings).run(&["--title=c"]);
     assert_eq!(run.of_locustfile, ["--title=a b", "--ids", "1", "2", "--title=c"]);
-    assert_eq!(run.users, 5);
+    assert_eq!(run.params.users, 5);
 }
 
 #[test]

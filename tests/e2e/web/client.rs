@@ -11,6 +11,7 @@ use akrida::api::{EditRun, MasterUrl, StartRun};
 use akrida::client::{ClientError, ClusterClient, RetryPolicy, follow};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::run_params::RunParams;
 use akrida_state::view::{RunView, Status};
 use futures_util::future::join;
 
@@ -28,7 +29,8 @@ fn client(ports: &[u16], seconds: u64) -> ClusterClient {
 }
 
 fn start() -> StartRun {
-    StartRun { bundle: Some(bundle().into()), users: 3, ..serde_json::from_str("{}").unwrap() }
+    let params = RunParams { users: 3, ..RunParams::default() };
+    StartRun { bundle: Some(bundle().into()), params, ..serde_json::from_str("{}").unwrap() }
 }
 
 /// Answers each connection with the next of these, the last one again and again, and keeps what was asked.

@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use akrida::api::{ClusterStatus, OfferedLoad, RunListed, StateDigest};
+use akrida::api::{ClusterStatus, RunListed, StateDigest};
 use akrida::config::credentials::WebUser;
 use akrida::web::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
@@ -16,6 +16,7 @@ use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::run_params::RunParams;
 use akrida_scenario::Format;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};
@@ -378,11 +379,11 @@ impl Master {
                 std::thread::sleep(takes);
                 outline(bundle)
             }),
-            load: OfferedLoad {
+            load: RunParams {
                 users: 5,
-                stop_timeout_ms: 250,
+                stop_timeout: Duration::from_millis(250),
                 thresholds: vec!["p95 < 300ms".to_owned()],
-                ..OfferedLoad::default()
+                ..RunParams::default()
             },
             has_class_picker: true,
             front_end: None,

@@ -7,6 +7,7 @@ use akrida::api::StartRun;
 use akrida::web::{ControlError, MemberChange};
 use akrida_config::limits::WEB_HEAD_WAIT;
 use akrida_model::bundle::Bundle;
+use akrida_model::run_params::RunParams;
 use akrida_state::command::Refusal;
 use akrida_web::limits;
 
@@ -195,7 +196,8 @@ fn what_a_client_says_never_becomes_a_header() {
     let evil = "a\r\nx-evil: 1\r\n\r\n<script>";
     let leader = Master::leader();
     let bundle = Bundle { name: evil.into(), ..bundle() };
-    let start = StartRun { bundle: Some(bundle.into()), profile: Some(evil.to_owned()), ..StartRun::default() };
+    let params = RunParams { profile: Some(evil.to_owned()), ..RunParams::default() };
+    let start = StartRun { bundle: Some(bundle.into()), params, ..StartRun::default() };
     let started = leader.post("/api/v1/runs", &[], &serde_json::to_vec(&start).unwrap());
     assert_eq!(started.status, 201, "{}", started.text());
     for path in ["/stats/requests/csv", "/stats/failures/csv", "/stats/report?download=1"] {

@@ -6,7 +6,7 @@ use utoipa::openapi::path::{
     HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, Paths, PathsBuilder,
 };
 use utoipa::openapi::request_body::RequestBodyBuilder;
-use utoipa::openapi::schema::{ArrayBuilder, Schema};
+use utoipa::openapi::schema::{ArrayBuilder, Object, Schema};
 use utoipa::openapi::{Content, PathItem, Ref, RefOr, Required, Response, ResponseBuilder};
 use utoipa::{PartialSchema, ToSchema};
 
@@ -81,7 +81,7 @@ impl Writer {
     }
 
     fn schema<T: ToSchema>(&mut self) -> RefOr<Schema> {
-        let mut needed = vec![(T::name().into_owned(), T::schema())];
+        let mut needed = vec![(T::name().into_owned(), merge_all_of(T::schema()))];
         T::schemas(&mut needed);
         self.schemas.extend(needed);
         Ref::from_schema_name(T::name()).into()
@@ -175,4 +175,18 @@ impl Entry<'_> {
         }
         self.writer.paths.push((self.path, self.method, self.operation.build()));
     }
+}
+
+/// Makes one object of the `allOf` that utoipa derives for a struct with a flattened, inlined field, so that clients
+/// generated from the document do not depend on how our structs are nested.
+fn merge_all_of(schema: RefOr<Schema>) -> RefOr<Schema> {
+    let RefOr::T(Schema::AllOf(all_of)) = &schema else { return schema };
+    let mut merged = Object::new();
+    merged.description.clone_from(&all_of.description);
+    for item in &all_of.items {
+        let RefOr::T(Schema::Object(object)) = merge_all_of(item.clone()) else { return schema };
+        merged.properties.extend(object.properties);
+        merged.required.extend(object.required);
+    }
+    Schema::Object(merged).into()
 }

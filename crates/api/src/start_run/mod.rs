@@ -1,4 +1,66 @@
 //! The request that starts a run.
 
+mod deserialize;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::run_params::RunParams;
+use serde::Serialize;
+use serde_json::{Value, json};
+use utoipa::ToSchema;
+
+use crate::openapi::of_core;
+use crate::runs::ClassRequest;
+use crate::worker_policy::{OnLoss, Strategy};
+
+/// A run to start.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
+pub struct StartRun {
+    /// What the users do; that of the masters' own configuration if there is none.
+    #[serde(default)]
+    #[schema(schema_with = of_core::bundle)]
+    pub bundle: Option<Arc<Bundle>>,
+    /// The text of the scenario, in place of that of the bundle or of the masters; their data files stay.
+    #[serde(default)]
+    pub text: Option<String>,
+    /// The base URL of the target, in place of the scenario's.
+    #[serde(default)]
+    pub host: Option<String>,
+    /// The user classes that run; all that were selected if there are none.
+    #[serde(default)]
+    pub classes: Vec<ClassRequest>,
+    /// How the scenario is run.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub params: RunParams,
+    /// Only workers with all these tags take part; all if there are none.
+    #[serde(default)]
+    pub select_tags: Vec<String>,
+    /// What happens when a worker is lost; as the masters are configured if `None`.
+    #[serde(default)]
+    pub on_loss: Option<OnLoss>,
+    /// How the users are dealt to the workers; as the masters are configured if `None`.
+    #[serde(default)]
+    pub strategy: Option<Strategy>,
+    /// Other values for the options that a locustfile adds, by their names, as texts: several for a list.
+    #[serde(default)]
+    pub options: BTreeMap<String, Vec<String>>,
+    /// The load shape of a locustfile that says how much load there is; its first one if `None`, and none if it is `Default`.
+    #[serde(default)]
+    pub shape: Option<String>,
+}
+
+/// A master's own parameters as it offers them for a start: all but the label, which belongs to one run.
+#[must_use]
+pub fn offer_load(params: &RunParams) -> Value {
+    let mut load = json!(params);
+    if let Some(keys) = load.as_object_mut() {
+        keys.shift_remove("profile");
+    }
+    load
+}
+
 #[cfg(test)]
 mod tests;

@@ -1,8 +1,9 @@
 //! A start as clients and masters of 0.1.0 send, read and describe it.
 
+use akrida_model::run_params::RunParams;
 use serde_json::{Value, json};
 
-use crate::{OfferedLoad, StartRun, openapi};
+use crate::{OnLoss, StartRun, Strategy, offer_load, openapi};
 
 const DEFAULT_JSON: &str = concat!(
     r#"{"bundle":null,"text":null,"host":null,"classes":[],"users":1,"spawn_rate_per_s":1.0,"run_time_ms":null,"#,
@@ -114,7 +115,8 @@ fn the_offered_load_has_the_released_keys() {
         r#"{"users":1,"spawn_rate_per_s":1.0,"run_time_ms":null,"stop_timeout_ms":0,"reset_stats":false,"#,
         r#""thresholds":[]}"#,
     );
-    assert_eq!(json!(OfferedLoad::default()).to_string(), released);
+    let params = RunParams { profile: Some("nightly".to_owned()), ..RunParams::default() };
+    assert_eq!(offer_load(&params).to_string(), released);
 }
 
 #[test]
@@ -125,4 +127,17 @@ fn the_schema_is_one_object_with_the_released_properties() {
     schema["properties"].as_object_mut().unwrap().retain(|key, _| released["properties"].get(key).is_some());
     assert_eq!(schema, released);
     assert_eq!(schemas.get("RunParams"), None);
+}
+
+#[test]
+fn a_start_needs_nothing_but_what_has_no_default() {
+    let start: StartRun = serde_json::from_str("{}").expect("a start");
+    assert_eq!((start.params.users, start.bundle), (1, None));
+}
+
+#[test]
+fn a_start_says_how_workers_are_used_in_the_words_of_configuration_files() {
+    let start: StartRun =
+        serde_json::from_str(r#"{"on_loss": "continue", "strategy": "least_loaded"}"#).expect("a start");
+    assert_eq!((start.on_loss, start.strategy), (Some(OnLoss::Continue), Some(Strategy::LeastLoaded)));
 }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_api::OfferedLoad;
 use akrida_locust::python::judgement::Judgement;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
+use akrida_model::run_params::RunParams;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
@@ -94,16 +94,8 @@ impl RunMode {
     }
 
     /// The load that pages offer for runs.
-    pub(super) fn load(&self) -> OfferedLoad {
-        let RunOptions { users, spawn_rate_per_s, run_time, stop_timeout, reset_stats, .. } = self.options;
-        OfferedLoad {
-            users,
-            spawn_rate_per_s,
-            run_time_ms: run_time.map(|time| time.as_millis() as u64),
-            stop_timeout_ms: stop_timeout.as_millis() as u64,
-            reset_stats,
-            thresholds: self.options.thresholds.iter().map(ToString::to_string).collect(),
-        }
+    pub(super) fn load(&self) -> RunParams {
+        self.options.params.clone()
     }
 
     /// The scenario that the cluster is offered for runs that name none.
@@ -207,8 +199,8 @@ impl AutostartRun {
     fn of(role: &MasterRole, packed: &Packed, has_one_process: bool) -> anyhow::Result<Self> {
         let (config, options) = (&role.config, &role.options);
         let scenario = Arc::clone(&packed.scenario);
-        let asked = run_spec::asked_for(options)?.on_cluster(Arc::clone(&packed.bundle), distribution(config));
-        let spec = run_spec::of(&scenario, &asked)?;
+        let bundle = Arc::clone(&packed.bundle);
+        let spec = run_spec::for_cluster(&scenario, &options.params, bundle, distribution(config))?;
         let wish = AutostartRequest {
             command: fingerprint(&spec),
             spec,

@@ -24,6 +24,7 @@ use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::{self, Asked, Class, Outline};
 use akrida_locust::python::process::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
+use akrida_model::run_params::RunParams;
 use akrida_os::transient_error::TransientError;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
@@ -31,7 +32,6 @@ use akrida_scenario::select::{Selected, select};
 use anyhow::{Context, anyhow, bail, ensure};
 use tempfile::TempDir;
 
-use self::questions::AskedLoad;
 use crate::limits;
 use crate::option_problem::Problem;
 use crate::options::RunOptions;
@@ -54,11 +54,8 @@ pub fn is_one(file: &Path) -> bool {
 
 /// Has Locust read the file that the options name.
 pub fn read(options: &RunOptions) -> anyhow::Result<Outline> {
-    let load = questions::load_of(options);
-    let asked = Asked {
-        arguments: Some(options.of_locustfile.clone()),
-        ..questions::of(&load, &selection(options), options.profile.as_deref())
-    };
+    let asked =
+        Asked { arguments: Some(options.of_locustfile.clone()), ..questions::of(&options.params, &selection(options)) };
     let read = outline_of(&options.scenario, options.python.clone(), &asked);
     read.map_err(|error| with_places(&error, &options.unknown_keys))
 }
@@ -84,7 +81,7 @@ fn outline_of(file: &Path, python: Option<PathBuf>, asked: &Asked) -> anyhow::Re
 
 /// What `akrida check` says of a good locustfile, after Locust has loaded it.
 pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
-    let asked = questions::of(&AskedLoad::default(), &BundleSelection::default(), None);
+    let asked = questions::of(&RunParams::default(), &BundleSelection::default());
     let outline = outline_of(file, python.map(Path::to_path_buf), &asked)?;
     shapes::load(&outline).with_context(|| file.display().to_string())?;
     let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;

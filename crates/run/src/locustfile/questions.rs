@@ -5,9 +5,8 @@ use std::time::Duration;
 use akrida_locust::python::outline::Asked;
 use akrida_model::bundle::BundleSelection;
 use akrida_model::limits;
+use akrida_model::run_params::RunParams;
 use serde_json::{Value, json};
-
-use crate::options::RunOptions;
 
 /// So much of a load shape without a run time is looked at; what it wants last goes on.
 const SHAPE_LOOKED_AT: Duration = Duration::from_secs(24 * 3_600);
@@ -15,44 +14,23 @@ const SHAPE_LOOKED_AT: Duration = Duration::from_secs(24 * 3_600);
 /// Locust's name for how long a run lasts.
 pub(super) const RUN_TIME: &str = "run_time";
 
-/// The load that a run was asked for, which a load shape may look at.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct AskedLoad {
-    pub(super) users: u64,
-    /// Users per second.
-    pub(super) spawn_rate: f64,
-    pub(super) run_time: Option<Duration>,
-}
-
-impl Default for AskedLoad {
-    /// As runs are that say nothing.
-    fn default() -> Self {
-        Self { users: 1, spawn_rate: 1.0, run_time: None }
-    }
-}
-
-/// The load that the options ask for.
-pub(super) fn load_of(options: &RunOptions) -> AskedLoad {
-    AskedLoad { users: options.users, spawn_rate: options.spawn_rate_per_s, run_time: options.run_time }
-}
-
 /// A run time as Locust has it, in whole seconds. Of a part of a second, a shape says something, too.
 pub(super) fn seconds(run_time: Option<Duration>) -> Option<u64> {
     run_time.map(|time| time.as_secs_f64().ceil() as u64)
 }
 
-/// What is asked of a locustfile for a run with this load, selection and label. Nobody says arguments yet.
-pub(super) fn of(load: &AskedLoad, selection: &BundleSelection, label: Option<&str>) -> Asked {
-    let run_time = seconds(load.run_time);
+/// What is asked of a locustfile for a run with these parameters and this selection. Nobody says arguments yet.
+pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> Asked {
+    let run_time = seconds(params.run_time);
     let tags = |tags: &[String]| if tags.is_empty() { Value::Null } else { json!(tags) };
     // A form and Locust's command line have different names for the users.
     let options = [
-        ("users", json!(load.users)),
-        ("num_users", json!(load.users)),
-        ("spawn_rate", json!(load.spawn_rate)),
+        ("users", json!(params.users)),
+        ("num_users", json!(params.users)),
+        ("spawn_rate", json!(params.spawn_rate_per_s)),
         (RUN_TIME, json!(run_time)),
         ("host", json!(selection.host)),
-        ("profile", json!(label)),
+        ("profile", json!(params.profile)),
         ("tags", tags(&selection.tags)),
         ("exclude_tags", tags(&selection.exclude_tags)),
     ];

@@ -15,7 +15,7 @@ use akrida_scenario::model::{Load, LoadModel, UserStage};
 use anyhow::{Context, bail, ensure};
 use serde_json::{Value, json};
 
-use super::questions::{self, AskedLoad, RUN_TIME};
+use super::questions::{self, RUN_TIME};
 use super::{is_in, known_outline, outline_in, outline_of};
 use crate::options::RunOptions;
 
@@ -75,7 +75,7 @@ impl LocalLocustfile {
         let given = bundle.filter(|bundle| is_in(bundle)).map(|bundle| Given {
             file: options.scenario.clone(),
             python: options.python.clone(),
-            run_time: questions::seconds(options.run_time),
+            run_time: questions::seconds(options.params.run_time),
             bundle: Arc::clone(bundle),
         });
         Self(given.map(Arc::new))
@@ -139,10 +139,8 @@ impl Given {
 
 /// What Locust would be asked about a shape for this run.
 fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun) -> Asked {
-    let run_time = start.run_time_ms.map(Duration::from_millis);
-    let load = AskedLoad { users: start.users, spawn_rate: start.spawn_rate_per_s, run_time };
-    let mut asked = questions::of(&load, &bundle.selection, start.profile.as_deref());
-    if run_time.is_none() {
+    let mut asked = questions::of(&start.params, &bundle.selection);
+    if start.params.run_time.is_none() {
         // As in Locust, the shape of a run without one sees that of the options.
         asked.options.remove(RUN_TIME);
     }
@@ -161,6 +159,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use akrida_model::bundle::{BundleKind, BundleSelection, FileContent};
+    use akrida_model::run_params::RunParams;
 
     use super::*;
 
@@ -189,7 +188,8 @@ mod tests {
     }
 
     fn shapes(users: u64, shape: Option<&str>) -> Result<Vec<String>, String> {
-        let start = StartRun { users, shape: shape.map(str::to_owned), ..StartRun::default() };
+        let params = RunParams { users, ..RunParams::default() };
+        let start = StartRun { params, shape: shape.map(str::to_owned), ..StartRun::default() };
         let shaped = LocalLocustfile::default().shaped(bundle("a"), &start).map_err(|error| format!("{error:#}"))?;
         Ok(outline_in(&shaped).expect("an outline").shapes.into_iter().map(|shape| shape.name).collect())
     }
@@ -206,8 +206,9 @@ mod tests {
     #[test]
     fn a_shape_sees_the_run_time_of_the_options_in_a_run_without_one() {
         let bundle = bundle_of("a", vec![shape("Timed", [("run_time", json!(60))])]);
-        let holds = |run_time_ms| {
-            let start = StartRun { run_time_ms, ..StartRun::default() };
+        let holds = |run_time_ms: Option<u64>| {
+            let params = RunParams { run_time: run_time_ms.map(Duration::from_millis), ..RunParams::default() };
+            let start = StartRun { params, ..StartRun::default() };
             LocalLocustfile::default().shaped(Arc::clone(&bundle), &start).is_ok()
         };
         assert_eq!([None, Some(60_000), Some(61_000)].map(holds), [true, true, false]);

@@ -46,7 +46,7 @@ pub async fn of(
     let run = json!({
         "report": worker_report(view),
         "exceptions": exceptions(view)["exceptions"],
-        "run_time": questions::seconds(options.run_time),
+        "run_time": questions::seconds(options.params.run_time),
     });
     let judged = tokio::select! {
         judged = half.judge(&run) => judged.map_err(|error| error.to_string()),
@@ -72,8 +72,8 @@ pub async fn of_sent(
 /// What code may look at of the options. The load is none that Locust makes.
 fn arguments(outline: &Outline, options: &RunOptions) -> Vec<OsString> {
     let of_locust = [
-        format!("--users={}", options.users),
-        format!("--spawn-rate={}", options.spawn_rate_per_s),
+        format!("--users={}", options.params.users),
+        format!("--spawn-rate={}", options.params.spawn_rate_per_s),
         format!("--exit-code-on-error={}", options.exit_code_on_error),
     ];
     let host = options.host.iter().map(|host| format!("--host={host}"));

@@ -1,0 +1,106 @@
+//! The parameters of a run, whether they come from flags, the HTTP API or a form.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::threshold::Threshold;
+use crate::threshold::parse::{Options, parse};
+
+/// How a scenario is run.
+///
+/// Each field is also a key of `POST /api/v1/runs`, and its comment is that key's description in the OpenAPI document.
+/// Values are validated when the specification of the run is built.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct RunParams {
+    // A `serde(default)` on the struct would add `default` keys to the released schema.
+    /// The peak number of users.
+    #[serde(default = "default_users")]
+    pub users: u64,
+    /// Users started per second.
+    #[serde(default = "default_spawn_rate_per_s")]
+    pub spawn_rate_per_s: f64,
+    /// How long the run lasts, from its start; until it is stopped if `None`.
+    #[serde(default, rename = "run_time_ms", with = "optional_millis")]
+    #[schema(value_type = Option<u64>)]
+    pub run_time: Option<Duration>,
+    /// How long running tasks may take to end when the run stops.
+    #[serde(default, rename = "stop_timeout_ms", with = "millis")]
+    #[schema(value_type = u64)]
+    pub stop_timeout: Duration,
+    /// Whether the statistics start afresh once all users are spawned.
+    #[serde(default)]
+    pub reset_stats: bool,
+    /// The label of the run.
+    #[serde(default)]
+    pub profile: Option<String>,
+    /// What the run is held to, beside the thresholds of its scenario: texts such as `p95 < 300ms`.
+    #[serde(default)]
+    pub thresholds: Vec<String>,
+}
+
+impl Default for RunParams {
+    /// One user, until the run is stopped.
+    fn default() -> Self {
+        Self {
+            users: default_users(),
+            spawn_rate_per_s: default_spawn_rate_per_s(),
+            run_time: None,
+            stop_timeout: Duration::ZERO,
+            reset_stats: false,
+            profile: None,
+            thresholds: Vec::new(),
+        }
+    }
+}
+
+impl RunParams {
+    /// Parses the thresholds.
+    ///
+    /// # Errors
+    /// The first invalid one, with the reason.
+    pub fn parse_thresholds(&self) -> Result<Vec<Threshold>, String> {
+        let parse_one =
+            |text| parse(text, Options::default()).map_err(|error| format!("thresholds: {text:?}: {error}"));
+        self.thresholds.iter().map(String::as_str).map(parse_one).collect()
+    }
+}
+
+fn default_users() -> u64 {
+    1
+}
+
+fn default_spawn_rate_per_s() -> f64 {
+    1.0
+}
+
+/// A duration as whole milliseconds.
+mod millis {
+    use std::time::Duration;
+
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u64(duration.as_millis() as u64)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+        u64::deserialize(deserializer).map(Duration::from_millis)
+    }
+}
+
+/// A duration as whole milliseconds, or null.
+mod optional_millis {
+    use std::time::Duration;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(duration: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
+        duration.map(|duration| duration.as_millis() as u64).serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+        Ok(Option::<u64>::deserialize(deserializer)?.map(Duration::from_millis))
+    }
+}
