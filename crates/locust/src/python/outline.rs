@@ -81,7 +81,7 @@ pub struct Task {
 
 /// What is asked of a locustfile.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Asked {
+pub struct OutlineRequest {
     /// Only tasks with one of these tags; all if there are none.
     pub tags: Vec<String>,
     /// No tasks with one of these tags.
@@ -159,12 +159,12 @@ enum Answer {
 ///
 /// # Errors
 /// If there is no Python with Locust, or the file is wrong.
-pub fn read(python: Option<PathBuf>, file: &Path, asked: &Asked) -> Result<Outline, OutlineError> {
+pub fn read(python: Option<PathBuf>, file: &Path, request: &OutlineRequest) -> Result<Outline, OutlineError> {
     let name = file.display().to_string();
     let Some(python) = python else { return Err(OutlineError::NoPython { file: name }) };
     let mut command = Command::new(&python);
-    let asked = serde_json::to_string(asked).expect("texts and finite numbers can be written");
-    command.args(["-c", OUTLINE]).arg(file).arg(asked).stdin(Stdio::null());
+    let request = serde_json::to_string(request).expect("texts and finite numbers can be written");
+    command.args(["-c", OUTLINE]).arg(file).arg(request).stdin(Stdio::null());
     let python = python.display().to_string();
     match last_words::output(without_settings(&mut command)) {
         Ok(output) => understood(&output, name, python),

@@ -21,7 +21,7 @@ use akrida_locust::bridge::Bridge;
 use akrida_locust::external_runner::{self, LocustRunner, Processes};
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::judgement::Judgement;
-use akrida_locust::python::outline::{self, Asked, Class, Outline};
+use akrida_locust::python::outline::{self, Class, Outline, OutlineRequest};
 use akrida_locust::python::process::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::run_params::RunParams;
@@ -54,9 +54,11 @@ pub fn is_one(file: &Path) -> bool {
 
 /// Has Locust read the file that the options name.
 pub fn read(options: &RunOptions) -> anyhow::Result<Outline> {
-    let asked =
-        Asked { arguments: Some(options.of_locustfile.clone()), ..questions::of(&options.params, &selection(options)) };
-    let read = outline_of(&options.scenario, options.python.clone(), &asked);
+    let request = OutlineRequest {
+        arguments: Some(options.of_locustfile.clone()),
+        ..questions::of(&options.params, &selection(options))
+    };
+    let read = outline_of(&options.scenario, options.python.clone(), &request);
     read.map_err(|error| with_places(&error, &options.unknown_keys))
 }
 
@@ -73,16 +75,16 @@ fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
     anyhow!("{text}{lines}")
 }
 
-fn outline_of(file: &Path, python: Option<PathBuf>, asked: &Asked) -> anyhow::Result<Outline> {
-    let outline = outline::read(SearchPaths::of_process(python).python(), file, asked)?;
+fn outline_of(file: &Path, python: Option<PathBuf>, request: &OutlineRequest) -> anyhow::Result<Outline> {
+    let outline = outline::read(SearchPaths::of_process(python).python(), file, request)?;
     ensure!(!outline.classes.is_empty(), "{} has no user class", file.display());
     Ok(outline)
 }
 
 /// What `akrida check` says of a good locustfile, after Locust has loaded it.
 pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
-    let asked = questions::of(&RunParams::default(), &BundleSelection::default());
-    let outline = outline_of(file, python.map(Path::to_path_buf), &asked)?;
+    let request = questions::of(&RunParams::default(), &BundleSelection::default());
+    let outline = outline_of(file, python.map(Path::to_path_buf), &request)?;
     shapes::load(&outline).with_context(|| file.display().to_string())?;
     let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;
     let names: Vec<_> = selected.scenario.classes.iter().map(|class| &*class.name).collect();

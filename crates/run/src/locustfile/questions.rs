@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_locust::python::outline::Asked;
+use akrida_locust::python::outline::OutlineRequest;
 use akrida_model::bundle::BundleSelection;
 use akrida_model::limits;
 use akrida_model::run_params::RunParams;
@@ -20,7 +20,7 @@ pub(super) fn seconds(run_time: Option<Duration>) -> Option<u64> {
 }
 
 /// What is asked of a locustfile for a run with these parameters and this selection. Nobody says arguments yet.
-pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> Asked {
+pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> OutlineRequest {
     let run_time = seconds(params.run_time);
     let tags = |tags: &[String]| if tags.is_empty() { Value::Null } else { json!(tags) };
     // A form and Locust's command line have different names for the users.
@@ -34,7 +34,7 @@ pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> Asked {
         ("tags", tags(&selection.tags)),
         ("exclude_tags", tags(&selection.exclude_tags)),
     ];
-    Asked {
+    OutlineRequest {
         tags: selection.tags.clone(),
         exclude_tags: selection.exclude_tags.clone(),
         arguments: None,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida_api::StartRun;
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_locust::python::load_shape::{NO_SHAPE, Shape, ShapeStage};
-use akrida_locust::python::outline::{Asked, Outline};
+use akrida_locust::python::outline::{Outline, OutlineRequest};
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
@@ -21,10 +21,10 @@ use crate::options::RunOptions;
 
 /// The locustfile that a master was given, if it was given one: the only code about which it may ask Locust again.
 #[derive(Clone, Debug, Default)]
-pub struct LocalLocustfile(Option<Arc<Given>>);
+pub struct LocalLocustfile(Option<Arc<LocustfileSource>>);
 
 #[derive(Debug)]
-struct Given {
+struct LocustfileSource {
     file: PathBuf,
     python: Option<PathBuf>,
     /// The run time that the options name, in seconds.
@@ -72,13 +72,13 @@ pub(super) fn load(outline: &Outline) -> anyhow::Result<Load> {
 impl LocalLocustfile {
     /// The one that the options name, which is in this bundle.
     pub fn of(options: &RunOptions, bundle: Option<&Arc<Bundle>>) -> Self {
-        let given = bundle.filter(|bundle| is_in(bundle)).map(|bundle| Given {
+        let source = bundle.filter(|bundle| is_in(bundle)).map(|bundle| LocustfileSource {
             file: options.scenario.clone(),
             python: options.python.clone(),
             run_time: questions::seconds(options.params.run_time),
             bundle: Arc::clone(bundle),
         });
-        Self(given.map(Arc::new))
+        Self(source.map(Arc::new))
     }
 
     /// The bundle of a run with the load shape that it follows. The shape is asked again, which takes seconds, if it looked at
@@ -100,9 +100,9 @@ impl LocalLocustfile {
         let mut outline = outline_in(&bundle)?;
         outline.choose_shape(chosen).with_context(|| name.to_string())?;
         if let Some(shape) = outline.shapes.first() {
-            let asked = question(&outline, shape, &bundle, start);
-            if !shape.holds_for(&asked.options, asked.run_time) {
-                outline.shapes = vec![self.ask(&bundle, shape, asked)?];
+            let request = question(&outline, shape, &bundle, start);
+            if !shape.holds_for(&request.options, request.run_time) {
+                outline.shapes = vec![self.ask(&bundle, shape, request)?];
             }
         }
         load(&outline).with_context(|| name.to_string())?;
@@ -111,9 +111,9 @@ impl LocalLocustfile {
     }
 
     /// What a shape of this bundle says now.
-    fn ask(&self, bundle: &Bundle, known: &Shape, mut asked: Asked) -> anyhow::Result<Shape> {
+    fn ask(&self, bundle: &Bundle, known: &Shape, mut request: OutlineRequest) -> anyhow::Result<Shape> {
         let (name, shape) = (&bundle.name, &known.name);
-        let Some(given) = self.0.as_ref().filter(|given| given.has(bundle)) else {
+        let Some(source) = self.0.as_ref().filter(|source| source.has(bundle)) else {
             ensure!(
                 known.problem.is_some(),
                 "{name}: what the load shape {shape} says depends on options that are others in this run, and this master \
@@ -121,14 +121,14 @@ impl LocalLocustfile {
             );
             return Ok(known.clone());
         };
-        asked.options.entry(RUN_TIME.to_owned()).or_insert_with(|| json!(given.run_time));
-        let outline = outline_of(&given.file, given.python.clone(), &asked)?;
+        request.options.entry(RUN_TIME.to_owned()).or_insert_with(|| json!(source.run_time));
+        let outline = outline_of(&source.file, source.python.clone(), &request)?;
         let said = outline.shapes.into_iter().next();
         said.with_context(|| format!("{name} has changed since this master was started, and has no load shape {shape}"))
     }
 }
 
-impl Given {
+impl LocustfileSource {
     /// Whether a bundle holds this file. Nobody can have a master run other code.
     fn has(&self, bundle: &Bundle) -> bool {
         // What is too large to travel is known by its name alone.
@@ -138,19 +138,19 @@ impl Given {
 }
 
 /// What Locust would be asked about a shape for this run.
-fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun) -> Asked {
-    let mut asked = questions::of(&start.params, &bundle.selection);
+fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun) -> OutlineRequest {
+    let mut request = questions::of(&start.params, &bundle.selection);
     if start.params.run_time.is_none() {
         // As in Locust, the shape of a run without one sees that of the options.
-        asked.options.remove(RUN_TIME);
+        request.options.remove(RUN_TIME);
     }
-    asked.options.extend(outline.options.clone());
-    Asked {
+    request.options.extend(outline.options.clone());
+    OutlineRequest {
         arguments: Some(outline.arguments.clone()),
         shape: Some(shape.name.clone()),
         // Nobody waits for the start any longer.
         patience: Some(WEB_START_WAIT.as_secs()),
-        ..asked
+        ..request
     }
 }
 
@@ -228,9 +228,9 @@ mod tests {
 
     #[test]
     fn a_master_asks_about_the_code_that_it_was_given_alone() {
-        let given = Given { file: "l.py".into(), python: None, run_time: None, bundle: bundle("a") };
-        assert!(given.has(&bundle("a")) && !given.has(&bundle("b")));
+        let source = LocustfileSource { file: "l.py".into(), python: None, run_time: None, bundle: bundle("a") };
+        assert!(source.has(&bundle("a")) && !source.has(&bundle("b")));
         let nameless = Bundle { name: "other.py".into(), files: BTreeMap::new(), ..Bundle::clone(&bundle("a")) };
-        assert!(!given.has(&nameless));
+        assert!(!source.has(&nameless));
     }
 }

@@ -22,10 +22,10 @@ fn own(feeder: &Feeder) -> Arc<UniqueRows> {
 
 /// A source that answers when the test does.
 #[derive(Debug, Default)]
-struct Asked(Mutex<Vec<Demand>>);
+struct Demands(Mutex<Vec<Demand>>);
 
 #[derive(Debug)]
-struct Distant(Arc<Asked>);
+struct Distant(Arc<Demands>);
 
 impl RowSource for Distant {
     fn lease(&self, demand: Demand, _: &Arc<UniqueRows>) {
@@ -38,14 +38,14 @@ impl RowSource for Distant {
     }
 }
 
-impl Asked {
+impl Demands {
     fn take(&self) -> Vec<Demand> {
         std::mem::take(&mut self.0.lock().unwrap())
     }
 }
 
-fn distant(on_exhausted: OnExhausted, per: Per) -> (Arc<UniqueRows>, Arc<Asked>) {
-    let asked = Arc::new(Asked::default());
+fn distant(on_exhausted: OnExhausted, per: Per) -> (Arc<UniqueRows>, Arc<Demands>) {
+    let asked = Arc::new(Demands::default());
     let source = Box::new(Distant(Arc::clone(&asked)));
     (Arc::new(UniqueRows::new(&feeder(1_000, on_exhausted, per), on_exhausted, source, None)), asked)
 }
