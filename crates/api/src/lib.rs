@@ -16,6 +16,7 @@ pub mod masters;
 pub mod openapi;
 pub mod paths;
 mod requested_bundle;
+mod run_params;
 pub mod runs;
 mod start_run;
 mod worker_policy;
@@ -31,6 +32,7 @@ pub use cluster::{
 pub use drills::{Drill, Fault, FaultBegins, FaultKind};
 pub use error::ApiError;
 pub use masters::MasterUrl;
+pub use run_params::RunParams;
 pub use runs::{
     Chunks, ClassRequest, DescribeRun, Done, EditRun, KeepScenario, RunListed, ScenarioText, Started, run_id,
 };

@@ -7,7 +7,6 @@
 //!
 //! - [`document`]: files of YAML, JSON or TOML as trees of located nodes; [`environment`]: variables in them
 //! - [`duration`]: durations as text
-//! - [`run_params`]: how a scenario is run
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
@@ -29,7 +28,6 @@ pub mod line_break;
 pub mod one_line;
 pub mod plan;
 pub mod rows;
-pub mod run_params;
 pub mod secret_names;
 pub mod stats;
 pub mod threshold;

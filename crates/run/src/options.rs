@@ -4,10 +4,10 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_model::class_change::ClassChange;
-use akrida_model::run_params::RunParams;
 use akrida_scenario::dns::DnsPolicy;
 
 use crate::option_problem::Problem;

@@ -5,12 +5,11 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_api::StartRun;
+use akrida_api::{RunParams, StartRun};
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{ClassSequence, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::run_params::RunParams;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};

@@ -8,11 +8,10 @@ use std::time::Duration;
 
 use actix_web::web;
 use akrida_api::limits::CLIENT_CONNECT_WAIT;
-use akrida_api::{ClusterStatus, StartRun};
+use akrida_api::{ClusterStatus, RunParams, StartRun};
 use akrida_config::credentials::WebUser;
 use akrida_config::network::TrustedProxy;
 use akrida_model::bundle::Bundle;
-use akrida_model::run_params::RunParams;
 use akrida_state::command::RunSpec;
 use akrida_state::view::{HistoryPoint, RunView};
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::run_params::RunParams;
+use akrida_api::RunParams;
 use akrida_model::threshold::Threshold;
 
 use crate::cli::duration;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida::cli::flags::logging::LogLevel;
 use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, Tls};
 use akrida::cli::{Exit, ExpectedWorkers, Invocation, RunOptions, StartMode};
-use akrida_model::run_params::RunParams;
+use akrida_api::RunParams;
 
 use super::surroundings::Surroundings;
 

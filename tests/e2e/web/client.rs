@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use akrida::api::{EditRun, MasterUrl, StartRun};
 use akrida::client::{ClientError, ClusterClient, RetryPolicy, follow};
+use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::run_params::RunParams;
 use akrida_state::view::{RunView, Status};
 use futures_util::future::join;
 

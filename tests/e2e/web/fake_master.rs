@@ -12,11 +12,11 @@ use akrida::web::{
     WebAddress, WebServer, WebSetup, start,
 };
 use akrida_actors::coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
+use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
-use akrida_model::run_params::RunParams;
 use akrida_scenario::Format;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};

@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use akrida::api::StartRun;
 use akrida::web::{ControlError, MemberChange};
+use akrida_api::RunParams;
 use akrida_config::limits::WEB_HEAD_WAIT;
 use akrida_model::bundle::Bundle;
-use akrida_model::run_params::RunParams;
 use akrida_state::command::Refusal;
 use akrida_web::limits;
 

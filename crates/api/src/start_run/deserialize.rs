@@ -6,12 +6,12 @@
 use std::collections::BTreeSet;
 use std::{fmt, slice};
 
-use akrida_model::run_params::RunParams;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{DeserializeSeed, Error, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::StartRun;
+use crate::RunParams;
 
 /// The positions by which MessagePack may give the fields of 0.1.0, in an array or as integer keys. Later fields have
 /// names only.

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
-use akrida_model::run_params::RunParams;
 use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use crate::RunParams;
 use crate::openapi::of_core;
 use crate::runs::ClassRequest;
 use crate::worker_policy::{OnLoss, Strategy};

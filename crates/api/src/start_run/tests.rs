@@ -1,9 +1,8 @@
 //! A start as clients and masters of 0.1.0 send, read and describe it.
 
-use akrida_model::run_params::RunParams;
 use serde_json::{Value, json};
 
-use crate::{OnLoss, StartRun, Strategy, offer_load, openapi};
+use crate::{OnLoss, RunParams, StartRun, Strategy, offer_load, openapi};
 
 const DEFAULT_JSON: &str = concat!(
     r#"{"bundle":null,"text":null,"host":null,"classes":[],"users":1,"spawn_rate_per_s":1.0,"run_time_ms":null,"#,

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_api::RunParams;
 use akrida_locust::python::judgement::Judgement;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
-use akrida_model::run_params::RunParams;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;

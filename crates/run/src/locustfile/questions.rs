@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use akrida_api::RunParams;
 use akrida_locust::python::outline::OutlineRequest;
 use akrida_model::bundle::BundleSelection;
 use akrida_model::limits;
-use akrida_model::run_params::RunParams;
 use serde_json::{Value, json};
 
 /// So much of a load shape without a run time is looked at; what it wants last goes on.

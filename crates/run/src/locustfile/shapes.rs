@@ -158,8 +158,8 @@ fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun)
 mod tests {
     use std::collections::BTreeMap;
 
+    use akrida_api::RunParams;
     use akrida_model::bundle::{BundleKind, BundleSelection, FileContent};
-    use akrida_model::run_params::RunParams;
 
     use super::*;
 

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use akrida_model::threshold::Threshold;
+use akrida_model::threshold::parse::{Options, parse};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::threshold::Threshold;
-use crate::threshold::parse::{Options, parse};
 
 /// How a scenario is run.
 ///
