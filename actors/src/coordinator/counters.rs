@@ -1,7 +1,7 @@
 //! The metrics of coordinators.
 
 use std::sync::LazyLock;
-use std::time::Instant;
+use std::time::Duration;
 
 use prometheus::{Histogram, IntCounter, exponential_buckets, register_histogram, register_int_counter};
 
@@ -26,9 +26,9 @@ pub(super) fn register() {
     LazyLock::force(&REPEATED);
 }
 
-/// An entry is applied, which began then.
-pub(super) fn applied(began: Instant) {
-    APPLIED.observe(began.elapsed().as_secs_f64());
+/// An entry is applied, which took so long.
+pub(super) fn applied(took: Duration) {
+    APPLIED.observe(took.as_secs_f64());
 }
 
 /// An order was carried out before.

@@ -4,15 +4,17 @@ use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
 use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
 use akrida_cluster::master::{CommandError, Master, Outcome};
 use akrida_cluster::wire::{FromWorker, ToWorker};
+use akrida_cluster::wiring::Host;
 use akrida_model::ids::{RaftId, WorkerId};
 use akrida_state::ClusterState;
 use akrida_state::command::Command;
 use akrida_state::request::{Reply, RequestKey};
-use akrida_transport::{Attach, Detach, Downlink, Uplink};
+use akrida_transport::{Attach, Detach, Uplink};
 use tokio::sync::oneshot;
 
-use super::actor::{Asker, CoordinatorActor};
+use super::actor::CoordinatorActor;
 use super::counters;
+use super::host::Asker;
 use super::log::LogMessage;
 use super::worker_logs::WorkerLogs;
 
@@ -99,31 +101,23 @@ impl Handler<LogMessage> for CoordinatorActor {
     type Result = ();
 
     fn handle(&mut self, LogMessage(event): LogMessage, _: &mut Context<Self>) {
-        self.hear_log(event);
+        self.receive_log(event);
     }
 }
 
 impl Handler<Attach> for CoordinatorActor {
     type Result = ();
 
-    fn handle(&mut self, attach: Attach, _: &mut Context<Self>) {
-        let (worker, incarnation, announcement) = (attach.worker.clone(), attach.incarnation, self.announcement());
-        self.sessions.attach(attach);
-        self.sessions.send(&worker, incarnation, announcement);
-        if let Some(masters) = self.masters() {
-            self.sessions.send(&worker, incarnation, masters);
-        }
+    fn handle(&mut self, Attach { worker, incarnation, downlink }: Attach, _: &mut Context<Self>) {
+        self.wiring.attach(&mut self.host, worker, incarnation, downlink);
     }
 }
 
 impl Handler<Detach> for CoordinatorActor {
     type Result = ();
 
-    fn handle(&mut self, detach: Detach, _: &mut Context<Self>) {
-        if self.sessions.detach(&detach) {
-            let Detach { worker, incarnation, died, .. } = detach;
-            self.act(|master, now| master.unlinked(worker, incarnation, died, now));
-        }
+    fn handle(&mut self, Detach { worker, incarnation, downlink, died }: Detach, _: &mut Context<Self>) {
+        self.wiring.detach(&mut self.host, worker, incarnation, &downlink, died);
     }
 }
 
@@ -180,10 +174,7 @@ impl Handler<Dismiss> for CoordinatorActor {
     type Result = usize;
 
     fn handle(&mut self, _: Dismiss, _: &mut Context<Self>) -> usize {
-        if self.master().coordinator().is_some() {
-            self.sessions.send_all(&Downlink::Message(ToWorker::Quit));
-        }
-        self.sessions.len()
+        self.wiring.dismiss(&mut self.host)
     }
 }
 
@@ -198,7 +189,7 @@ impl Handler<KillWorker> for CoordinatorActor {
             return Err(Spared::Unsupervised);
         }
         if !is_question {
-            self.sessions.send(&worker, life, Downlink::Message(ToWorker::Die));
+            self.wiring.send(&mut self.host, &worker, life, ToWorker::Die);
         }
         Ok(())
     }
@@ -213,7 +204,7 @@ impl<T: Send + 'static> Handler<Inspect<T>> for CoordinatorActor {
             state: master.state(),
             core: master.coordinator(),
             leader: master.leader(),
-            now_us: self.now().mono_us,
+            now_us: self.host.now().mono_us,
             pending: master.pending(),
             worker_logs: self.worker_logs(),
         }))

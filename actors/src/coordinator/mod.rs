@@ -2,26 +2,27 @@
 //!
 //! - [`log`]: the interface of a replicated log; [`LocalLog`] is that of a group of one
 //! - [`messages`]: messages from other parts of the process
-//! - `actor`: connects the master's part with the log and with workers
+//! - `actor`: runs the wiring (`akrida_cluster::wiring`); `host`: performs its I/O
 //! - `changes`: logs which workers are left out or lost
-//! - `sessions`: the attached workers; `published`: views and other data for the rest of the process; `view_maker`: makes
+//! - `published`: views and other data for the rest of the process; `view_maker`: makes
 //!   the views; `worker_logs`: the last log lines of workers; `counters`: metrics
 
 mod actor;
 mod changes;
 mod counters;
+mod host;
 mod local_log;
 pub mod log;
 pub mod messages;
 mod no_log;
 mod published;
-mod sessions;
 mod view_maker;
 mod worker_logs;
 
 pub use akrida_cluster::master::{CommandError, Outcome};
 
-pub use actor::{CoordinatorActor, OpenLog};
+pub use actor::CoordinatorActor;
+pub use host::OpenLog;
 pub use local_log::LocalLog;
 pub use no_log::NoLog;
 pub use published::{PlacedView, PlacedViewReceiver, Published, ViewReceiver};

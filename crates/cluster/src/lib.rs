@@ -6,6 +6,7 @@
 //!
 //! - [`coordinator`]: the leader's decisions
 //! - [`master`]: a master's copy of the state, and its part as the leader
+//! - [`wiring`]: connects a master with its log and its workers
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
@@ -13,4 +14,5 @@ pub mod coordinator;
 pub mod limits;
 pub mod master;
 pub mod wire;
+pub mod wiring;
 pub mod worker;
