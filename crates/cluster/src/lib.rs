@@ -7,12 +7,14 @@
 //! - [`coordinator`]: the leader's decisions
 //! - [`master`]: a master's copy of the state, and its part as the leader
 //! - [`wiring`]: connects a master with its log and its workers
+//! - [`verdict`]: the exit code of a run
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
 pub mod coordinator;
 pub mod limits;
 pub mod master;
+pub mod verdict;
 pub mod wire;
 pub mod wiring;
 pub mod worker;

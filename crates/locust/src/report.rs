@@ -24,9 +24,6 @@ type Counts = Vec<(u64, u64)>;
 /// The times of failed requests by name and method. There may be thousands, where names hold ids.
 type FailedTimesOf<'r> = BTreeMap<(&'r str, &'r str), Counts>;
 
-/// How the traceback of an exception ends that a listener of a locustfile has raised: `worker.py` has the same.
-const OF_LISTENER: &str = "raised by a listener of the locustfile";
-
 /// What a report tells, which came at an instant of plan time.
 #[must_use]
 pub fn measurements(report: &Report, now_us: u64) -> Measurements {
@@ -55,12 +52,6 @@ pub fn exception(exception: &Exception) -> Measurements {
     let key = ExceptionKey::bounded(&exception.msg, &exception.traceback);
     let count = ExceptionCount { count: 1, ..ExceptionCount::default() };
     Measurements { exceptions: [(key, count)].into(), ..Measurements::default() }
-}
-
-/// Whether an exception of a run comes from a listener of a locustfile, and from no user. Only processes that we start tell.
-#[must_use]
-pub fn is_of_listener(traceback: &str) -> bool {
-    traceback.ends_with(OF_LISTENER)
 }
 
 fn key(method: &str, name: &str) -> EndpointKey {
@@ -178,6 +169,7 @@ pub fn in_order(classes: &[Arc<str>], counts: &BTreeMap<String, u64>) -> Vec<u64
 
 #[cfg(test)]
 mod tests {
+    use akrida_cluster::verdict::{OF_LISTENER, is_of_listener};
     use proptest::prelude::*;
 
     use super::*;

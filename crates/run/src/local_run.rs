@@ -5,16 +5,16 @@ use std::sync::Arc;
 use akrida_actors::coordinator::ViewReceiver;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_cluster::coordinator::OperatorCommand;
+pub use akrida_cluster::verdict::reason_of_others;
 use akrida_http::HttpOptions;
 use akrida_locust::python::outline::Outline;
-use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::ids::RunId;
 use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
 use akrida_scenario::model::Scenario;
-use akrida_state::command::StopReason;
-use akrida_state::view::{RunView, Status};
+use akrida_state::view::RunView;
 use tokio::sync::mpsc;
 
 use crate::exit::Exit;
@@ -90,39 +90,10 @@ pub fn conclude(
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
     outputs::print_summary(view);
-    let (exit, reason) = match without_workers(view) {
-        Some(reason) => (Exit::Failed { code: 1 }, Some(reason)),
-        None => outcome::of(view, said, is_stopped_from_here, options),
-    };
+    let (exit, reason) = outcome::of(view, said, is_stopped_from_here, options);
     outputs.finish(view, reason.as_deref(), scenario, options)?;
     reason.iter().for_each(|reason| print_to_stderr(&format!("akrida: {reason}\n")));
     Ok(exit)
-}
-
-/// Why a run that others have started did not pass, as far as its figures tell.
-pub fn reason_of_others(view: &RunView) -> Option<String> {
-    if view.status != Status::Stopped {
-        return Some("the run has not ended yet".to_owned());
-    }
-    without_workers(view).or_else(|| outcome::of_others(view))
-}
-
-/// Why a run ended that no worker was left for.
-fn without_workers(view: &RunView) -> Option<String> {
-    match view.run.stop_reason? {
-        StopReason::NoWorkerReady => Some(not_prepared(&view.incidents.excluded_workers)),
-        StopReason::WorkerLost => Some("the run has failed, since it lost a worker".to_owned()),
-        _ => None,
-    }
-}
-
-/// Why a run was not started from which these workers were left out. One that is lost meanwhile says no reason.
-fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
-    if left_out.is_empty() {
-        return "the run was not started, since its workers were lost while they prepared it".to_owned();
-    }
-    let reasons: Vec<_> = left_out.iter().map(|(worker, reason)| format!("{worker}: {reason}")).collect();
-    format!("the run was not started, since no worker could prepare it: {}", reasons.join("; "))
 }
 
 /// How a run is shown while it lasts, and which follows this load shape.
@@ -143,17 +114,5 @@ fn warn_of_limits(users: u64) {
             .iter()
             .for_each(|warning| tracing::warn!("{warning}")),
         Err(error) => tracing::warn!(%error, "the limit of open files is not known"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_run_that_nobody_prepared_has_a_reason() {
-        let left_out = [(WorkerId("w1".into()), "no memory".into()), (WorkerId("w2".into()), "no file".into())];
-        assert!(not_prepared(&left_out).ends_with("no worker could prepare it: w1: no memory; w2: no file"));
-        assert!(not_prepared(&[]).ends_with("its workers were lost while they prepared it"));
     }
 }
