@@ -7,13 +7,17 @@
 //! - [`coordinator`]: the leader's decisions
 //! - [`master`]: a master's copy of the state, and its part as the leader
 //! - [`wiring`]: connects a master with its log and its workers
+//! - [`membership`]: the steps of adding, removing and replacing masters
 //! - [`verdict`]: the exit code of a run
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
 pub mod coordinator;
+#[cfg(test)]
+mod fixtures;
 pub mod limits;
 pub mod master;
+pub mod membership;
 pub mod verdict;
 pub mod wire;
 pub mod wiring;

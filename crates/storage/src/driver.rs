@@ -8,15 +8,14 @@ use std::time::{Duration, Instant};
 
 use akrida_actors::coordinator::log::{LogEvent, LogMessage};
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
+use akrida_cluster::membership::plan_replacement;
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
 use akrida_model::limits::MASTERS_MAX;
-use akrida_replica::change::MemberChange;
 use akrida_replica::formation::{FormationMessage, answer};
 use akrida_replica::limits::RAFT_DISK_PATIENCE;
 use akrida_replica::output::{Send, Write};
 use akrida_replica::screen::Refused;
-use akrida_replica::stored::NamedMember;
 use akrida_replica::ticks::TickClock;
 use akrida_replica::{Output, Replica};
 use bytes::Bytes;
@@ -25,7 +24,7 @@ use crate::handle::ReplaceRefused;
 use crate::inbox::Inbox;
 use crate::joiners::Joiners;
 use crate::peers::PeerFrame;
-use crate::status::{MemberStatus, Phase, Role};
+use crate::status::{Phase, Role};
 use crate::thread::ThreadContext;
 use crate::{counters, limits};
 
@@ -254,18 +253,12 @@ impl Driver {
     }
 
     fn replace(&mut self, name: Arc<str>) -> Result<(), ReplaceRefused> {
-        let members = self.replica.status().members;
-        // A change of leader may have left one half-way that has learned of the group since, and asks no more.
-        let is_half_way = |member: &&MemberStatus| !member.is_voter && member.name.as_ref() == Some(&name);
-        let half_way = members.iter().find(is_half_way).map(|member| member.id);
-        let waits = self.joiners.id_of(&name, Instant::now()).or(half_way);
-        let id = waits.ok_or_else(|| ReplaceRefused::NobodyWaits(name.clone()))?;
-        let is_old = |member: &NamedMember| member.name == name && member.id != id;
-        let named = members.into_iter().filter_map(|member| Some(NamedMember { id: member.id, name: member.name? }));
-        let remove = named.filter(is_old).map(|member| member.id).collect();
-        let add = vec![NamedMember { id, name: name.clone() }];
+        let joiner = self.joiners.id_of(&name, Instant::now());
+        let change = plan_replacement(&name, joiner, &self.replica.status().members);
+        let change = change.ok_or_else(|| ReplaceRefused::NobodyWaits(name.clone()))?;
+        let id = change.add[0].id;
         tracing::info!(%name, %id, "a master with an empty data folder takes the place of the one that it was");
-        Ok(self.replica.change(MemberChange { add, remove })?)
+        Ok(self.replica.change(change)?)
     }
 
     fn carry_out(&mut self) {

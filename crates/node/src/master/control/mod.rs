@@ -9,6 +9,7 @@ use actix::Addr;
 use akrida_actors::coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
 use akrida_actors::coordinator::{CoordinatorActor, Published};
 use akrida_cluster::coordinator::Now;
+use akrida_cluster::membership::roster;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_config::{MasterConfig, NodeConfig};
 use akrida_model::bundle::Bundle;
@@ -119,7 +120,7 @@ impl Control {
         brought: Option<Arc<Bundle>>,
     ) -> Self {
         let peers = peer_status.peers.clone();
-        let changes = Changes::new(config.nodes.clone(), raft.clone(), coordinator.clone(), peers);
+        let changes = Changes::new(&config.nodes, raft.clone(), coordinator.clone(), peers);
         let drills = Drills::new(config, coordinator.clone(), peer_status.partition_switch.clone());
         Self {
             node: config.node.clone(),
@@ -238,15 +239,14 @@ impl Control {
 
     /// Calls the masters that the state names, and as the leader names those of the group.
     pub(super) async fn look_after_members(&self) {
-        let Ok(known) = self.changes.members().await else { return };
-        self.note_answer();
+        let Ok(known) = self.look(|snapshot| snapshot.state.members().to_vec()).await else { return };
         self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
         let status = self.raft.status().borrow().clone();
         let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
-        let wanted = members::wanted(&group.members, &self.nodes, &known);
+        let wanted = roster::reconcile(&group.members, &members::configured(&self.nodes), &known);
         if wanted != known {
             // If it fails, the next look finds the difference again.
-            let _ = self.changes.propose_members(known, wanted).await;
+            let _ = self.propose(Command::ChangeMembers { seen: known, wanted }).await;
         }
         self.raise_version(&group.members).await;
     }
