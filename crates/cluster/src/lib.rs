@@ -8,10 +8,12 @@
 //! - [`master`]: a master's copy of the state, and its part as the leader
 //! - [`wiring`]: connects a master with its log and its workers
 //! - [`membership`]: the steps of adding, removing and replacing masters
+//! - [`autostart`]: starts the run that masters were told to start, once
 //! - [`verdict`]: the exit code of a run
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
+pub mod autostart;
 pub mod coordinator;
 #[cfg(test)]
 mod fixtures;

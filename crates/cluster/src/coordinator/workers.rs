@@ -41,6 +41,15 @@ impl Coordinator {
         state.workers().map(view).collect()
     }
 
+    /// How many of the workers that are present this leader has heard.
+    pub(crate) fn count_heard_workers(&self, state: &ClusterState) -> usize {
+        let is_heard = |(id, worker): &(&WorkerId, &Worker)| {
+            let session = self.sessions.get(*id).filter(|session| session.incarnation == worker.incarnation);
+            worker.is_present && session.is_some_and(|session| session.was_heard)
+        };
+        state.workers().filter(is_heard).count()
+    }
+
     /// Whether workers that were there before this leader led may still be heard of. Until then nobody knows who could take
     /// part in a run. One that goes on waits for nobody.
     #[must_use]

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::RunParams;
+use akrida_cluster::autostart::StartOutcome;
 use akrida_locust::python::judgement::Judgement;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
@@ -26,7 +27,7 @@ use akrida_state::view::RunView;
 use anyhow::Context;
 use sha2::{Digest, Sha256};
 
-use super::autostart::{AutostartRequest, Begun, begun};
+use super::autostart::{AutostartRequest, await_start};
 use super::browser_runs::BrowserRuns;
 use super::control::Control;
 use super::followed::Followed;
@@ -140,15 +141,15 @@ impl RunMode {
         let _intent = Intent::keep(own.wish.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
         let begun = tokio::select! {
-            begun = begun(&own.wish, control) => begun,
+            begun = await_start(&own.wish, control) => begun,
             () = signals.next() => return Ok(left_early()),
         };
         let (exit, quits_after) = match begun {
-            Begun::GivenUp(reason) => {
+            StartOutcome::GivenUp(reason) => {
                 print_to_stderr(&format!("akrida: the run was not started: {reason}\n"));
                 (Exit::Failed { code: 1 }, None)
             }
-            Begun::Run(run) => {
+            StartOutcome::Run(run) => {
                 let followed = own.followed(run, control, signals, &self.options, self.is_alone).await?;
                 let Some((view, is_stopped_from_here)) = followed else { return Ok(Exit::Failed { code: 1 }) };
                 if self.options.mode == StartMode::Headless {

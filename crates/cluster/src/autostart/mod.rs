@@ -1,0 +1,37 @@
+//! Starts the run that masters were told to start by themselves: once, however many were told so and whichever leads.
+//!
+//! Each such master polls two state machines with an [`Observation`]:
+//!
+//! - [`IntentKeeper`] records in the replicated state that the run is to be started, and which masters take part
+//! - [`Starter`] starts it once its workers are there, or waits for the leader to do so
+
+mod intent;
+mod starter;
+
+use akrida_state::ClusterState;
+use akrida_state::intended::IntendedRun;
+
+use crate::coordinator::Coordinator;
+pub use intent::{ABSENT_MAX, IntentKeeper, IntentStep};
+pub use starter::{StartOutcome, StartStep, Starter, may_retry};
+
+/// What autostart needs to know of a master.
+#[derive(Clone, Debug)]
+pub struct Observation {
+    leads: bool,
+    intended: Option<IntendedRun>,
+    /// Workers that this leader has heard. Those that a crash left behind in the state do not count.
+    workers: usize,
+}
+
+impl Observation {
+    /// Reads it from the applied state, and from the coordinator if this master leads.
+    #[must_use]
+    pub fn of(state: &ClusterState, coordinator: Option<&Coordinator>) -> Self {
+        Self {
+            leads: coordinator.is_some(),
+            intended: state.intended().cloned(),
+            workers: coordinator.map_or(0, |coordinator| coordinator.count_heard_workers(state)),
+        }
+    }
+}
