@@ -9,11 +9,13 @@
 //! - [`wiring`]: connects a master with its log and its workers
 //! - [`membership`]: the steps of adding, removing and replacing masters
 //! - [`autostart`]: starts the run that masters were told to start, once
+//! - [`chunks`]: replicates large data files
 //! - [`verdict`]: the exit code of a run
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
 pub mod autostart;
+pub mod chunks;
 pub mod coordinator;
 #[cfg(test)]
 mod fixtures;

@@ -5,6 +5,15 @@ use std::time::Duration;
 use akrida_model::limits::SCENARIO_BYTES_MAX;
 use akrida_state::limits::{HANDOVER_AHEAD, LAUNCH_AHEAD};
 
+/// Chunks that are sent to one master, or fetched by one process, at the same time.
+pub const CHUNKS_AT_ONCE: usize = 4;
+
+/// Chunks that one question is about.
+pub const CHUNKS_COMPARED_MAX: usize = 4_096;
+
+/// How often chunks are removed that nothing needs.
+pub const CHUNKS_TIDY_EVERY: Duration = Duration::from_secs(60);
+
 /// The slowest that files may get to a worker, in bytes per second: a run waits for its workers as long as that takes.
 pub const FILES_BYTES_PER_S_MIN: u64 = 2_000_000;
 

@@ -2,17 +2,11 @@
 
 use std::time::Duration;
 
-/// Chunks that one question is about.
-pub const CHUNKS_COMPARED_MAX: usize = 4_096;
-
 /// Questions of other masters about chunks that one master answers at the same time; further ones get no answer.
 pub const CHUNK_QUESTIONS_MAX: usize = 64;
 
 /// How often a master looks whether it has all chunks that the state names.
 pub const CHUNKS_LOOK_EVERY: Duration = Duration::from_secs(2);
-
-/// How often chunks are removed that nothing needs.
-pub const CHUNKS_TIDY_EVERY: Duration = Duration::from_secs(60);
 
 /// Refused callers that an operator is shown, each with its reason.
 pub const REFUSED_SHOWN_MAX: usize = 10;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::limits::CHUNKS_AT_ONCE;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_cluster::wire::frame::FrameKind;
@@ -10,7 +11,6 @@ use tokio::sync::Semaphore;
 
 use crate::chunks::store::ChunkStore;
 use crate::error::LinkError;
-use crate::limits;
 use crate::queue::FrameSender;
 
 /// Answers one worker.
@@ -23,7 +23,7 @@ pub(super) struct ChunkSender {
 
 impl ChunkSender {
     pub(super) fn new(store: Option<Arc<ChunkStore>>, queue: FrameSender) -> Self {
-        Self { store, queue, turns: Arc::new(Semaphore::new(limits::CHUNKS_AT_ONCE)) }
+        Self { store, queue, turns: Arc::new(Semaphore::new(CHUNKS_AT_ONCE)) }
     }
 
     /// The worker asks for a chunk. One that asks for too many at once gets no answer. Does not wait for the disk.

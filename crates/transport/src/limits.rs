@@ -5,9 +5,6 @@ use std::time::Duration;
 use akrida_cluster::limits::DELTAS_IN_FLIGHT_MAX;
 use akrida_state::limits::FRAME_BYTES_MAX;
 
-/// Chunks that are sent to one master, or fetched by one process, at the same time.
-pub const CHUNKS_AT_ONCE: usize = 4;
-
 /// How long an answer about chunks may take.
 pub const CHUNK_ANSWER_WAIT: Duration = Duration::from_secs(10);
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use akrida_api::StartRun;
 use akrida_client::{ClientError, ClusterClient};
+use akrida_cluster::limits::CHUNKS_AT_ONCE;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_run::bundle_file::LargeFile;
-use akrida_transport::limits;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 
 /// How often files are sent again that the cluster has lost since.
@@ -56,5 +56,5 @@ async fn send(client: &ClusterClient, files: &[LargeFile]) -> Result<(), ClientE
         let content = file.read(at).map_err(ClientError::File)?;
         client.keep_chunk(chunk, content.into()).await
     });
-    sent.buffer_unordered(limits::CHUNKS_AT_ONCE).try_collect().await
+    sent.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
 }

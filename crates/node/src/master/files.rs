@@ -1,38 +1,29 @@
-//! Large files of scenarios, which masters keep beside the log: the log names their chunks.
-//!
-//! Before anything is committed that names a chunk, a majority of the masters has it on disk. The others get it as soon as
-//! they have applied that, and so do masters that come later.
+//! Large files of scenarios, which masters keep beside the log: the disk and the links for `akrida_cluster::chunks`.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
+use akrida_cluster::chunks::{
+    self, ChunkDisk, Fetch, Gathering, Query, Replication, ReplicationError, Request, Unobtainable,
+};
+use akrida_cluster::limits::CHUNKS_COMPARED_MAX;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_run::bundle_file::LargeFile;
-use akrida_storage::status::{MemberStatus, RaftStatus};
+use akrida_storage::status::RaftStatus;
 use akrida_transport::chunks::questions::Questions;
 use akrida_transport::chunks::store::{ChunkError, ChunkStore};
-use akrida_transport::limits::CHUNKS_AT_ONCE;
 use akrida_transport::peers::{PeerFrameKind, Peers};
 use akrida_web::ControlError;
 use bytes::Bytes;
-use futures_util::stream::{FuturesUnordered, StreamExt, TryStreamExt, iter};
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use serde_bytes::ByteBuf;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::spawn_blocking;
 
 use crate::limits;
-
-/// Why another master does not have chunks that it was given.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NotGiven {
-    /// It does not answer.
-    Silent,
-    /// It has no room for them, or cannot write them.
-    Refused,
-}
 
 /// The chunks of a master, and its way to those of the others.
 pub(super) struct Files {
@@ -74,7 +65,8 @@ impl Files {
     /// Those of these chunks that no master has which answers.
     pub(super) async fn lacking(&self, chunks: &[ChunkHash]) -> Result<Vec<ChunkHash>, ControlError> {
         let mut lacking = self.lacking_here(chunks).await?;
-        for master in self.others(|_| true) {
+        let sources = chunks::sources(self.raft.borrow().group.as_ref());
+        for master in sources {
             if lacking.is_empty() {
                 break;
             }
@@ -97,27 +89,30 @@ impl Files {
             return Ok(());
         }
         self.gather(chunks).await?;
-        let voters = self.others(|member| member.is_voter);
-        // This master votes too, or it would not be asked.
-        let needed = voters.len().div_ceil(2);
-        let mut given = FuturesUnordered::new();
-        for master in &voters {
-            given.push(self.give(master, chunks));
-        }
-        let (mut have, mut refuse) = (0, 0);
-        while have < needed {
-            match given.next().await {
-                Some(Ok(())) => have += 1,
-                Some(Err(NotGiven::Refused)) => refuse += 1,
-                Some(Err(NotGiven::Silent)) => {}
-                None if refuse + needed > voters.len() => {
-                    let reason = "too few masters have room on their disks for the data files; their logs say more";
-                    return Err(ControlError::Impossible(reason.to_owned()));
-                }
-                None => return Err(ControlError::Unavailable),
+        let mut replication = Replication::new(chunks.to_vec(), self.raft.borrow().group.as_ref());
+        let mut in_flight = FuturesUnordered::new();
+        loop {
+            if let Some(outcome) = replication.outcome() {
+                return outcome.map_err(replication_error);
             }
+            while let Some(Request { target, master, query }) = replication.next_request() {
+                in_flight.push(async move { (target, self.send(&master, query).await) });
+            }
+            let (target, answer) = in_flight.next().await.ok_or(ControlError::Unavailable)?;
+            replication.receive(target, answer);
         }
-        Ok(())
+    }
+
+    async fn send(&self, master: &str, query: Query) -> Option<ChunkContent> {
+        let request = match query {
+            Query::Compare(chunks) => ChunkContent::Compare(chunks),
+            Query::Store(chunk) => {
+                let store = Arc::clone(&self.store);
+                let Ok(Ok(Some(content))) = spawn_blocking(move || store.read(chunk)).await else { return None };
+                ChunkContent::Keep(ByteBuf::from(content))
+            }
+        };
+        self.ask(master, request).await
     }
 
     /// How many damaged chunks were removed here.
@@ -127,44 +122,38 @@ impl Files {
 
     /// Fetches those of these chunks from other masters that are not here.
     pub(super) async fn gather(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
-        let lacking = self.lacking_here(chunks).await?;
-        let fetched = iter(lacking).map(|chunk| self.fetch(chunk));
-        fetched.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
-    }
-
-    async fn fetch(&self, chunk: ChunkHash) -> Result<(), ControlError> {
-        for master in self.others(|_| true) {
-            if let Some(ChunkContent::Found(content)) = self.ask(&master, ChunkContent::Give(chunk)).await {
-                match self.keep_here(chunk, content.into_vec().into()).await {
-                    Err(ControlError::OtherContent) => {
-                        tracing::warn!(%master, %chunk, "another master gave another chunk than it was asked for");
-                    }
-                    kept => return kept,
-                }
+        let mut gathering = Gathering::new(self.lacking_here(chunks).await?);
+        let mut in_flight = FuturesUnordered::new();
+        loop {
+            while let Some(fetch) = self.next_fetch(&mut gathering)? {
+                in_flight.push(async move { (self.fetch(&fetch.master, fetch.chunk).await, fetch) });
             }
+            let Some((is_stored, fetch)) = in_flight.next().await else { return Ok(()) };
+            gathering.complete(fetch, is_stored?);
         }
-        Err(ControlError::FilesLacking)
     }
 
-    /// Gives another master those of these chunks that it lacks. It has all of them on disk then.
-    async fn give(&self, master: &str, chunks: &[ChunkHash]) -> Result<(), NotGiven> {
-        let lacking = self.lacking_at(master, chunks).await.ok_or(NotGiven::Silent)?;
-        let given = iter(lacking).map(|chunk| async move {
-            let store = Arc::clone(&self.store);
-            let read = spawn_blocking(move || store.read(chunk)).await;
-            let Ok(Ok(Some(content))) = read else { return Err(NotGiven::Silent) };
-            match self.ask(master, ChunkContent::Keep(ByteBuf::from(content))).await {
-                Some(ChunkContent::Lacking(lacking)) if lacking.is_empty() => Ok(()),
-                Some(_) => Err(NotGiven::Refused),
-                None => Err(NotGiven::Silent),
+    fn next_fetch(&self, gathering: &mut Gathering) -> Result<Option<Fetch>, ControlError> {
+        gathering.next_fetch(self.raft.borrow().group.as_ref()).map_err(|Unobtainable| ControlError::FilesLacking)
+    }
+
+    /// Asks a master for a chunk, and returns whether it is on this disk now.
+    async fn fetch(&self, master: &str, chunk: ChunkHash) -> Result<bool, ControlError> {
+        let Some(ChunkContent::Found(content)) = self.ask(master, ChunkContent::Give(chunk)).await else {
+            return Ok(false);
+        };
+        match self.keep_here(chunk, content.into_vec().into()).await {
+            Err(ControlError::OtherContent) => {
+                tracing::warn!(%master, %chunk, "another master gave another chunk than it was asked for");
+                Ok(false)
             }
-        });
-        given.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
+            kept => kept.map(|()| true),
+        }
     }
 
     async fn lacking_at(&self, master: &str, chunks: &[ChunkHash]) -> Option<Vec<ChunkHash>> {
         let mut lacking = Vec::new();
-        for some in chunks.chunks(limits::CHUNKS_COMPARED_MAX) {
+        for some in chunks.chunks(CHUNKS_COMPARED_MAX) {
             match self.ask(master, ChunkContent::Compare(some.to_vec())).await {
                 Some(ChunkContent::Lacking(there)) => lacking.extend(there),
                 _ => return None,
@@ -202,15 +191,6 @@ impl Files {
         self.questions.ask(content, send).await
     }
 
-    /// The names of other masters of the group.
-    fn others(&self, are_meant: impl Fn(&MemberStatus) -> bool) -> Vec<Arc<str>> {
-        let status = self.raft.borrow();
-        let members = status.group.iter().flat_map(|group| &group.members);
-        let others = members.filter(|member| member.id != status.id && are_meant(member));
-        // One whose name is not known cannot be asked, and counts all the same.
-        others.map(|member| member.name.clone().unwrap_or_default()).collect()
-    }
-
     /// Another master has asked or answered. Called from the thread of the links, on which nothing may wait.
     pub(super) fn hear(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
         let message: ChunkMessage = match unpack(body) {
@@ -224,29 +204,38 @@ impl Files {
         let (files, from) = (Arc::clone(self), Arc::clone(from));
         spawn_blocking(move || {
             let ChunkMessage { question, content } = message;
-            if let Some(content) = files.answer(content) {
+            if let Some(content) = chunks::answer(content, &mut Disk(&files.store)) {
                 // If it is lost, it is asked again.
                 let _ = files.peers.send(&from, PeerFrameKind::Chunks, pack(&ChunkMessage { question, content }));
             }
             drop(turn);
         });
     }
+}
 
-    /// The answer to a question; none if there is nothing true to say.
-    fn answer(&self, asked: ChunkContent) -> Option<ChunkContent> {
-        match asked {
-            ChunkContent::Give(chunk) => {
-                let found = self.store.read(chunk).inspect_err(|error| tracing::warn!(%chunk, %error, "unreadable"));
-                let content = found.ok()?.map(|content| ChunkContent::Found(ByteBuf::from(content)));
-                Some(content.unwrap_or_else(|| ChunkContent::Lacking(vec![chunk])))
-            }
-            ChunkContent::Compare(chunks) => Some(ChunkContent::Lacking(self.store.lacking(&chunks))),
-            ChunkContent::Keep(content) => {
-                let chunk = ChunkHash::of(&content);
-                let kept = self.store.keep(chunk, &content).inspect_err(|error| tracing::warn!("{error}"));
-                Some(ChunkContent::Lacking(if kept.is_ok() { Vec::new() } else { vec![chunk] }))
-            }
-            ChunkContent::Lacking(_) | ChunkContent::Found(_) => None,
+/// The store, with its errors logged.
+struct Disk<'a>(&'a ChunkStore);
+
+impl ChunkDisk for Disk<'_> {
+    fn read(&self, chunk: ChunkHash) -> io::Result<Option<Vec<u8>>> {
+        self.0.read(chunk).inspect_err(|error| tracing::warn!(%chunk, %error, "unreadable"))
+    }
+
+    fn find_missing(&self, chunks: &[ChunkHash]) -> Vec<ChunkHash> {
+        self.0.lacking(chunks)
+    }
+
+    fn store(&mut self, chunk: ChunkHash, content: &[u8]) -> bool {
+        self.0.keep(chunk, content).inspect_err(|error| tracing::warn!("{error}")).is_ok()
+    }
+}
+
+fn replication_error(error: ReplicationError) -> ControlError {
+    match error {
+        ReplicationError::Unreachable => ControlError::Unavailable,
+        ReplicationError::NoRoom => {
+            let reason = "too few masters have room on their disks for the data files; their logs say more";
+            ControlError::Impossible(reason.to_owned())
         }
     }
 }

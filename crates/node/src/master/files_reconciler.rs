@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::chunks::Reconciler;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
@@ -26,22 +27,17 @@ impl Drop for FilesReconciler {
 }
 
 async fn look_after(control: Arc<Control>) {
-    // What was found to be here, and how many damaged chunks were gone by then. The others stay as long as they are needed.
-    let mut here = (Vec::new(), 0);
-    let mut tidied = Instant::now();
+    let (mut reconciler, since) = (Reconciler::default(), Instant::now());
     loop {
         sleep(limits::CHUNKS_LOOK_EVERY).await;
         let Ok(needed) = control.look(|sight| sight.state.chunks()).await else { continue };
-        // Counted before anything is looked for: whatever goes meanwhile is looked for the next time.
-        let wanted = (needed.iter().copied().collect::<Vec<_>>(), control.files().damaged());
-        if wanted != here {
-            match control.files().gather(&wanted.0).await {
-                Ok(()) => here = wanted,
+        if let Some(inventory) = reconciler.plan(&needed, control.files().damaged()) {
+            match control.files().gather(&inventory.chunks).await {
+                Ok(()) => reconciler.confirm(inventory),
                 Err(error) => tracing::debug!(%error, "data files are fetched again later"),
             }
         }
-        if tidied.elapsed() >= limits::CHUNKS_TIDY_EVERY {
-            tidied = Instant::now();
+        if reconciler.poll_tidy(since.elapsed()) {
             control.files().tidy(needed).await;
         }
     }

@@ -7,12 +7,12 @@ use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use akrida_cluster::limits::CHUNKS_AT_ONCE;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_run::runnable::ReadLarge;
 use akrida_transport::chunk_lines::ChunkLines;
 use akrida_transport::chunks::store::ChunkStore;
-use akrida_transport::limits;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
@@ -51,7 +51,7 @@ impl WorkerFiles {
             return Err(malformed());
         }
         let transfer = Transfer::default();
-        let chunks = iter(&file.chunks).map(|chunk| self.chunk(*chunk, &transfer)).buffered(limits::CHUNKS_AT_ONCE);
+        let chunks = iter(&file.chunks).map(|chunk| self.chunk(*chunk, &transfer)).buffered(CHUNKS_AT_ONCE);
         let mut chunks = pin!(chunks);
         let mut content = Vec::with_capacity(file.bytes as usize);
         while let Some(chunk) = chunks.try_next().await? {
