@@ -35,11 +35,23 @@ pub enum Bug {
     KeepArrivals,
     /// A worker whose slots have changed serves no arrivals any more.
     LoseArrivals,
+    /// A master whose disk was replaced keeps its old vote, too.
+    KeepLostVoter,
+    /// A membership change is acknowledged as soon as it has begun.
+    EarlyChangeAck,
+    /// A restarted master decides about autostart without asking the others.
+    LoneAutostart,
+    /// Followers evaluate a run while it is still stopping.
+    EarlyVerdict,
+    /// A master that does not answer counts as having a chunk.
+    AssumeChunk,
+    /// A run is proposed without securing its chunks.
+    SkipUpload,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 18] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::EarlyRelease,
@@ -52,6 +64,12 @@ impl Bug {
         Self::ReturnUsedRows,
         Self::KeepArrivals,
         Self::LoseArrivals,
+        Self::KeepLostVoter,
+        Self::EarlyChangeAck,
+        Self::LoneAutostart,
+        Self::EarlyVerdict,
+        Self::AssumeChunk,
+        Self::SkipUpload,
     ];
 
     /// Its name on the command line.
@@ -70,13 +88,19 @@ impl Bug {
             Self::ReturnUsedRows => "return-used-rows",
             Self::KeepArrivals => "keep-arrivals",
             Self::LoseArrivals => "lose-arrivals",
+            Self::KeepLostVoter => "keep-lost-voter",
+            Self::EarlyChangeAck => "early-change-ack",
+            Self::LoneAutostart => "lone-autostart",
+            Self::EarlyVerdict => "early-verdict",
+            Self::AssumeChunk => "assume-chunk",
+            Self::SkipUpload => "skip-upload",
         }
     }
 
     /// The invariants that it may break.
     #[must_use]
     pub fn breaks(self) -> &'static [Invariant] {
-        use Invariant::{A, B, C, D, E, F, G, H, I, J};
+        use Invariant::{A, B, C, D, E, F, G, H, I, J, K, L, M, N};
         match self {
             Self::AckBeforeCommit => &[F],
             Self::PartialMerge => &[A, B],
@@ -88,6 +112,10 @@ impl Bug {
             Self::NoKey => &[H],
             Self::ReturnUsedRows => &[I],
             Self::KeepArrivals | Self::LoseArrivals => &[G, J],
+            Self::KeepLostVoter | Self::EarlyChangeAck => &[K],
+            Self::LoneAutostart => &[L],
+            Self::EarlyVerdict => &[M],
+            Self::AssumeChunk | Self::SkipUpload => &[N],
         }
     }
 }

@@ -3,18 +3,22 @@
 //! It keeps the promises of `LogStore`: entries and ballot are written in one step, a snapshot is a file of its own, and
 //! writes become durable in order. A crash loses what is being written, or any beginning of it.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
 
+use akrida_cluster::chunks::ChunkDisk;
+use akrida_model::chunks::ChunkHash;
 use akrida_replica::output::Write;
 use akrida_replica::stored::{Entry, Stored};
 use fastrand::Rng;
 
-use crate::clock::MS;
+use crate::clock::{MS, SECOND};
 
 /// A disk.
 #[derive(Debug)]
 pub(crate) struct Disk {
     durable: Stored,
+    chunks: BTreeMap<ChunkHash, Vec<u8>>,
     under_way: VecDeque<Write>,
     /// When the last write that was taken ends.
     busy_until_us: u64,
@@ -28,7 +32,13 @@ pub(crate) const GOOD_WRITE_US: u64 = 4 * MS;
 impl Disk {
     /// A disk that holds this.
     pub(crate) fn with(stored: Stored) -> Self {
-        Self { durable: stored, under_way: VecDeque::new(), busy_until_us: 0, write_us: GOOD_WRITE_US }
+        Self {
+            durable: stored,
+            chunks: BTreeMap::new(),
+            under_way: VecDeque::new(),
+            busy_until_us: 0,
+            write_us: GOOD_WRITE_US,
+        }
     }
 
     /// What a process that starts finds.
@@ -94,8 +104,32 @@ impl Disk {
         entry.is_some_and(|entry| record.is_empty() || &entry.data[..] == record)
     }
 
+    /// The chunks of data files that are here.
+    pub(crate) fn chunks(&self) -> impl Iterator<Item = ChunkHash> {
+        self.chunks.keys().copied()
+    }
+
     fn entry(&self, index: u64) -> Option<&Entry> {
         let first = self.durable.entries.first()?.index;
         self.durable.entries.get(index.checked_sub(first)? as usize)
+    }
+}
+
+impl ChunkDisk for Disk {
+    fn read(&self, chunk: ChunkHash) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.chunks.get(&chunk).cloned())
+    }
+
+    fn find_missing(&self, chunks: &[ChunkHash]) -> Vec<ChunkHash> {
+        chunks.iter().filter(|chunk| !self.chunks.contains_key(chunk)).copied().collect()
+    }
+
+    /// A disk that is very slow is also full.
+    fn store(&mut self, chunk: ChunkHash, content: &[u8]) -> bool {
+        let has_room = self.write_us < SECOND;
+        if has_room {
+            self.chunks.insert(chunk, content.to_vec());
+        }
+        has_room
     }
 }

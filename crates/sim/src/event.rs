@@ -1,6 +1,7 @@
 //! The events of the simulation.
 
 use akrida_cluster::master::Outcome;
+use akrida_cluster::wire::chunks::ChunkMessage;
 use akrida_cluster::worker::RunEvent;
 use akrida_model::ids::RunId;
 use akrida_replica::output::Send;
@@ -76,6 +77,15 @@ pub(crate) enum MasterEvent {
     /// The raft thread has said something to the coordinator.
     Log,
     CoordinatorTick,
+    AutostartTick,
+    /// It looks whether it has all chunks that its state names.
+    ChunkTick,
+    Chunks {
+        from: usize,
+        message: ChunkMessage,
+    },
+    /// The request about chunks with this number is given up, unless it was answered.
+    ChunkTimeout(u64),
     Arrived(ConnectionId),
     Order(ActionId),
 }
@@ -108,6 +118,9 @@ pub(crate) enum WorkerEvent {
 impl MasterEvent {
     /// Whether it is a timer: a process that was paused hears what came meanwhile before its timers go off.
     pub(crate) fn is_timer(&self) -> bool {
-        matches!(self, Self::RaftTick | Self::CoordinatorTick)
+        matches!(
+            self,
+            Self::RaftTick | Self::CoordinatorTick | Self::AutostartTick | Self::ChunkTick | Self::ChunkTimeout(_)
+        )
     }
 }

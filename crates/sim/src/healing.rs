@@ -109,7 +109,7 @@ impl World {
                 Some(Stage::Gathering { since_us: now_us })
             }
             Stage::Gathering { .. } => self.have_gathered().then_some(Stage::Recovering { since_us: now_us }),
-            Stage::Recovering { .. } => self.has_recovered().then(|| {
+            Stage::Recovering { .. } => (self.has_recovered() && self.have_all_chunks()).then(|| {
                 let was_asked = self.phase() == Some(Some(RunPhase::Active));
                 if was_asked {
                     self.want(OperatorRequest::Stop);
@@ -141,13 +141,13 @@ impl World {
     /// The master that leads in the highest term.
     fn leader(&self) -> Option<&master::Process> {
         let processes = self.masters.iter().filter_map(|master| master.process.as_ref());
-        let leading = processes.filter_map(|process| Some((process.shell.leads()?, process)));
+        let leading = processes.filter_map(|process| Some((process.leads()?, process)));
         leading.max_by_key(|(term, _)| *term).map(|(_, process)| process)
     }
 
     /// The state of the leader.
     fn state(&self) -> Option<&ClusterState> {
-        self.leader().map(|process| process.shell.master.state())
+        self.leader().map(|process| process.wiring.master().state())
     }
 
     /// Where the run stands, if there is one; nothing at all while nobody leads.
@@ -162,21 +162,39 @@ impl World {
     /// Whether every worker is registered as it is and speaks with the leader, every client knows what came of its action, and
     /// the members are as the operator wants them.
     fn have_gathered(&self) -> bool {
-        let Some(leader) = self.leader().filter(|leader| leader.shell.master.pending() == 0) else { return false };
-        let state = leader.shell.master.state();
+        let Some(leader) = self.leader().filter(|leader| leader.wiring.master().pending() == 0) else { return false };
+        let state = leader.wiring.master().state();
         let is_there = |worker: &Worker| {
             let process = worker.process.as_ref();
             let known = state.worker(&worker.id).filter(|known| known.is_present);
             // One that is registered and has lost its link without knowing it may be about to be given up.
             let is_known = |process: &Process| {
-                let link = leader.shell.link_of(&worker.id, process.incarnation);
+                let link = leader.wiring.link_of(&worker.id, process.incarnation).copied();
                 link.is_some()
                     && link == process.masters.to_leader()
                     && known.is_some_and(|known| known.incarnation == process.incarnation)
             };
             process.is_some_and(|process| !process.retires && is_known(process))
         };
-        self.workers.iter().all(is_there) && self.clients.are_done() && self.operator.is_idle()
+        self.workers.iter().all(is_there)
+            && self.clients.are_done()
+            && self.operator.is_idle()
+            && self.has_autostart_ended()
+    }
+
+    /// Whether every master that was told to start a run knows what became of it.
+    fn has_autostart_ended(&self) -> bool {
+        let mut processes = self.masters.iter().filter_map(|master| master.process.as_ref());
+        processes.all(|process| process.autostart.as_ref().is_none_or(|autostart| autostart.has_outcome()))
+    }
+
+    /// Whether every master has the chunks that the state names, except those that were lost with all their disks.
+    fn have_all_chunks(&self) -> bool {
+        let disks = || self.masters.iter().filter(|master| master.is_in_use).map(|master| &master.disk);
+        self.state().map(ClusterState::chunks).unwrap_or_default().into_iter().all(|chunk| {
+            let copies = disks().filter(|disk| disk.chunks().any(|held| held == chunk)).count();
+            copies == 0 || copies == disks().count()
+        })
     }
 
     /// Whether every user of the plan runs once, if its slot is to be run by anybody. In the open model, whether all arrivals
@@ -274,7 +292,7 @@ impl World {
     fn masters_agree(&mut self) -> bool {
         let running = self.masters.iter().filter(|master| master.is_in_use);
         let states: Vec<_> =
-            running.map(|master| master.process.as_ref().map(|process| process.shell.master.state())).collect();
+            running.map(|master| master.process.as_ref().map(|process| process.wiring.master().state())).collect();
         let applied = self.oracle.log.applied;
         if states.iter().any(|state| state.is_none_or(|state| state.applied().0 != applied)) {
             return false;

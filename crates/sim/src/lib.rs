@@ -3,7 +3,7 @@
 //! A simulator of a whole cluster: masters with their disks, workers with their users, the network between them, and what
 //! goes wrong, in virtual time. A seed decides everything, so whatever it finds can be looked at again.
 //!
-//! The decisions are those of the program (`akrida-core`); the harness wires them as its actors and threads do. It knows
+//! The decisions and their wiring are those of the program (`akrida-cluster`); the I/O is simulated. The harness knows
 //! more than any part of the cluster can: which requests were sent, what is on which disk, and what time it really is. With
 //! that it holds the [`Invariant`]s at every step.
 //!
@@ -12,6 +12,7 @@
 //! - `network`, `links`: messages between masters; connections of workers
 //! - `workload`, `operator`, `faults`: clients, changes of members, and what goes wrong
 //! - `load_kind`: whether runs have a closed plan or arrivals, and whether users draw rows
+//! - `features`, `uploads`: whether masters autostart a run, and whether clients upload data files
 //! - `healing`: what must come to pass when faults have ended
 //! - `invariants`: what must always hold, and the ledger of everything that was measured
 //! - `bugs`: known bugs, which must be caught
@@ -21,6 +22,7 @@ mod clock;
 mod disk;
 mod event;
 mod faults;
+mod features;
 mod healing;
 mod invariants;
 mod links;
@@ -30,6 +32,7 @@ mod network;
 mod operator;
 mod schedule;
 mod trace;
+mod uploads;
 mod worker;
 mod workload;
 mod world;

@@ -13,6 +13,8 @@ use akrida_state::run::RunPhase;
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::event::{Event, MasterEvent};
+use crate::master::host::Asker;
+use crate::uploads::Upload;
 use crate::world::World;
 
 /// What a client wants, once.
@@ -32,6 +34,8 @@ pub(crate) enum OperatorRequest {
 #[derive(Debug)]
 struct Action {
     wish: OperatorRequest,
+    /// The large data file of the run that it starts.
+    upload: Option<Upload>,
     /// How often it was tried.
     attempts: u64,
     /// The answer that counts.
@@ -52,6 +56,10 @@ impl Clients {
         self.actions[action.0].outcome.as_ref()
     }
 
+    pub(crate) fn upload_mut(&mut self, action: ActionId) -> Option<&mut Upload> {
+        self.actions[action.0].upload.as_mut()
+    }
+
     /// Whether every client knows what came of its action.
     pub(crate) fn are_done(&self) -> bool {
         self.actions.iter().all(|action| action.outcome.is_some())
@@ -60,10 +68,14 @@ impl Clients {
 
 impl World {
     /// A client wants something.
-    pub(crate) fn want(&mut self, wish: OperatorRequest) -> ActionId {
+    pub(crate) fn want(&mut self, mut wish: OperatorRequest) -> ActionId {
         let id = ActionId(self.clients.actions.len());
         self.note(format_args!("{id:?} is to {wish:?}"));
-        self.clients.actions.push(Action { wish, attempts: 0, outcome: None });
+        let mut upload = None;
+        if let (OperatorRequest::Start(spec), true) = (&mut wish, self.features.has_files) {
+            spec.bundle = Some(upload.insert(Upload::some(&mut self.random)).bundle());
+        }
+        self.clients.actions.push(Action { wish, upload, attempts: 0, outcome: None });
         self.schedule.after(1, Event::Attempt(id, 0));
         id
     }
@@ -125,6 +137,15 @@ impl World {
 
     /// An attempt has reached a master.
     pub(crate) fn master_takes_order(&mut self, at: usize, action: ActionId) {
+        if self.clients.actions[action.0].upload.is_some() {
+            self.start_with_file(at, action);
+        } else {
+            self.submit(at, action);
+        }
+    }
+
+    /// A master hands an attempt to its coordinator.
+    pub(crate) fn submit(&mut self, at: usize, action: ActionId) {
         let request =
             RequestKey { key: format!("key-{}", action.0).into(), fingerprint: action.0 as u64, author: None };
         let order = match &self.clients.actions[action.0].wish {
@@ -134,7 +155,7 @@ impl World {
             OperatorRequest::Stop => OperatorCommand::Stop,
         };
         let request = (self.bug != Some(Bug::NoKey)).then_some(request);
-        self.with_shell(at, |shell, now| shell.master.order(order, request, action, now));
+        self.with_master(at, |master, now| master.order(order, request, Asker::Client(action), now));
     }
 
     /// A master answers a client; the answer may get lost.

@@ -16,6 +16,7 @@ use crate::clock::{Clock, MS, SECOND};
 use crate::disk::Disk;
 use crate::event::{Event, Node};
 use crate::faults::Faults;
+use crate::features::Features;
 use crate::healing::Stage;
 use crate::invariants::{Invariant, Oracle};
 use crate::links::Links;
@@ -69,6 +70,7 @@ pub(crate) struct World {
     pub(crate) settings: Settings,
     pub(crate) pace: Intensity,
     pub(crate) load_kind: LoadKind,
+    pub(crate) features: Features,
     pub(crate) stage: Stage,
     pub(crate) bug: Option<Bug>,
     trace: Trace,
@@ -100,6 +102,7 @@ impl World {
         let masters = some_masters(&mut random, count);
         let workers = some_workers(&mut random);
         let mut world = Self {
+            features: Features::of(seed, workers.len()),
             schedule: Schedule::default(),
             network: Network::good(),
             links: Links::default(),
@@ -119,6 +122,7 @@ impl World {
             tokens: 0,
             random,
         };
+        world.oracle.chunks.note_group_size(count);
         world.begin();
         world
     }

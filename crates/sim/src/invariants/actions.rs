@@ -6,6 +6,7 @@ use akrida_cluster::master::Done;
 use akrida_model::ids::ProposalId;
 
 use super::{Counts, Invariant};
+use crate::master::host::Asker;
 use crate::workload::ActionId;
 
 /// Which proposals carry out which actions, and which of them took effect.
@@ -16,12 +17,12 @@ pub(crate) struct ActionWatch {
 }
 
 impl ActionWatch {
-    pub(crate) fn proposed(&mut self, proposal: ProposalId, action: Option<ActionId>) {
-        self.proposals.extend(action.map(|action| (proposal, action)));
+    pub(crate) fn proposed(&mut self, proposal: ProposalId, action: ActionId) {
+        self.proposals.insert(proposal, action);
     }
 
     /// An entry was applied for the first time. What has effects has taken effect.
-    pub(crate) fn applied(&mut self, done: &Done<ActionId>, counts: &mut Counts) -> Result<(), (Invariant, String)> {
+    pub(crate) fn applied(&mut self, done: &Done<Asker>, counts: &mut Counts) -> Result<(), (Invariant, String)> {
         let Some(action) = self.proposals.get(&done.proposal).filter(|_| done.applied.reply.is_ok()) else {
             return Ok(());
         };

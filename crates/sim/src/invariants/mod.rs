@@ -2,32 +2,39 @@
 
 pub(crate) mod actions;
 pub(crate) mod arrivals;
+pub(crate) mod autostart;
+pub(crate) mod chunks;
 pub(crate) mod durability;
 pub(crate) mod ledger;
 pub(crate) mod log;
+pub(crate) mod members;
 pub(crate) mod rows;
 pub(crate) mod slots;
 pub(crate) mod terms;
+pub(crate) mod verdicts;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use akrida_cluster::master::Done;
 use akrida_cluster::wire::ToWorker;
-use akrida_model::ids::WorkerId;
+use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_state::ClusterState;
-use akrida_state::command::{Command, DeltaBatch, DeltaPart};
+use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 
 use crate::clock::SECOND;
-use crate::workload::ActionId;
+use crate::master::host::Asker;
 use actions::ActionWatch;
 use arrivals::ArrivalWatch;
+use autostart::AutostartWatch;
+use chunks::ChunkWatch;
 use ledger::Ledger;
 use log::LogWatch;
 use rows::RowWatch;
 use slots::SlotWatch;
 use terms::TermWatch;
+use verdicts::VerdictWatch;
 
 /// A rule of the whole cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,6 +59,14 @@ pub enum Invariant {
     I,
     /// No arrival is served twice; of those that were due, as many were started, dropped and missed as the run says.
     J,
+    /// An acknowledged membership change took effect, and every master in use has exactly one vote.
+    K,
+    /// Masters that were told to start a run start it once.
+    L,
+    /// Every master reaches the same verdict for a run.
+    M,
+    /// An acknowledged chunk is on the disks of a majority, and no run starts without its chunks.
+    N,
 }
 
 /// A rule was broken.
@@ -105,6 +120,14 @@ pub struct Counts {
     pub rows: u64,
     /// Arrivals that users served.
     pub arrivals: u64,
+    /// Changes of members that a master acknowledged.
+    pub acknowledged_changes: u64,
+    /// Runs that masters started by themselves.
+    pub autostarts: u64,
+    /// Times that a master evaluated a run as failed.
+    pub failed_verdicts: u64,
+    /// Chunks that were reported durable.
+    pub chunks: u64,
 }
 
 impl Counts {
@@ -127,6 +150,10 @@ impl Counts {
             faults,
             rows,
             arrivals,
+            acknowledged_changes,
+            autostarts,
+            failed_verdicts,
+            chunks,
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
@@ -143,6 +170,10 @@ impl Counts {
         self.faults += faults;
         self.rows += rows;
         self.arrivals += arrivals;
+        self.acknowledged_changes += acknowledged_changes;
+        self.autostarts += autostarts;
+        self.failed_verdicts += failed_verdicts;
+        self.chunks += chunks;
     }
 }
 
@@ -159,6 +190,9 @@ pub(crate) struct Oracle {
     pub(crate) actions: ActionWatch,
     pub(crate) rows: RowWatch,
     pub(crate) arrivals: ArrivalWatch,
+    pub(crate) autostart: AutostartWatch,
+    pub(crate) verdicts: VerdictWatch,
+    pub(crate) chunks: ChunkWatch,
 }
 
 impl Oracle {
@@ -180,7 +214,7 @@ impl Oracle {
     }
 
     /// A master has applied an entry; one without a record if the log made it for itself.
-    pub(crate) fn applied(&mut self, state: &ClusterState, done: Option<&Done<ActionId>>) {
+    pub(crate) fn applied(&mut self, state: &ClusterState, done: Option<&Done<Asker>>) {
         let is_first = match self.log.applied(state) {
             Ok(is_first) => is_first,
             Err(what) => return self.fail(Invariant::E, what),
@@ -194,12 +228,22 @@ impl Oracle {
                 self.check(merged);
             }
             (Command::MergeDeltas(_), Err(_)) => self.counts.refused_batches += 1,
-            (Command::StartRun { .. }, Ok(_)) => self.counts.runs += u64::from(!done.applied.effects.is_empty()),
+            (Command::StartRun { run, spec }, Ok(_)) if !done.applied.effects.is_empty() => self.started(*run, spec),
             (Command::LoseWorker { .. }, Ok(_)) => self.counts.losses += 1,
             _ => {}
         }
         let totals = self.ledger.check_totals(state);
         self.check(totals);
+    }
+
+    fn started(&mut self, run: RunId, spec: &RunSpec) {
+        self.counts.runs += 1;
+        self.check(self.chunks.start(spec));
+        if &*spec.scenario == autostart::SCENARIO {
+            self.counts.autostarts += 1;
+            let outcome = self.autostart.start(run);
+            self.check(outcome);
+        }
     }
 
     /// A master's state was replaced.

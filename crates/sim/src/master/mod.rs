@@ -1,34 +1,40 @@
 //! A master: its disk, and while its process lives a replica and a coordinator, as in the program.
 //!
 //! - [`raft`]: what the raft thread does
-//! - [`shell`]: what is around its coordinator
+//! - `coordinator`, [`host`]: the I/O around the program's own wiring
+//! - `changes`, `autostart`, [`chunks`]: the I/O around its membership changes, autostart and chunk replication
 
+mod autostart;
+mod changes;
+pub(crate) mod chunks;
+mod coordinator;
+pub(crate) mod host;
 pub(crate) mod raft;
-pub(crate) mod shell;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_cluster::coordinator::Now;
-use akrida_cluster::master::Action;
-use akrida_model::ids::{RaftId, WorkerId};
+use akrida_cluster::membership::roster::NOT_JOINED;
+use akrida_cluster::wire::Leadership;
+use akrida_cluster::wiring::Wiring;
+use akrida_model::ids::{RaftId, RunId};
 use akrida_replica::event::LogEvent;
 use akrida_replica::stored::{NamedMember, Stored};
 use akrida_replica::ticks::TickClock;
 use akrida_replica::{Replica, ReplicaConfig, limits};
-use akrida_state::command::Command;
-use akrida_state::record::Record;
-use bytes::Bytes;
-use raft::Inbox;
+use akrida_state::member::Member;
 
+use self::autostart::Autostart;
+use self::chunks::Transfers;
+use self::host::Asker;
+use self::raft::Inbox;
 use crate::bugs::Bug;
 use crate::clock::{Clock, MS, Monotonic};
 use crate::disk::Disk;
 use crate::event::{Event, MasterEvent, Node};
-use crate::links::{ConnectionId, Down, Up};
-use crate::workload::ActionId;
+use crate::links::ConnectionId;
 use crate::world::World;
-use shell::Shell;
 
 /// How finely the raft thread counts time, and how often the coordinator looks at the clock.
 const RAFT_TICK_US: u64 = 50 * MS;
@@ -60,7 +66,13 @@ pub(crate) struct Master {
 #[derive(Debug)]
 pub(crate) struct Process {
     pub(crate) replica: Replica,
-    pub(crate) shell: Shell,
+    pub(crate) wiring: Wiring<Asker, ConnectionId>,
+    /// The requests for membership changes that it serves, by number.
+    pub(crate) changes: BTreeMap<u64, changes::Task>,
+    pub(crate) autostart: Option<Autostart>,
+    transfers: Transfers,
+    /// The last run that it has evaluated.
+    evaluated: Option<RunId>,
     mono: Monotonic,
     ticks: TickClock,
     /// What the raft thread said to the coordinator, and what the coordinator said to it, in order.
@@ -69,6 +81,16 @@ pub(crate) struct Process {
     raft_due_us: u64,
     /// What came while it was paused.
     pub(crate) frozen: Option<Vec<MasterEvent>>,
+}
+
+impl Process {
+    /// The term in which its coordinator leads.
+    pub(crate) fn leads(&self) -> Option<u64> {
+        match self.wiring.master().leadership() {
+            Leadership::Leads { term } => Some(term),
+            Leadership::Follows { .. } => None,
+        }
+    }
 }
 
 impl Master {
@@ -96,6 +118,12 @@ impl Master {
 
     pub(crate) fn named(&self) -> NamedMember {
         NamedMember { id: self.id, name: Arc::clone(&self.name) }
+    }
+
+    /// Its name and address, as a configuration lists them.
+    pub(crate) fn listing(&self) -> Member {
+        let (name, host) = (Arc::clone(&self.name), Arc::clone(&self.name));
+        Member { id: NOT_JOINED, name, host, port: 1, web_port: 2, priority: self.priority }
     }
 
     /// Whether its process lives and is not paused.
@@ -131,7 +159,11 @@ impl World {
         };
         let process = Process {
             replica,
-            shell: Shell::new(self.settings.clone(), self.random.u64(..), self.bug),
+            wiring: Wiring::new(self.settings.clone(), self.random.u64(..)),
+            changes: BTreeMap::new(),
+            autostart: self.features.autostart.map(|options| Autostart::new(master, options)),
+            transfers: Transfers::default(),
+            evaluated: None,
             mono: Monotonic::started(master.clock, now_us),
             ticks: TickClock::new(RAFT_TICK_US, ELECTION_TICKS, 0),
             log: VecDeque::new(),
@@ -143,7 +175,19 @@ impl World {
         self.note(format_args!("master {at} starts"));
         self.plan_at_master(at, RAFT_TICK_US, MasterEvent::RaftTick);
         self.plan_at_master(at, COORDINATOR_TICK_US, MasterEvent::CoordinatorTick);
+        if self.features.autostart.is_some() {
+            self.plan_at_master(at, autostart::POLL_EVERY_US, MasterEvent::AutostartTick);
+        }
+        if self.features.has_files {
+            self.plan_at_master(at, chunks::RECONCILE_EVERY_US, MasterEvent::ChunkTick);
+        }
         self.carry_out_raft(at);
+    }
+
+    /// Whether a master is awake, and has a connection to another one.
+    fn reaches(&self, from: usize, to: usize) -> bool {
+        let (one, other) = (Node::Master(from), Node::Master(to));
+        self.masters[from].is_awake() && self.network.passes(one, other) && self.network.passes(other, one)
     }
 
     fn replica_config(&mut self, at: usize) -> ReplicaConfig {
@@ -168,6 +212,7 @@ impl World {
             master.disk.forget_vote();
         }
         let life = master.life;
+        self.oracle.autostart.forget(at);
         self.note(format_args!("master {at} dies"));
         self.close_all_of(Node::Master(at), life, is_clean);
         if is_clean {
@@ -204,85 +249,19 @@ impl World {
             MasterEvent::Persisted(number) => self.raft_persisted(at, number),
             MasterEvent::Peer(send) => self.raft_receive(at, &send),
             MasterEvent::Raft(inbox) => self.raft_take(at, inbox),
-            MasterEvent::Log => self.coordinator_hears(at),
+            MasterEvent::Log => self.receive_log(at),
             MasterEvent::CoordinatorTick => {
                 self.plan_at_master(at, COORDINATOR_TICK_US, MasterEvent::CoordinatorTick);
-                self.with_shell(at, |shell, now| shell.master.tick(now));
+                self.with_master(at, |master, now| master.tick(now));
+                self.poll_changes(at);
             }
-            MasterEvent::Arrived(link) => self.master_reads(at, link),
+            MasterEvent::AutostartTick => self.poll_autostart(at),
+            MasterEvent::ChunkTick => self.reconcile_chunks(at),
+            MasterEvent::Chunks { from, message } => self.receive_chunk_message(at, from, message),
+            MasterEvent::ChunkTimeout(question) => self.end_chunk_question(at, question, None),
+            MasterEvent::Arrived(link) => self.read_link(at, link),
             MasterEvent::Order(action) => self.master_takes_order(at, action),
         }
-    }
-
-    /// Has the coordinator do something, and carries out what it does.
-    pub(crate) fn with_shell(&mut self, at: usize, act: impl FnOnce(&mut Shell, Now)) {
-        let now = self.masters[at].now(self.schedule.now_us());
-        let Some(process) = &mut self.masters[at].process else { return };
-        act(&mut process.shell, now);
-        self.carry_out_deeds(at);
-    }
-
-    fn coordinator_hears(&mut self, at: usize) {
-        let now = self.masters[at].now(self.schedule.now_us());
-        let Some(process) = &mut self.masters[at].process else { return };
-        let Some(event) = process.log.pop_front() else { return };
-        self.oracle.at_us(self.schedule.now_us());
-        if let LogEvent::Leads { .. } | LogEvent::Follows { .. } = event {
-            self.oracle.terms.told(at, matches!(event, LogEvent::Leads { .. }));
-        }
-        let answer = process.shell.hear_log(event, now, &mut self.oracle);
-        self.carry_out_deeds(at);
-        answer.into_iter().for_each(|answer| self.tell_raft(at, answer));
-    }
-
-    /// Whether a proposal is made twice, as one is that was wrongly taken for lost. What has a number or a key must
-    /// bear it.
-    fn is_repeated(&mut self, record: &Bytes) -> bool {
-        if self.random.u32(..1_000) >= self.pace.repeated_permille {
-            return false;
-        }
-        let record = Record::from_bytes(record).expect("written a moment ago");
-        record.request.is_some() || matches!(record.command, Command::MergeDeltas(_) | Command::LeaseRows { .. })
-    }
-
-    fn carry_out_deeds(&mut self, at: usize) {
-        let Some(process) = &mut self.masters[at].process else { return };
-        let actions = process.shell.master.take();
-        let acts = actions.iter().any(|action| matches!(action, Action::Propose(..) | Action::Tell(..)));
-        if let Some(term) = process.shell.leads().filter(|_| acts) {
-            self.oracle.acted(at, term, self.schedule.now_us());
-        }
-        actions.into_iter().for_each(|action| self.carry_out_deed(at, action));
-    }
-
-    fn carry_out_deed(&mut self, at: usize, action: Action<ActionId>) {
-        let Some(process) = &self.masters[at].process else { return };
-        let shell = &process.shell;
-        match action {
-            Action::Propose(proposal, record) => {
-                self.oracle.actions.proposed(proposal, shell.master.asker_of(proposal).copied());
-                let times = if self.is_repeated(&record) { 2 } else { 1 };
-                (0..times).for_each(|_| self.tell_raft(at, Inbox::Propose(proposal, record.clone())));
-            }
-            Action::Read(read) => self.tell_raft(at, Inbox::Read(read)),
-            Action::Tell(worker, life, message) => {
-                self.oracle.acknowledges(&worker, &message);
-                if let Some(link) = shell.link_of(&worker, life) {
-                    self.say_to_worker(at, link, Down::Message(message));
-                }
-            }
-            Action::Announce => {
-                let leadership = shell.master.leadership();
-                let links = shell.links();
-                links.into_iter().for_each(|link| self.say_to_worker(at, link, Down::Leadership(leadership)));
-            }
-            Action::Answer(action, outcome) => self.answer_client(at, action, outcome),
-        }
-    }
-
-    fn say_to_worker(&mut self, at: usize, link: ConnectionId, what: Down) {
-        self.note(format_args!("master {at} > {link}: {what:?}"));
-        self.send_down(link, what);
     }
 
     /// The raft thread says something to the coordinator, which takes its time.
@@ -302,44 +281,5 @@ impl World {
         process.raft_due_us = process.raft_due_us.max(due_us);
         let (due_us, life) = (process.raft_due_us, self.masters[at].life);
         self.schedule.at(due_us, Event::Master { at, life, what: MasterEvent::Raft(inbox) });
-    }
-
-    fn master_reads(&mut self, at: usize, link: ConnectionId) {
-        let Some(connection) = self.links.connections.get(&link) else { return };
-        let (worker, incarnation) = (self.worker_id(connection.worker), connection.incarnation);
-        let Some(what) = self.take_up(link) else { return };
-        self.note(format_args!("master {at} < {link} {worker}: {what:?}"));
-        match what {
-            Up::Attach => {
-                let Some(process) = &mut self.masters[at].process else { return };
-                process.shell.attach(worker, incarnation, link);
-                let leadership = process.shell.master.leadership();
-                self.say_to_worker(at, link, Down::Leadership(leadership));
-            }
-            Up::Closed => self.close_at_master(link, false),
-            Up::Message(message) => {
-                if let Some(connection) = self.links.connections.get_mut(&link) {
-                    connection.said_goodbye |= message == akrida_cluster::wire::FromWorker::Goodbye;
-                }
-                let early = self.masters[at].process.as_ref().and_then(|known| known.shell.says_too_early(&message));
-                if let Some(early) = early {
-                    self.carry_out_deed(at, Action::Tell(worker.clone(), incarnation, early));
-                }
-                self.with_shell(at, |shell, now| shell.master.hear(worker, incarnation, message, now));
-            }
-        }
-    }
-
-    /// The master's side of a link is closed.
-    pub(crate) fn master_lost_link(
-        &mut self,
-        at: usize,
-        link: ConnectionId,
-        worker: usize,
-        incarnation: akrida_model::ids::Incarnation,
-        died: bool,
-    ) {
-        let worker: WorkerId = self.worker_id(worker);
-        self.with_shell(at, |shell, now| shell.detach(worker, incarnation, link, died, now));
     }
 }

@@ -17,6 +17,8 @@ fn hold(part: u64) {
     let Counts { repeats, member_changes, rows, arrivals, .. } = counts;
     let rare = [refused_batches, snapshots, moves, drains, losses, repeats, member_changes, rows, arrivals];
     assert!(rare.iter().all(|count| *count > 0), "something never happens: {counts:?}");
+    let decisions = [counts.acknowledged_changes, counts.autostarts, counts.failed_verdicts, counts.chunks];
+    assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
 
@@ -120,4 +122,34 @@ fn a_worker_that_serves_arrivals_of_slots_that_it_has_lost_is_caught() {
 #[test]
 fn a_worker_that_serves_no_arrivals_once_its_slots_have_changed_is_caught() {
     is_caught(Bug::LoseArrivals);
+}
+
+#[test]
+fn a_replacement_that_keeps_the_lost_voter_is_caught() {
+    is_caught(Bug::KeepLostVoter);
+}
+
+#[test]
+fn a_membership_change_that_is_acknowledged_too_early_is_caught() {
+    is_caught(Bug::EarlyChangeAck);
+}
+
+#[test]
+fn a_master_that_autostarts_without_asking_the_others_is_caught() {
+    is_caught(Bug::LoneAutostart);
+}
+
+#[test]
+fn a_verdict_before_the_end_of_the_run_is_caught() {
+    is_caught(Bug::EarlyVerdict);
+}
+
+#[test]
+fn a_chunk_that_is_acknowledged_without_a_majority_is_caught() {
+    is_caught(Bug::AssumeChunk);
+}
+
+#[test]
+fn a_run_that_starts_without_its_chunks_is_caught() {
+    is_caught(Bug::SkipUpload);
 }

@@ -1,0 +1,117 @@
+//! The host of a master's wiring (`akrida_cluster::wiring`): it collects the I/O for the world to perform, and shows
+//! the oracle what is applied.
+
+use akrida_cluster::coordinator::Now;
+use akrida_cluster::master::{Master, Outcome};
+use akrida_cluster::wiring::{Downstream, Host, Notice};
+use akrida_model::ids::{LogIndex, ProposalId, RunId, WorkerId};
+use akrida_state::run::RunPhase;
+use bytes::Bytes;
+
+use super::raft::Inbox;
+use crate::bugs::Bug;
+use crate::invariants::Oracle;
+use crate::links::{ConnectionId, Down};
+use crate::workload::ActionId;
+
+/// Who waits for an answer of a master.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Asker {
+    Client(ActionId),
+    /// The membership change with this number.
+    Change(u64),
+    /// Autostart, which records its intent, starts the run, or cancels it.
+    Intent,
+    Start(RunId),
+    Cancel,
+    Nobody,
+}
+
+/// I/O of a master.
+#[derive(Debug)]
+pub(super) enum Effect {
+    Propose(ProposalId, Bytes),
+    Raft(Inbox),
+    Send(ConnectionId, Down),
+    Answer(Asker, Outcome),
+}
+
+/// Exists for one input of a master.
+pub(crate) struct SimulatedHost<'a> {
+    pub(super) now: Now,
+    pub(super) oracle: &'a mut Oracle,
+    pub(super) bug: Option<Bug>,
+    /// The last run that this process has evaluated.
+    pub(super) evaluated: &'a mut Option<RunId>,
+    pub(super) effects: Vec<Effect>,
+    /// Whether it has done what only a leader may.
+    pub(super) has_acted: bool,
+}
+
+impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
+    fn now(&self) -> Now {
+        self.now
+    }
+
+    fn propose(&mut self, proposal: ProposalId, record: Bytes) {
+        self.has_acted = true;
+        self.effects.push(Effect::Propose(proposal, record));
+    }
+
+    fn read(&mut self, read: u64) {
+        self.effects.push(Effect::Raft(Inbox::Read(read)));
+    }
+
+    fn report_applied(&mut self, index: LogIndex) {
+        self.effects.push(Effect::Raft(Inbox::Applied(index)));
+    }
+
+    fn save_snapshot(&mut self, index: LogIndex, state: Bytes) {
+        self.effects.push(Effect::Raft(Inbox::Snapshot(index, state)));
+    }
+
+    fn send(&mut self, _: &WorkerId, link: &ConnectionId, message: Downstream) {
+        let down = match message {
+            Downstream::Leadership(leadership) => Down::Leadership(leadership),
+            Downstream::Message(message) => Down::Message(message),
+            // Simulated workers know where all masters are.
+            Downstream::Masters(_) => return,
+        };
+        self.effects.push(Effect::Send(*link, down));
+    }
+
+    fn answer(&mut self, asker: Asker, outcome: Outcome) {
+        self.effects.push(Effect::Answer(asker, outcome));
+    }
+
+    fn observe(&mut self, notice: Notice<'_, Asker>, master: &Master<Asker>) {
+        match notice {
+            Notice::Applied { done, .. } => {
+                self.oracle.applied(master.state(), done);
+                self.evaluate_ended_run(master);
+            }
+            Notice::Restored => {
+                self.oracle.restored(master.state());
+                self.evaluate_ended_run(master);
+            }
+            Notice::Message { worker, message } => {
+                self.has_acted = true;
+                self.oracle.acknowledges(worker, message);
+            }
+            Notice::BatchApplied | Notice::Leadership => {}
+        }
+    }
+}
+
+impl SimulatedHost<'_> {
+    /// Evaluates a run when this process first sees it ended, as a master that follows the run does.
+    fn evaluate_ended_run(&mut self, master: &Master<Asker>) {
+        let Some(run) = master.state().run().filter(|run| *self.evaluated != Some(run.id())) else { return };
+        let is_hasty = self.bug == Some(Bug::EarlyVerdict) && master.coordinator().is_none();
+        if run.phase() == RunPhase::Ended || (is_hasty && run.phase() == RunPhase::Stopping) {
+            *self.evaluated = Some(run.id());
+            let checked = self.oracle.verdicts.evaluate(run, &mut self.oracle.counts);
+            self.oracle.check(checked);
+        }
+    }
+}
