@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use akrida_run::exit::Exit;
+use akrida_cluster::verdict::Exit;
 use akrida_run::option_problem::Problem;
 
 /// Help, version, or everything that is wrong. It is printed as it is, and the program ends with its exit code.

@@ -33,9 +33,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use akrida_api::MasterUrl;
+pub use akrida_cluster::verdict::Exit;
 use akrida_config::ConfigFile;
 pub use akrida_node::role::{MasterRole, WorkerRole};
-pub use akrida_run::exit::{self, Exit};
 pub use akrida_run::option_problem::{Origin, Problem};
 pub use akrida_run::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 use clap::FromArgMatches;

@@ -2,8 +2,8 @@
 
 use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};
+use akrida_cluster::verdict::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::exit::Exit;
 use akrida_state::ClusterState;
 use akrida_storage::store::backup;
 

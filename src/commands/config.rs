@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use akrida_cluster::verdict::Exit;
 use akrida_config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::exit::Exit;
 
 use crate::cli::{Environment, roles};
 

@@ -6,11 +6,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use akrida_api::MasterUrl;
 use akrida_api::masters::Trust;
 use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_cluster::verdict::Exit;
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
 use akrida_os::preflight;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::exit::Exit;
 use akrida_tls::master_client;
 
 use crate::cli::{CliError, DoctorArgs, Environment, roles};

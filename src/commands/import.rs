@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use akrida_actors::user::functions;
+use akrida_cluster::verdict::Exit;
 use akrida_import::limits::IMPORT_BYTES_MAX;
 use akrida_import::{ImportOptions, Imported, Tool, decoded, import, locust};
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::exit::Exit;
 use akrida_scenario::{Format, Source, load};
 use anyhow::{Context, anyhow, bail, ensure};
 

@@ -19,9 +19,9 @@ mod target;
 
 use akrida_api::MasterUrl;
 use akrida_client::{ClientError, ClusterClient, RetryPolicy};
+use akrida_cluster::verdict::Exit;
 use akrida_node::{master, worker};
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::exit::Exit;
 use akrida_run::options::Log;
 use akrida_run::runnable::Origin;
 use akrida_run::{local_run, logging};

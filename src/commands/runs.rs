@@ -4,6 +4,7 @@ use std::path::Path;
 
 use akrida_api::{MasterUrl, run_id};
 use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_cluster::verdict::{Exit, reason_of_others};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_all;
 use akrida_report::compare::Comparison;
@@ -11,8 +12,6 @@ use akrida_report::csv::CsvWriter;
 use akrida_report::file::replace;
 use akrida_report::html::{self, Theme};
 use akrida_report::{json, junit, summary};
-use akrida_run::exit::Exit;
-use akrida_run::local_run::reason_of_others;
 use akrida_run::outputs;
 use akrida_state::view::RunView;
 use anyhow::Context;

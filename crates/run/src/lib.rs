@@ -7,11 +7,10 @@
 //!   ([`program_users`])
 //! - [`run_spec`], [`http_setup`]: the run that is made of it, and how its users connect
 //! - [`local_run`]: a headless run on this machine
-//! - [`follow`], [`outputs`], [`outcome`], [`exit`]: show a run of a [`run_group`], write its files, and evaluate it
+//! - [`follow`], [`outputs`], [`outcome`]: show a run of a [`run_group`], write its files, and evaluate it
 
 pub mod awaited_workers;
 pub mod bundle_file;
-pub mod exit;
 pub mod follow;
 pub mod hangup;
 pub mod http_setup;

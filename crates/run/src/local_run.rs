@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_actors::coordinator::ViewReceiver;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_cluster::coordinator::OperatorCommand;
-pub use akrida_cluster::verdict::reason_of_others;
+use akrida_cluster::verdict::Exit;
 use akrida_http::HttpOptions;
 use akrida_locust::python::outline::Outline;
 use akrida_model::ids::RunId;
@@ -17,7 +17,6 @@ use akrida_scenario::model::Scenario;
 use akrida_state::view::RunView;
 use tokio::sync::mpsc;
 
-use crate::exit::Exit;
 use crate::follow::{Display, follow};
 use crate::options::RunOptions;
 use crate::outputs::{self, Outputs};

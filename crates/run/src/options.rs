@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use akrida_api::RunParams;
+use akrida_cluster::verdict::ExitPolicy;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_model::class_change::ClassChange;
@@ -72,6 +73,12 @@ pub struct RunOptions {
     pub allowed_hosts: Vec<AllowedHost>,
     /// What is logged.
     pub log: Log,
+}
+
+impl From<&RunOptions> for ExitPolicy {
+    fn from(options: &RunOptions) -> Self {
+        Self { exit_code_on_error: options.exit_code_on_error, fail_on_invalid: options.fail_on_invalid }
+    }
 }
 
 /// How the program behaves around the run.

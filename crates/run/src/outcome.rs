@@ -1,9 +1,8 @@
 //! Evaluates a run (`akrida_cluster::verdict`) under the options of this process.
 
-use akrida_cluster::verdict::{Circumstances, Verdict, evaluate};
+use akrida_cluster::verdict::{Circumstances, Exit, Verdict, evaluate};
 use akrida_state::view::RunView;
 
-use crate::exit::Exit;
 use crate::options::{RunOptions, StartMode};
 
 /// The exit code of a run that has ended, and the reason unless it passed. `locustfile_code` is the exit code that the

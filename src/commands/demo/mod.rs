@@ -14,10 +14,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_cluster::verdict::Exit;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
-use akrida_run::exit::Exit;
 use akrida_run::logging;
 use akrida_run::options::{RunOptions, StartMode};
 use akrida_run::runnable::{self, no_large_files};

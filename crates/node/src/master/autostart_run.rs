@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use akrida_api::RunParams;
 use akrida_cluster::autostart::StartOutcome;
+use akrida_cluster::verdict::Exit;
 use akrida_locust::python::judgement::Judgement;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
@@ -12,7 +13,6 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_run::bundle_file::Packed;
-use akrida_run::exit::Exit;
 use akrida_run::follow::{Display, follow};
 use akrida_run::local_run::{conclude, display};
 use akrida_run::locustfile::shapes::LocalLocustfile;

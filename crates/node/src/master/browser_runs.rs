@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use akrida_actors::coordinator::ViewReceiver;
+use akrida_cluster::verdict::Exit;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
-use akrida_run::exit::Exit;
 use akrida_run::follow::{Display, follow};
 use akrida_run::local_run::conclude;
 use akrida_run::options::RunOptions;

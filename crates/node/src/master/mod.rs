@@ -38,13 +38,13 @@ use std::sync::Arc;
 
 use actix::{Addr, Arbiter};
 use akrida_actors::coordinator::CoordinatorActor;
+use akrida_cluster::verdict::Exit;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_report::live::LogLines;
-use akrida_run::exit::Exit;
 use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_state::command::WorkerPolicy;
 use akrida_storage::status::Phase;

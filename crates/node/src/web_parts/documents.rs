@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::verdict::reason_of_others;
 use akrida_model::bundle::Bundle;
 use akrida_model::url_credentials::without_login;
 use akrida_report::{csv, exceptions, html, junit};
-use akrida_run::local_run::reason_of_others;
 use akrida_run::outputs;
 use akrida_run::runnable::{self, ReadLarge};
 use akrida_scenario::model::{Scenario, TaskBody, TaskSet};
