@@ -1,7 +1,7 @@
 //! Monitoring of masters and workers: `/metrics` for Prometheus on one port, `/health` and `/ready` for supervisors and
 //! balancers on another.
 //!
-//! - [`Watched`]: what is asked of the process; `compose` knows the answers
+//! - [`Watched`]: what is asked of the process; `akrida-node` knows the answers
 //! - [`metrics`]: the figures of a process, as plain data
 //! - `exposition`: figures as Prometheus reads them
 //! - `server`: the two ports
