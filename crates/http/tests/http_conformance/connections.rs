@@ -29,8 +29,8 @@ async fn a_connection_is_used_again_while_it_can_be() {
             let scripts = vec![script, hold(answer(&[OK]))];
             let (lines, connections) = play(transport, scripts, gets::<2>, false).await;
             assert_eq!(lines, ["200 ok 2B x1", "200 ok 2B x1"], "{name} on {transport:?}");
-            // awc takes version 1.0 for 1.1, and drops what nobody asked for.
-            let lax = transport == HttpClient::Awc && ["1.0 closes", "surplus"].contains(&name);
+            // awc drops what nobody asked for.
+            let lax = transport == HttpClient::Awc && name == "surplus";
             assert_eq!(connections, if lax { vec![2] } else { expected.clone() }, "{name} on {transport:?}");
         }
     }

@@ -53,7 +53,7 @@ const CASES: &[Case] = &[
     case("other protocol", "HTTP/1.1 101 Switching|Upgrade: x||xyz", "invalid HTTP response x1")
         .awc("an interim response is not supported x1"),
     case("no content", "HTTP/1.1 204 None||", "204 0B x1"),
-    case("not modified", "HTTP/1.1 304 Same|Content-Length: 5||", "304 0B x1").closes().awc("response ended early x1"),
+    case("not modified", "HTTP/1.1 304 Same|Content-Length: 5||", "304 0B x1").closes(),
     case("equal lengths", "HTTP/1.1 200 OK|Content-Length: 5|Content-Length: 5||hello", "200 hello 5B x1")
         .awc("invalid HTTP response x1"),
     case("two lengths", "HTTP/1.1 200 OK|Content-Length: 5|Content-Length: 6||hello", "invalid HTTP response x1"),
