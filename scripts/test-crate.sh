@@ -18,4 +18,4 @@ shift
 
 runner=(cargo test)
 if cargo nextest --version >/dev/null 2>&1; then runner=(cargo nextest run); fi
-exec "${runner[@]}" --package "$package" -- --skip privileged:: --skip many_seeds:: "$@"
+exec "${runner[@]}" --package "$package" -- --skip privileged:: --skip extended:: --skip many_seeds:: "$@"

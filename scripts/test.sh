@@ -114,7 +114,7 @@ fi
 
 # A test's module path decides its tier. Those in `many_seeds` are too slow without optimisation.
 skipped=(--skip many_seeds::)
-if ! "$is_full"; then skipped+=(--skip privileged::); fi
+if ! "$is_full"; then skipped+=(--skip privileged:: --skip extended::); fi
 
 default_steps() {
   check format cargo fmt --all --check

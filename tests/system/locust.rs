@@ -6,10 +6,8 @@ mod shape;
 mod tcp_balancer;
 
 mod api;
-mod code_of_files;
-mod end_of_runs;
+mod extended;
 mod from_the_browser;
-mod load_shapes;
 mod locustfiles;
 mod locustfiles_on_cluster;
 mod on_one_machine;

@@ -13,17 +13,7 @@ use crate::support::network::Network;
 use crate::support::raw_http::send;
 use crate::support::target::Target;
 
-mod accessibility;
-mod charts;
-mod drills;
-mod editing;
-mod logs;
-mod paper;
-mod returning;
-mod runs;
-mod scenario;
-mod troubles;
-mod true_figures;
+mod extended;
 
 /// One request passes, the other has a script for a name, and fails with another in what is said of it.
 const SCENARIO: &str = r#"users:
@@ -170,7 +160,7 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     assert!(browser.text("[aria-label=\"Run 1\"]").contains("by hand"), "the older one, with its label");
     assert!(browser.text("[aria-label=\"Run 2\"]").contains("shop.yml (edited)"));
     assert!(browser.text("[aria-label=Comparison]").contains("<img src=x"));
-    true_figures::await_marks_of_masters(&site, &browser, &runs);
+    extended::true_figures::await_marks_of_masters(&site, &browser, &runs);
     browser.click("[aria-label=\"Run 2\"] button");
     browser.fill("[name=notes]", "one class less");
     browser.press("Keep");
@@ -353,7 +343,7 @@ fn compare_with_another_run(browser: &Browser) {
         let legend = browser.text(&format!("figure:nth-child({figure}) .u-legend"));
         assert!(legend.contains("Run 1 (by hand)") && legend.contains("Run 2"), "{legend}");
     }
-    accessibility::assert_usable(browser, "runs side by side");
+    extended::accessibility::assert_usable(browser, "runs side by side");
 }
 
 #[test]

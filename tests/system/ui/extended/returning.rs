@@ -1,6 +1,6 @@
 //! What is still as it was after a look at another page.
 
-use super::Site;
+use crate::system::ui::Site;
 
 /// A site with a run that is over.
 pub(super) fn site_with_a_run() -> Site {

@@ -1,6 +1,6 @@
 //! What pages say while no master answers, and that they go on by themselves.
 
-use super::{Site, TOTAL, await_growth, edit_run, shows_status, start_run};
+use crate::system::ui::{Site, TOTAL, await_growth, edit_run, shows_status, start_run};
 
 /// From now on nothing that the page asks for is answered.
 const CUT_OFF: &str = "window.answered = window.fetch; window.fetch = () => Promise.reject(new TypeError('cut off'));";

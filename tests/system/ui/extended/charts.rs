@@ -1,7 +1,7 @@
 //! Charts under a mouse, and under a keyboard.
 
-use super::{POINTS, Site, shows_status, start_run};
 use crate::support::browser::{ARROW_RIGHT, Browser};
+use crate::system::ui::{POINTS, Site, shows_status, start_run};
 
 /// Whether all five charts are there.
 const ALL_DRAWN: &str = "document.querySelectorAll('figure canvas').length === 5";

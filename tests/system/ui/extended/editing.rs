@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use super::{Site, shows_status, sign_in};
 use crate::support::cluster::Options;
 use crate::support::raw_http::send;
+use crate::system::ui::{Site, shows_status, sign_in};
 
 #[test]
 fn what_the_form_proposes_while_there_are_no_arrivals_can_be_sent() {

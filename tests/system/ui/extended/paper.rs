@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::{Site, shows_status};
 use crate::support::browser::Browser;
+use crate::system::ui::{Site, shows_status};
 
 /// Lays the page out as on a sheet of A4.
 const PRINT: &str = "

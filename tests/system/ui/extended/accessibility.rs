@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use super::{PAGES, SHOWN, Site, TOTAL, await_growth, shows_status};
 use crate::support::browser::{Browser, ENTER, ESCAPE, TAB};
 use crate::support::cluster::Options;
+use crate::system::ui::{PAGES, SHOWN, Site, TOTAL, await_growth, shows_status};
 
 /// A tool that finds what people with a screen reader, a keyboard or weak eyes cannot use.
-const AXE: &str = include_str!("../../../ui/node_modules/axe-core/axe.min.js");
+const AXE: &str = include_str!("../../../../ui/node_modules/axe-core/axe.min.js");
 
 /// Rules that are broken in a way that keeps people out.
 const SERIOUS: &str = "window.broken.filter(rule => ['serious', 'critical'].includes(rule.impact))\
@@ -113,7 +113,7 @@ fn show(browser: &Browser, page: &str) {
 }
 
 /// Finds nothing on the page, as it is now, that keeps people out.
-pub(super) fn assert_usable(browser: &Browser, what: &str) {
+pub(in crate::system::ui) fn assert_usable(browser: &Browser, what: &str) {
     if browser.value("window.axe === undefined") == true {
         browser.run(AXE);
     }

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use super::locustfiles::{run, with_locustfile};
-use super::python_locust::environment;
 use crate::support::akrida::program;
+use crate::system::locust::locustfiles::{run, with_locustfile};
+use crate::system::locust::python_locust::environment;
 
 #[test]
 fn options_of_a_file_reach_its_processes_and_leave_user_classes_alone() {

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use super::locustfiles::{run, with_locustfile};
-use super::python_locust::environment;
 use crate::support::akrida::{Ended, program};
 use crate::support::raw_http;
 use crate::support::terminal::Terminal;
 use crate::support::waiting::eventually;
 use crate::support::with_pages::WithPages;
+use crate::system::locust::locustfiles::{run, with_locustfile};
+use crate::system::locust::python_locust::environment;
 
 /// The first shape heeds an option of Locust and one of the file, the second none, and the third cannot be followed.
 const LOCUSTFILE: &str = "

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use super::{Site, write_scenario};
 use crate::support::browser::Browser;
 use crate::support::raw_http::send;
+use crate::system::ui::{Site, write_scenario};
 
 /// From now on the masters have a text with one more line and another name, as if they were started with another file.
 const OF_ANOTHER_FILE: &str = "

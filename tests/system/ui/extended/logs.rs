@@ -1,8 +1,8 @@
 //! The mark of warnings beside the way to the logs.
 
-use super::{Site, sign_in};
 use crate::support::cluster::Options;
 use crate::support::raw_http::send;
+use crate::system::ui::{Site, sign_in};
 
 /// How many warnings nobody has looked at, in the page; `undefined` without any.
 const MARK: &str = "document.querySelector('nav [href=\"#logs\"] .count')?.innerText";

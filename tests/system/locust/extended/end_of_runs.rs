@@ -1,8 +1,8 @@
 //! Locustfiles that end their run by themselves, and that judge it when it is over.
 
-use super::locustfiles::{run, with_locustfile};
 use crate::support::nginx::Nginx;
 use crate::support::target::Target;
+use crate::system::locust::locustfiles::{run, with_locustfile};
 
 /// The example of Locust's manual for the exit code, as it stands there.
 const EXAMPLE: &str = r#"

@@ -1,8 +1,8 @@
 //! Drills that are done from the page of the cluster.
 
-use super::{POINTS, Site, await_growth, start_run};
 use crate::support::browser::Browser;
 use crate::support::cluster::Options;
+use crate::system::ui::{POINTS, Site, await_growth, start_run};
 
 const SHOWS_DRILL: &str =
     "document.querySelector('[aria-label=Drills] tbody')?.innerText.includes('pause-leader') === true";

@@ -1,8 +1,8 @@
 //! The list of all runs: which of them are found, and which are shown.
 
 use super::returning::site_with_a_run;
-use super::shows_status;
 use crate::support::browser::Browser;
+use crate::system::ui::shows_status;
 
 #[test]
 fn the_address_of_chosen_runs_shows_them_to_others() {

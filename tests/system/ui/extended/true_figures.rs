@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::{Site, await_growth, edit_run, shows_status, start_run};
 use crate::support::browser::Browser;
 use crate::support::raw_http::send;
+use crate::system::ui::{Site, await_growth, edit_run, shows_status, start_run};
 
 /// Requests of the run that is shown in full.
 const OF_CHOSEN: &str =
@@ -23,7 +23,7 @@ const LOCKED_OUT: &str = "
 ";
 
 /// The page that compares the newest run with the one before marks what is worse as `akrida runs compare` does.
-pub(super) fn await_marks_of_masters(site: &Site, browser: &Browser, runs: &Value) {
+pub(in crate::system::ui) fn await_marks_of_masters(site: &Site, browser: &Browser, runs: &Value) {
     let [new, base] = [0, 1].map(|place| runs[place]["id"].as_str().expect("an id"));
     let path = format!("/api/v1/runs/{new}/compare?base={base}");
     let compared = site.cluster.try_get(site.cluster.leader(), &path).expect("an answer").json();

@@ -1,0 +1,5 @@
+//! Locustfiles beyond their main paths. Only `scripts/test.sh --full` runs these.
+
+mod code_of_files;
+mod end_of_runs;
+mod load_shapes;

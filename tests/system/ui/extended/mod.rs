@@ -1,0 +1,13 @@
+//! The pages beyond their main paths. Only `scripts/test.sh --full` runs these.
+
+pub(super) mod accessibility;
+mod charts;
+mod drills;
+mod editing;
+mod logs;
+mod paper;
+mod returning;
+mod runs;
+mod scenario;
+mod troubles;
+pub(super) mod true_figures;
