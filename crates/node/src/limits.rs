@@ -17,5 +17,5 @@ pub const FAULT_AHEAD: Duration = Duration::from_millis(200);
 /// Longest fault of a drill that ends by itself.
 pub const FAULT_MAX: Duration = Duration::from_secs(60);
 
-/// How long `/stop` waits for the end of the run. Balancers wait as long as this and [`WEB_HOLD`] together.
+/// How long `/stop` waits for the end of the run. Balancers wait as long as this and `WEB_HOLD` together.
 pub const WEB_END_WAIT: Duration = Duration::from_secs(3);

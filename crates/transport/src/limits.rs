@@ -103,5 +103,5 @@ pub const LINK_CLOSE_WAIT: Duration = Duration::from_secs(2);
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Messages of a worker that wait for its link: more than it may say at once, as what the link does not take is only said
-/// again after [`SAY_AGAIN`].
+/// again after `SAY_AGAIN`.
 pub const UPLINK_MAILBOX: usize = 2 * DELTAS_IN_FLIGHT_MAX;
