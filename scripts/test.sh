@@ -32,7 +32,7 @@ export PATH="$PWD/target/tools/bin:$PATH"
 readonly WORKSPACE=(--locked --workspace)
 # Only there to end a step that hangs: on two slow cores that are shared, building alone can take more than half an hour.
 readonly STEP_TIME_MAX=45m
-readonly INSTRUCTIONS_PER_REQUEST_MAX=16000
+readonly INSTRUCTIONS_PER_REQUEST_MAX=10500
 
 # Most tests wait for other processes most of the time.
 threads="$((2 * $(nproc)))"

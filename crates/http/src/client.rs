@@ -100,12 +100,14 @@ struct Began<'a> {
 }
 
 impl<'a> Began<'a> {
+    #[inline]
     fn now(meter: &'a Meter, request: &Outgoing) -> Self {
         let at = Instant::now();
         meter.begin_request(at);
         Self { meter, at, timeout: request.timeout }
     }
 
+    #[inline]
     fn deadline(&self) -> tokio::time::Instant {
         self.at.checked_add(self.timeout).unwrap_or(self.at + FAR).into()
     }

@@ -69,6 +69,7 @@ impl Network {
     }
 
     /// Refuses a target that requests may not go to.
+    #[inline]
     pub(super) fn check_allowed(&self, target: &Target) -> Result<(), HttpError> {
         match &self.allowed {
             Some(allowed) if !allowed.iter().any(|host| host.permits(target)) => {

@@ -89,6 +89,7 @@ impl Meter {
     /// When the peer was last heard, be it the end of the connection; before that, when the request began. Spares a look at
     /// the clock to those who come right after.
     #[must_use]
+    #[inline]
     pub fn latest(&self) -> Instant {
         self.latest.get().unwrap_or_else(Instant::now)
     }

@@ -55,6 +55,7 @@ impl Timer {
     }
 
     /// Whether it is armed and will wake this task.
+    #[inline]
     fn will_wake(&self, cx: &Context<'_>) -> bool {
         !self.sleep.is_elapsed() && self.wakes.as_ref().is_some_and(|known| known.will_wake(cx.waker()))
     }

@@ -59,6 +59,7 @@ impl Connection {
     }
 
     /// Notes that a request on it ended at this time. Whether the rules let it be used again.
+    #[inline]
     pub(super) fn rest(&mut self, at: Instant, rules: &ConnectionRules) -> bool {
         self.usage = self.usage.and_one_more();
         self.idle_since = Some(at);
