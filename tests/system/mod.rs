@@ -1,5 +1,6 @@
 //! Tests with other real programs: nginx, HAProxy, Chromium, Locust, Prometheus, Helm. None needs root.
 
+mod awc;
 mod clocks;
 pub(crate) mod deployment;
 pub(crate) mod documentation;
