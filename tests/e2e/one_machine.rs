@@ -1,10 +1,9 @@
 //! `akrida -f FILE` on one machine: the web UI is open, as with Locust.
 
-use std::fs;
 use std::net::TcpListener;
 use std::process::Command;
-use std::thread;
 use std::time::Instant;
+use std::{fs, thread};
 
 use nix::sys::signal::Signal;
 use serde_json::json;

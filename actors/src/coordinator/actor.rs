@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::limits;
 use actix::{Actor, AsyncContext, Context, Recipient};
 use akrida_cluster::coordinator::{Now, Settings};
 use akrida_cluster::master::Master;
@@ -16,6 +15,7 @@ use super::host::{Asker, OpenLog, ProcessHost};
 use super::log::LogEvent;
 use super::published::{Published, Publisher};
 use super::worker_logs::WorkerLogs;
+use crate::limits;
 
 /// A master's copy of the replicated state, and its part as leader.
 pub struct CoordinatorActor {

@@ -1,6 +1,7 @@
 //! The connection rules of a user class: age, number of requests, source addresses, proxy, HTTP/2,
 //! look-ups of names, and the HTTP client.
 
+use core::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +9,6 @@ use akrida_model::url_credentials::basic_authorization;
 use url::Url;
 
 use crate::dns::DnsPolicy;
-use core::net::IpAddr;
 
 /// How users connect. The default keeps connections for as long as both sides like.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use akrida::raft::FailBackAfter;
 use akrida::raft::status::Phase;
+
 use cluster::Cluster;
 
 #[actix::test]

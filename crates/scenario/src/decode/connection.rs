@@ -1,5 +1,7 @@
 //! The value of `connection`.
 
+use core::net::IpAddr;
+
 use akrida_model::document::problem::shown;
 
 use super::Decoder;
@@ -8,7 +10,6 @@ use super::keys::CONNECTION;
 use crate::connection::{ConnectionRules, HttpClient, Proxy};
 use crate::dns::DnsPolicy;
 use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
-use core::net::IpAddr;
 
 const CLIENT: &str = "`builtin` or `awc`";
 
