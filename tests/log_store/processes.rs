@@ -143,6 +143,10 @@ fn a_read_only_folder_is_an_error_that_names_it() {
     let [empty, used] = ["empty", "used"].map(|name| outer.path().join(name));
     fs::create_dir(&empty).unwrap();
     drop(open(&used));
+    // Their owner may write to files in a read-only directory.
+    for file in fs::read_dir(&used).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_file()) {
+        fs::set_permissions(file, Permissions::from_mode(0o444)).unwrap();
+    }
     // Root may write anywhere, so the other process is nobody then, and gets a copy of the program that it may run.
     let program = outer.path().join("program");
     fs::copy(std::env::current_exe().unwrap(), &program).unwrap();

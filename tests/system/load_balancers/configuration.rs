@@ -12,6 +12,7 @@ use akrida_web::limits::WEB_NEWS_WAIT_MAX;
 
 use super::stand_in::{Answer, Front};
 use crate::support::balancer::{Kind, text_of};
+use crate::support::cluster::free_ports;
 use crate::support::raw_http;
 
 const BOTH: [Kind; 2] = [Kind::Nginx, Kind::Haproxy];
@@ -36,7 +37,8 @@ fn said_of(kind: Kind, folder: &Path) -> String {
 #[test]
 fn nginx_finds_nothing_to_warn_of() {
     let folder = folder_with_certificates();
-    Kind::Nginx.configure(folder.path(), &shipped_masters(), [80, 443, 8404]);
+    // `nginx -t` binds the ports, and only root may bind the shipped ones.
+    Kind::Nginx.configure(folder.path(), &shipped_masters(), free_ports(3).try_into().unwrap());
     let said = said_of(Kind::Nginx, folder.path());
     assert!(said.lines().all(|line| line.ends_with("is ok") || line.ends_with("is successful")), "{said}");
 }

@@ -92,10 +92,13 @@ pub(crate) fn environment() -> PathBuf {
 }
 
 fn start(folder: &Path, name: &str, locustfile: &str, arguments: &[&str]) -> Child {
+    // Locust writes a locustfile that it is sent to a fixed name in this directory.
+    let temporary = folder.join(format!("{name}.tmp"));
+    fs::create_dir_all(&temporary).unwrap();
     let program = environment().join("bin/locust");
     let log = File::create(folder.join(format!("{name}.log"))).unwrap();
     let mut command = Command::new(program);
-    command.current_dir(folder).env("HOME", folder).args(["-f", locustfile]).args(arguments);
+    command.current_dir(folder).env("TMPDIR", temporary).env("HOME", folder).args(["-f", locustfile]).args(arguments);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
     command.spawn().expect("Locust is missing: run scripts/test.sh, which installs it")
 }
