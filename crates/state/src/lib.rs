@@ -19,6 +19,7 @@ pub mod elections;
 pub mod format;
 pub mod intended;
 pub mod limits;
+pub mod master_side;
 mod measured_span;
 pub mod member;
 pub mod packed_size;

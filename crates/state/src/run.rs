@@ -60,7 +60,7 @@ fn no_notes() -> Arc<str> {
 }
 
 /// Where a run stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RunPhase {
     /// Its workers get ready.
     Preparing,

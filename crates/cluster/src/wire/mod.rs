@@ -4,6 +4,7 @@
 //! - [`body`]: how a message becomes the bytes of a frame
 //! - [`handshake`]: who may speak at all
 //! - [`chunks`]: what is asked about chunks of files
+//! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`excess`]: what is more than a worker says
 //! - [`refused`]: who was not let in
 
@@ -12,6 +13,7 @@ pub mod chunks;
 pub mod excess;
 pub mod frame;
 pub mod handshake;
+pub mod master_side;
 pub mod refused;
 
 use std::sync::Arc;
