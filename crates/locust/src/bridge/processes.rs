@@ -137,7 +137,17 @@ mod tests {
         listening.expect("a free port");
         let (arguments, sent) = (Vec::new(), Vec::new());
         let (python, file) = (missing.join("python"), "l.py".into());
-        let launch = Launch { python, file, arguments, sent, first: 0, alone: None, folder: None };
+        let launch = Launch {
+            python,
+            file,
+            arguments,
+            sent,
+            first: 0,
+            alone: None,
+            folder: None,
+            directory: None,
+            variables: Vec::new(),
+        };
         let start = StartProcesses { launch, count: 1, memory_bytes: Arc::default() };
         bridge.send(start).await.expect("it lives");
 

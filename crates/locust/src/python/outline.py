@@ -301,6 +301,7 @@ try:
         classes=[user_class(name, one) for name, one in classes.items() if one.weight > 0 or one.fixed_count],
         listens_to_end=listens(*OF_END),
         used_of_masters=used_of_masters(files),
+        local_modules=local_modules(files),
         **told,
         shapes=[load_shape(shape, asked, {**said, **asked["options"]}) for shape in wanted],
     )

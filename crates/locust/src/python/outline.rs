@@ -13,8 +13,12 @@ use super::load_shape::Shape;
 use super::process::without_settings;
 
 /// Reads a locustfile, and refuses arguments that its processes would refuse.
-const OUTLINE: &str =
-    concat!(include_str!("as_command.py"), include_str!("sent_arguments.py"), include_str!("outline.py"));
+const OUTLINE: &str = concat!(
+    include_str!("as_command.py"),
+    include_str!("sent_arguments.py"),
+    include_str!("local_modules.py"),
+    include_str!("outline.py")
+);
 
 /// What is in a locustfile.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -44,6 +48,10 @@ pub struct Outline {
     /// What its code uses that needs a master with Python while the run goes on.
     #[serde(default)]
     pub used_of_masters: Vec<String>,
+    /// Absolute paths of the modules that it imports and that are neither in the standard library nor installed. They are
+    /// valid on this machine only, so they never go into a bundle.
+    #[serde(default, skip_serializing)]
+    pub local_modules: Vec<PathBuf>,
 }
 
 /// A user class.

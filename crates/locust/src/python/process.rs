@@ -82,6 +82,10 @@ pub struct Launch {
     pub alone: Option<Judgement>,
     /// The folder of the locustfile, if it is deleted when nobody needs it any more.
     pub folder: Option<Arc<TempDir>>,
+    /// The working directory of the processes; ours if `None`.
+    pub directory: Option<PathBuf>,
+    /// Environment variables that the processes get in addition to ours.
+    pub variables: Vec<(OsString, OsString)>,
 }
 
 /// A process that ended.
@@ -114,6 +118,10 @@ impl Launch {
         ended: impl FnOnce(Ended) + Send + 'static,
     ) -> io::Result<Process> {
         let mut command = Command::new(&self.python);
+        if let Some(directory) = &self.directory {
+            command.current_dir(directory);
+        }
+        command.envs(self.variables.iter().cloned());
         let place = if self.alone.is_some() { "alone" } else { "among others" };
         command.args(["-c", WORKER, &serde_json::to_string(&self.sent)?, &(self.first + number).to_string(), place]);
         command.args(&self.arguments);

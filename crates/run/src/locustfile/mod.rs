@@ -219,7 +219,17 @@ pub fn external_runner(
     arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
     arguments.extend(options.otel.then(|| "--otel".into()));
     let sent = outline.arguments.clone();
-    let launch = Launch { python, file: options.scenario.clone(), arguments, sent, first: 0, alone, folder };
+    let launch = Launch {
+        python,
+        file: options.scenario.clone(),
+        arguments,
+        sent,
+        first: 0,
+        alone,
+        folder,
+        directory: None,
+        variables: Vec::new(),
+    };
     let processes = Processes::Own { launch, count: options.locust_processes.get() };
     Ok(Arc::new(LocustRunner {
         processes,

@@ -1,0 +1,68 @@
+"""Finds the modules of a locustfile that workers cannot be expected to have installed."""
+
+import ast
+import os
+import sys
+import sysconfig
+from collections.abc import Iterator
+
+
+def is_installed(file: str) -> bool:
+    """Whether a file belongs to the standard library or to an installed package."""
+    if {"site-packages", "dist-packages"} & set(file.split(os.sep)):
+        return True
+    libraries = (sysconfig.get_path(name) for name in ("stdlib", "platstdlib"))
+    return any(os.path.realpath(file).startswith(os.path.realpath(library) + os.sep) for library in libraries)
+
+
+def is_module(value: object) -> bool:
+    """`sys.modules` may hold any object."""
+    return issubclass(type(value), type(sys))
+
+
+def module_files(directory: str, parts: "list[str]") -> "Iterator[str]":
+    """The files below a directory that importing a dotted name executes."""
+    for part in parts:
+        directory = os.path.join(directory, part)
+        yield from filter(os.path.isfile, (os.path.join(directory, "__init__.py"), directory + ".py"))
+
+
+def imported_files(file: str, roots: "list[str]") -> "Iterator[str]":
+    """The files that the import statements of a file name, including those inside functions."""
+    try:
+        with open(file, "rb") as source:
+            tree = ast.parse(source.read())
+    except (OSError, SyntaxError, ValueError):
+        # An extension module, or code that fails once it is imported.
+        return
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            names, bases = [alias.name for alias in node.names], roots
+        elif isinstance(node, ast.ImportFrom):
+            names = [f"{node.module or ''}.{alias.name}".lstrip(".") for alias in node.names]
+            bases = [os.path.normpath(os.path.join(file, *[".."] * node.level))] if node.level else roots
+        else:
+            continue
+        for base in bases:
+            for name in names:
+                yield from module_files(base, name.split("."))
+
+
+def local_modules(locustfiles: "list[str]") -> "list[str]":
+    """Absolute paths of the local modules that are loaded, or that an import statement may load later."""
+    locustfiles = [os.path.abspath(file) for file in locustfiles]
+    modules = (module for name, module in list(sys.modules.items()) if name.split(".")[0] != "locust")
+    # Lazy modules run code when an attribute is read the usual way.
+    loaded = (object.__getattribute__(one, "__dict__").get("__file__") for one in modules if is_module(one))
+    pending = [os.path.abspath(file) for file in loaded if isinstance(file, str) and os.path.isfile(file)]
+    pending += locustfiles
+    roots = {os.path.abspath(root) for root in (*sys.path, *map(os.path.dirname, locustfiles))}
+    local_roots = [root for root in roots if not is_installed(os.path.join(root, "module.py"))]
+    found: set[str] = set()
+    while pending:
+        file = pending.pop()
+        if file not in found and not is_installed(file):
+            found.add(file)
+            pending.extend(imported_files(file, local_roots))
+    # JSON cannot carry a name that is not UTF-8.
+    return sorted(file for file in found.difference(locustfiles) if file == file.encode(errors="replace").decode())
