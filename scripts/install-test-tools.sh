@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs what scripts/test.sh needs, each tool only if it is missing: Debian packages, and under target/tools Locust,
-# ruff, mypy, kubectl, Helm and mdBook. Says what to do where it cannot install.
+# locust-plugins, ruff, mypy, kubectl, Helm and mdBook. Says what to do where it cannot install.
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
@@ -21,6 +21,7 @@ readonly DENY_VERSION=0.20.2
 readonly DEB_VERSION=3.8.0
 readonly LOCUST_VERSION=2.47.0
 readonly OLDEST_LOCUST_VERSION=2.15.1
+readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
@@ -120,7 +121,7 @@ install_locust() {
   "$python/bin/pip" install --quiet --disable-pip-version-check "locust==$LOCUST_VERSION"
 }
 
-# The oldest Locust that is supported, for one test. It shares the packages that both need with the other one, and has two
+# The oldest Locust that is supported. It shares the packages that both need with the other one, and has two
 # that only it needs.
 install_oldest_locust() {
   local python="$TOOLS/locust-oldest" packages='import sysconfig; print(sysconfig.get_path("purelib"))'
@@ -164,6 +165,7 @@ check_node
 install_packages
 install_locust
 install_oldest_locust
+install_python locust-plugins "locust==$LOCUST_VERSION" "locust-plugins==$LOCUST_PLUGINS_VERSION"
 install_deployment_tools
 install_python lint "ruff==$RUFF_VERSION" "mypy==$MYPY_VERSION"
 if "$is_full"; then

@@ -81,7 +81,7 @@ tests() {
   while read -r line; do failures+=("$line"); done < <(failed_tests_in_log)
 }
 
-# tests_in_log: prints how many tests passed and failed according to the summaries of nextest and of cargo test.
+# tests_in_log: prints how many tests passed and failed according to the summaries of nextest, cargo test and pytest.
 tests_in_log() {
   awk '
     / tests? run: / {
@@ -92,6 +92,12 @@ tests_in_log() {
       passed += good; failed += total - good
     }
     /^test result: / { passed += $4; failed += $6 }
+    /^[0-9]+ (passed|failed|errors?)[ ,].*in [0-9.]+s/ {
+      for (i = 2; i <= NF; i++) {
+        if ($i ~ /^passed/) { passed += $(i - 1) }
+        if ($i ~ /^(failed|error)/) { failed += $(i - 1) }
+      }
+    }
     END { print passed + 0, failed + 0 }
   ' "$log"
 }
@@ -100,6 +106,7 @@ failed_tests_in_log() {
   awk '
     /^ +(FAIL|TIMEOUT|ABORT|LEAK-FAIL|SIG[A-Z]+) +\[/ { sub("^ +", ""); print }
     /^test .* \.\.\. FAILED$/ { print }
+    /^(FAILED|ERROR) [^ ]*::/ { print $1, $2 }
   ' "$log" | sort -u
 }
 
@@ -116,6 +123,9 @@ fi
 skipped=(--skip many_seeds::)
 if ! "$is_full"; then skipped+=(--skip privileged:: --skip extended::); fi
 
+differential_command=(target/tools/locust/bin/pytest --quiet tests/differential)
+if "$is_full"; then differential_command+=(--full); fi
+
 default_steps() {
   check format cargo fmt --all --check
   check shellcheck bash scripts/check-shell.sh
@@ -127,6 +137,7 @@ default_steps() {
   tests tests "${test_command[@]}" --no-fail-fast -- "${skipped[@]}"
   # `cargo test` has run them already.
   if "$has_nextest"; then tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast; fi
+  tests differential env AKRIDA=target/ci/akrida "${differential_command[@]}"
 }
 
 full_steps() {
