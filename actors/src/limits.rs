@@ -55,3 +55,9 @@ pub const GENERATOR_FAULT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Pause before a user starts again whose code has panicked.
 pub const PANIC_PAUSE: Duration = Duration::from_secs(1);
+
+/// Segments of a worker that wait for the link to the leader. Further ones are dropped.
+pub const WORKER_SEGMENTS_MAX: usize = 64;
+
+/// How often a worker repeats its warnings to a leader.
+pub const WORKER_WARNINGS_EVERY: Duration = Duration::from_secs(5);

@@ -43,7 +43,7 @@ async fn arrivals_that_wait_get_new_users_when_others_end_with_their_task() {
     let Prepared { users, .. } = &prepared(&VISIT.replace("HOST", &server.url()), "", 1, &rush(200)).await;
     server.has_read(200).await;
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain().await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
     assert_eq!((due, started, dropped), (200, 200, 0));
 }
 
@@ -55,7 +55,7 @@ async fn arrivals_that_came_while_there_was_no_memory_for_users_get_them_once_th
     let mut late = 0;
     in_time(async {
         while late < 200 {
-            late += users.drain().await.measurements.arrivals.late;
+            late += users.drain(0).await.measurements.arrivals.late;
         }
     })
     .await;
@@ -75,7 +75,7 @@ users: { Visitor: { on_start: [ GET /login, stop_user ], tasks: { only: GET / } 
     let Prepared { users, .. } = &prepared(&scenario.replace("HOST", &server.url()), "", 1, &rush(200)).await;
     server.has_read(200).await;
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain().await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
     assert_eq!((due, started, dropped), (200, 200, 0));
     assert_eq!(server.lines().len(), 200);
 }
@@ -90,7 +90,7 @@ async fn users_that_a_move_of_slots_leaves_no_room_for_end_after_their_task_alth
     let served = server.lines().len() as u64;
     assert!(served < 50, "{served} were served before the users were gone");
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain().await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
     assert_eq!((due, started, dropped), (100, served, 100 - served));
 }
 
@@ -145,7 +145,7 @@ fn times_read(server: &Served, line: &str) -> usize {
 
 async fn stops_with_all_arrivals_counted(users: &impl AsRef<dyn UserPool>) {
     users.as_ref().stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.as_ref().drain().await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.as_ref().drain(0).await.measurements.arrivals;
     assert_eq!(due, started + dropped, "{started} started, {dropped} dropped");
 }
 

@@ -15,6 +15,7 @@ use akrida_actors::user::exhausted::RunExhausted;
 use akrida_actors::user::feeders::source::{AskRows, RowsAsk};
 use akrida_actors::user::functions;
 use akrida_actors::user::permit::SendPermit;
+use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::wire::Assignment;
 use akrida_http::HttpOptions;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
@@ -83,7 +84,20 @@ pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> Engin
 
 fn links(told: &Told) -> RunLinks {
     let told: Addr<Told> = told.clone().start();
-    RunLinks { exhausted: told.clone().recipient(), rows: told.recipient(), permit: Arc::default() }
+    RunLinks {
+        exhausted: told.clone().recipient(),
+        rows: told.clone().recipient(),
+        permit: Arc::default(),
+        warnings: told.recipient(),
+        master_side: MasterSideLink::open(RunId(1)).0,
+        is_hosted: false,
+    }
+}
+
+impl Handler<RunWarning> for Told {
+    type Result = ();
+
+    fn handle(&mut self, _: RunWarning, _: &mut Self::Context) {}
 }
 
 /// Users of a run that has begun, with memory for any number of them or for none.
@@ -108,7 +122,7 @@ fn first_user() -> Vec<UserSpec> {
 }
 
 async fn live(users: &impl AsRef<dyn UserPool>) -> u64 {
-    users.as_ref().drain().await.users.iter().sum()
+    users.as_ref().drain(0).await.users.iter().sum()
 }
 
 #[actix_rt::test]
@@ -163,7 +177,7 @@ async fn arrivals_that_find_no_row_are_dropped() {
     in_time(async {
         while counted.started + counted.dropped < 100 {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            let drained = users.drain().await.measurements.arrivals;
+            let drained = users.drain(0).await.measurements.arrivals;
             counted.started += drained.started;
             counted.dropped += drained.dropped;
         }
@@ -305,7 +319,7 @@ async fn an_arrival_that_may_not_be_served_any_more_counts_as_dropped_and_not_as
     permit.set_until_us(0);
     let mut counted = Arrivals::default();
     let count = async |counted: &mut Arrivals| {
-        let drained = users.drain().await;
+        let drained = users.drain(0).await;
         let arrivals = drained.measurements.arrivals;
         counted.started += arrivals.started;
         counted.dropped += arrivals.dropped;
@@ -333,7 +347,7 @@ async fn arrivals_get_no_new_users_while_there_is_no_memory_for_them() {
     in_time(async {
         while counted.dropped < 5 {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            let drained = users.drain().await;
+            let drained = users.drain(0).await;
             assert_eq!(drained.users.iter().sum::<u64>(), 0);
             counted.late += drained.measurements.arrivals.late;
             counted.dropped += drained.measurements.arrivals.dropped;
@@ -363,7 +377,7 @@ fn compiling() -> EngineOptions {
             return Err("the scenario is empty".to_owned());
         }
         let scenario = scenario_with_data(&bundle.text, functions::register, &rows(9));
-        Ok(Compiled { scenario, http: HttpOptions::default(), external_runner: None })
+        Ok(Compiled { scenario, http: HttpOptions::default(), external_runner: None, warnings: Vec::new() })
     };
     EngineOptions { compile: Some(Compile(Arc::new(compile))), row_origin: RowOrigin::Leader, ..options(None, 2) }
 }

@@ -217,7 +217,7 @@ impl UserPool for Elsewhere {
         self.memory_bytes.load(Ordering::Relaxed)
     }
 
-    fn drain(&self) -> LocalBoxFuture<'static, Sealed> {
+    fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let measurements = Measurements::default();
         Box::pin(ready(Sealed { users: vec![self.started()], cpu_permille: 0, measurements }))
     }

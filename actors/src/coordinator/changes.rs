@@ -15,6 +15,12 @@ pub(super) fn log(command: &Command) {
             LossReason::Died => tracing::warn!(%worker, "a worker is lost: its process is gone"),
         },
         Command::ReadmitWorker { worker } => tracing::info!(%worker, "a worker that was lost too often may come back"),
+        Command::ClaimHost { run, host, after_epoch: 1.., .. } => {
+            tracing::info!(%run, host = %host.name, "another host has taken over the master-side code");
+        }
+        Command::LoseHost { run, epoch, .. } => {
+            tracing::warn!(%run, epoch, "the host of the master-side code is lost: it was silent for too long");
+        }
         _ => {}
     }
 }

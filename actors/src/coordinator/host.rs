@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use actix::Recipient;
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::master::{Done, Master, Outcome};
+use akrida_cluster::wire::master_side::ToHost;
 use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_cluster::wire::{Leadership, ToWorker};
 use akrida_cluster::wiring::{Downstream, Host, Notice};
@@ -12,6 +13,7 @@ use akrida_model::ids::{LogIndex, ProposalId, WorkerId};
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::ClusterState;
 use akrida_state::command::Command;
+use akrida_state::master_side::HostId;
 use akrida_transport::Downlink;
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -19,6 +21,7 @@ use tokio::sync::oneshot;
 use super::log::{LogMessage, ReplicatedLog};
 use super::published::Publisher;
 use super::{changes, counters};
+use crate::master_side::HostRoutes;
 
 /// Opens a log that tells its events to this recipient.
 pub type OpenLog = Box<dyn FnOnce(Recipient<LogMessage>) -> Box<dyn ReplicatedLog> + Send>;
@@ -32,6 +35,7 @@ pub(super) struct ProcessHost {
     publisher: Publisher,
     clock: Instant,
     refused: RefusedCallers,
+    pub(super) host_routes: HostRoutes,
 }
 
 enum Log {
@@ -41,7 +45,13 @@ enum Log {
 
 impl ProcessHost {
     pub(super) fn new(open_log: OpenLog, publisher: Publisher) -> Self {
-        Self { log: Log::Closed(Some(open_log)), publisher, clock: Instant::now(), refused: RefusedCallers::default() }
+        Self {
+            log: Log::Closed(Some(open_log)),
+            publisher,
+            clock: Instant::now(),
+            refused: RefusedCallers::default(),
+            host_routes: HostRoutes::default(),
+        }
     }
 
     pub(super) fn open_log(&mut self, events: Recipient<LogMessage>) {
@@ -129,6 +139,10 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
         if let Err(error) = link.try_send(message) {
             tracing::warn!(%worker, %error, "worker does not take messages");
         }
+    }
+
+    fn send_to_host(&mut self, to: &HostId, message: ToHost) {
+        self.host_routes.send(to, message);
     }
 
     fn answer(&mut self, asker: Asker, outcome: Outcome) {

@@ -17,6 +17,7 @@ use super::counters;
 use super::host::Asker;
 use super::log::LogMessage;
 use super::worker_logs::WorkerLogs;
+use crate::master_side::HostMessage;
 
 /// An operator's order; answered when it is applied.
 #[derive(Debug, Message)]
@@ -129,6 +130,15 @@ impl Handler<Uplink> for CoordinatorActor {
             FromWorker::Log { lines } => self.keep_worker_log(&worker, &lines),
             message => self.act(|master, now| master.hear(worker, incarnation, message, now)),
         }
+    }
+}
+
+impl Handler<HostMessage> for CoordinatorActor {
+    type Result = ();
+
+    fn handle(&mut self, HostMessage { message, route }: HostMessage, _: &mut Context<Self>) {
+        self.host.host_routes.note(&message.host, route);
+        self.act(|master, now| master.hear_host(message, now));
     }
 }
 

@@ -37,6 +37,7 @@ use crate::user::exhausted::{ExhaustedNotice, RunExhausted};
 use crate::user::feeders::source::{AskRows, LeaderRows, LocalLeases, RowSource};
 use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
+use crate::worker::{MasterSideLink, RunWarning};
 use host::UserHost;
 pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
@@ -59,6 +60,12 @@ pub struct RunLinks {
     pub rows: Recipient<AskRows>,
     /// Until when users may send requests.
     pub permit: Arc<SendPermit>,
+    /// Takes warnings for the run's output and report.
+    pub warnings: Recipient<RunWarning>,
+    /// Carries segments to and from the host of the run's master-side code.
+    pub master_side: MasterSideLink,
+    /// Whether the run has such a host, or waits for one.
+    pub is_hosted: bool,
 }
 
 /// What each arbiter needs to get ready.
@@ -92,6 +99,10 @@ impl Engine {
         let arbiters: Vec<ArbiterHandle> = self.arbiters.iter().map(Arbiter::handle).collect();
         Box::pin(async move {
             let prepared = options.prepared(&assignment).await?;
+            for text in &prepared.warnings {
+                // Awaited, so that the leader has it before it learns how the preparation went.
+                let _ = links.warnings.send(RunWarning { run: assignment.run, text: text.clone() }).await;
+            }
             if let Some(external_runner) = &prepared.external_runner {
                 return external_runner.prepare(&prepared.scenario, &assignment, &links).await;
             }

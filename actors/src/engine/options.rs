@@ -41,6 +41,8 @@ pub struct Prepared {
     pub http: HttpOptions,
     /// Runs the users, if the engine does not.
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
+    /// Warnings for the run's output and report.
+    pub warnings: Vec<String>,
 }
 
 /// Makes a scenario of what a run brings. It may take its time, and gives the reason if it cannot.
@@ -82,6 +84,6 @@ impl EngineOptions {
         }
         let (http, external_runner) = (self.http.clone(), self.external_runner.clone());
         let scenario = self.scenario.clone().ok_or("the run brings no scenario that this worker can run")?;
-        Ok(Prepared { scenario, http, external_runner })
+        Ok(Prepared { scenario, http, external_runner, warnings: Vec::new() })
     }
 }

@@ -103,7 +103,7 @@ impl UserPool for RunningUsers {
         self.feeders.give(feeder, rows);
     }
 
-    fn drain(&self) -> LocalBoxFuture<'static, Sealed> {
+    fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let drained = join_all(self.arbiters.iter().map(|arbiter| arbiter.collector.send(Drain)));
         Box::pin(async move {
             let mut sealed = Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() };

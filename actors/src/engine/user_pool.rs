@@ -60,8 +60,8 @@ pub trait UserPool: fmt::Debug {
         0
     }
 
-    /// Takes what was measured since the last time.
-    fn drain(&self) -> LocalBoxFuture<'static, Sealed>;
+    /// Takes what was measured since the last time. The interval belongs to this statistics segment.
+    fn drain(&self, segment: u32) -> LocalBoxFuture<'static, Sealed>;
 }
 
 /// Users that another program runs, and not the engine.

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
 use akrida_cluster::limits::NOT_NOW_RETRY;
-use akrida_cluster::wire::{Assignment, FromWorker};
+use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
 use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::memory;
@@ -17,7 +17,9 @@ use super::log_tail::{LogTail, ReadLog};
 use super::masters::Masters;
 use super::measured::Measured;
 use super::messages::WorkerEnd;
+use super::relay::{self, MasterSideLink, MasterSideSegment};
 use super::snapshot::WorkerSnapshot;
+use super::warnings::{RunWarning, Warnings};
 use crate::engine::{Engine, EngineOptions, RunLinks};
 use crate::limits;
 use crate::user::permit::SendPermit;
@@ -46,6 +48,9 @@ pub struct WorkerActor {
     /// Why the leader did not want this worker, as it said last.
     put_off: Option<Arc<str>>,
     log: LogTail,
+    /// Of the last run that was prepared.
+    master_side: Option<MasterSideLink>,
+    warnings: Warnings,
     timer: Option<SpawnHandle>,
     end: watch::Sender<Option<WorkerEnd>>,
 }
@@ -71,6 +76,8 @@ impl WorkerActor {
             memory_limit_bytes: None,
             put_off: None,
             log: LogTail::default(),
+            master_side: None,
+            warnings: Warnings::default(),
             timer: None,
             end: watch::Sender::new(None),
         }
@@ -134,13 +141,46 @@ impl WorkerActor {
     }
 
     pub(super) fn step(&mut self, input: Input, context: &mut Context<Self>) {
+        if let Input::Message(ToWorker::MasterSide { run, epoch, segment }) = input {
+            if let Some(link) = &self.master_side {
+                link.deliver(run, MasterSideSegment { epoch, segment });
+            }
+            return;
+        }
+        let was_welcomed = self.core.is_welcomed();
         let outputs = self.core.step(input, self.now_us());
+        if !was_welcomed {
+            // Before the deltas, the last of which may end the run.
+            self.repeat_warnings();
+        }
         // Before users hear of anything: those that stop may send what they need for it.
         self.permit.set_until_us(self.core.may_send_until_us());
         for output in outputs {
             self.carry_out(output, context);
         }
         self.arm_timer(context);
+    }
+
+    pub(super) fn warn(&mut self, warning: RunWarning) {
+        if self.core.run() == Some(warning.run)
+            && let Some(message) = self.warnings.add(warning).filter(|_| self.core.is_welcomed())
+        {
+            self.masters.say(&self.id, self.incarnation, message);
+        }
+    }
+
+    fn repeat_warnings(&self) {
+        let Some(run) = self.core.run().filter(|_| self.core.is_welcomed()) else { return };
+        self.warnings.all(run).for_each(|message| self.masters.say(&self.id, self.incarnation, message));
+    }
+
+    fn open_master_side(&mut self, run: RunId) -> MasterSideLink {
+        let (link, messages) = MasterSideLink::open(run);
+        actix::spawn(relay::forward(messages, self.masters.to_leader(), self.id.clone(), self.incarnation));
+        if let Some(earlier) = self.master_side.replace(link.clone()) {
+            earlier.unsubscribe();
+        }
+        link
     }
 
     /// Tells a leader that knows this worker what is new in the log.
@@ -273,11 +313,12 @@ impl WorkerActor {
             }
             actor.of_run(run, RunEvent::Sealed(Box::new(sealed)), context);
         };
-        context.spawn(load.drain().into_actor(self).map(told));
+        context.spawn(load.drain(self.core.segment()).into_actor(self).map(told));
     }
 
     fn prepare(&mut self, assignment: Assignment, context: &mut Context<Self>) {
         self.put_off = None;
+        self.warnings = Warnings::default();
         let vitals = self.vitals();
         if vitals.is_short_of_memory() {
             let (used, limit) = (vitals.memory_bytes, vitals.memory_limit_bytes.unwrap_or(0));
@@ -290,6 +331,9 @@ impl WorkerActor {
             exhausted: context.address().recipient(),
             rows: context.address().recipient(),
             permit: Arc::clone(&self.permit),
+            warnings: context.address().recipient(),
+            master_side: self.open_master_side(run),
+            is_hosted: assignment.is_hosted,
         };
         let (gone, prepared) = (all_gone(self.leaving.subscribe()), self.engine.prepare(&assignment, links));
         let getting_ready = async move {
@@ -377,6 +421,7 @@ impl Actor for WorkerActor {
     fn started(&mut self, context: &mut Self::Context) {
         context.set_mailbox_capacity(limits::WORKER_MAILBOX);
         context.run_interval(limits::WORKER_LOG_EVERY, |actor, _| actor.tell_log());
+        context.run_interval(limits::WORKER_WARNINGS_EVERY, |actor, _| actor.repeat_warnings());
         if self.memory_limit_bytes.is_some() {
             context.run_interval(limits::WORKER_MEMORY_EVERY, Self::look_at_memory);
         }

@@ -91,8 +91,8 @@ impl Load {
         }
     }
 
-    pub(super) fn drain(&self) -> Done<Sealed> {
-        self.users.drain()
+    pub(super) fn drain(&self, segment: u32) -> Done<Sealed> {
+        self.users.drain(segment)
     }
 
     /// Resident memory of the processes that were started for its users, in bytes.

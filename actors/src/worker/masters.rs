@@ -9,6 +9,7 @@ use akrida_cluster::worker::Input;
 use akrida_cluster::worker::leader::Leader;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster, Uplink};
+use tokio::sync::watch;
 
 /// The link to a master in the same process.
 pub(super) const LOCAL: LinkId = LinkId(u16::MAX);
@@ -20,6 +21,8 @@ pub(super) struct Masters {
     count: usize,
     links: BTreeMap<LinkId, Link>,
     leader: Leader<LinkId>,
+    /// The way to the leader, for those who send past the worker.
+    to_leader: watch::Sender<Option<Way>>,
     reconnects: u64,
 }
 
@@ -33,7 +36,7 @@ struct Link {
 }
 
 /// Where what a worker says goes.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Way {
     /// To a link actor.
     Link(Recipient<SendToMaster>),
@@ -44,7 +47,13 @@ pub(super) enum Way {
 impl Masters {
     /// This many masters, none of which was heard of.
     pub(super) fn new(count: usize) -> Self {
-        Self { count, links: BTreeMap::new(), leader: Leader::default(), reconnects: 0 }
+        Self {
+            count,
+            links: BTreeMap::new(),
+            leader: Leader::default(),
+            to_leader: watch::Sender::new(None),
+            reconnects: 0,
+        }
     }
 
     /// What an event on a link means.
@@ -91,6 +100,11 @@ impl Masters {
         self.leader.term()
     }
 
+    /// The way to the leader, now and from now on.
+    pub(super) fn to_leader(&self) -> watch::Receiver<Option<Way>> {
+        self.to_leader.subscribe()
+    }
+
     /// A master in this process is there. It leads until it says otherwise.
     pub(super) fn connect(&mut self, uplink: Recipient<Uplink>) -> Vec<Input> {
         let link = self.links.entry(LOCAL).or_insert_with(|| Link { leads: Some(0), ..Link::default() });
@@ -130,7 +144,9 @@ impl Masters {
     /// Finds the leader among the masters that are there.
     fn settle(&mut self) -> Vec<Input> {
         let there = self.links.iter().filter(|(_, link)| link.way.is_some());
-        self.leader.choose(there.map(|(id, link)| (*id, link.leads)))
+        let inputs = self.leader.choose(there.map(|(id, link)| (*id, link.leads)));
+        self.to_leader.send_replace(self.leader.link().and_then(|leader| self.links.get(&leader)?.way.clone()));
+        inputs
     }
 }
 

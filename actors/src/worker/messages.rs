@@ -8,6 +8,7 @@ use akrida_transport::{Downlink, LinkEvent, LinkMessage, Uplink};
 
 use super::actor::WorkerActor;
 use super::masters::LOCAL;
+use super::warnings::RunWarning;
 use crate::user::exhausted::RunExhausted;
 use crate::user::feeders::source::{AskRows, Demand, RowsAsk};
 
@@ -83,6 +84,14 @@ impl Handler<RunExhausted> for WorkerActor {
 
     fn handle(&mut self, RunExhausted { run, reason }: RunExhausted, context: &mut Context<Self>) {
         self.step(Input::OfRun { run, event: RunEvent::Exhausted(reason) }, context);
+    }
+}
+
+impl Handler<RunWarning> for WorkerActor {
+    type Result = ();
+
+    fn handle(&mut self, warning: RunWarning, _: &mut Context<Self>) {
+        self.warn(warning);
     }
 }
 

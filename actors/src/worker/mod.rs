@@ -6,6 +6,7 @@
 //! - `log_tail`: sends the last lines of its log to the leader
 //! - `masters`: its links, and which master leads
 //! - `measured`: what it has measured since it started, in a few figures
+//! - `relay`: segments of the run's master side; `warnings`: warnings for the run's report
 //! - `snapshot`: its status, for monitoring
 
 mod actor;
@@ -14,10 +15,14 @@ mod log_tail;
 mod masters;
 mod measured;
 mod messages;
+mod relay;
 mod snapshot;
+mod warnings;
 
 pub use actor::WorkerActor;
 pub use log_tail::ReadLog;
 pub use measured::Measured;
 pub use messages::{AwaitEnd, Connect, GiveUp, Retire, WorkerEnd};
+pub use relay::{MasterSideLink, MasterSideSegment};
 pub use snapshot::{Inspect, WorkerSnapshot};
+pub use warnings::RunWarning;

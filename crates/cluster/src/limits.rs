@@ -159,3 +159,30 @@ pub const RIVALS_MAX: usize = 100;
 
 /// User classes of which a worker may tell how many users it has: a class takes more bytes of its scenario than that.
 pub const USER_CLASSES_TOLD_MAX: usize = SCENARIO_BYTES_MAX / 4;
+
+/// How long the host of a run's master-side code may be silent before the leader declares it lost.
+pub const HOST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How much longer a new leader waits for a host, which may have to try several masters.
+pub const HOST_RECONNECT_GRACE: Duration = Duration::from_secs(10);
+
+/// The pause between two ticks from which a leader waits for a host as a new leader does.
+pub const HOST_LEADER_PAUSE: Duration = Duration::from_secs(2);
+
+/// Actions of a host that may wait for the log at once.
+pub const HOST_ACTIONS_IN_FLIGHT_MAX: u64 = 64;
+
+/// Bytes of the name of a host.
+pub const HOST_NAME_BYTES_MAX: usize = 512;
+
+/// Size of a packed message between a host and a master: a message of 8 MiB, and room to spare.
+pub const HOST_MESSAGE_BYTES_MAX: usize = 10 * 1024 * 1024;
+
+/// Messages that wait in each direction of a host's link. Further ones are dropped.
+pub const HOST_LINK_CAPACITY: usize = 1_024;
+
+/// Hosts to which a master remembers the way. The one that was silent for longest is forgotten first.
+pub const HOST_ROUTES_MAX: usize = 64;
+
+/// Warnings of workers that may wait for the log at once. Workers repeat the others.
+pub const WARNINGS_IN_FLIGHT_MAX: usize = 64;

@@ -22,6 +22,7 @@ use akrida_state::command::{
     Command, DeltaBatch, DeltaPart, RunSpec, RunWords, StopReason, UniqueFeeder, WorkerPolicy,
 };
 use akrida_state::drill::DrillNote;
+use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::member::Member;
 use akrida_state::record::Record;
 use akrida_state::request::RequestKey;
@@ -33,11 +34,13 @@ use crate::golden::named::assert_fields_kept;
 use crate::golden::variants::{assert_complete, name_of};
 
 const RUN: RunId = RunId(7);
+const HOSTED_RUN: RunId = RunId(20);
+const UNCLAIMED_RUN: RunId = RunId(21);
 const OPEN_RUN: RunId = RunId(8);
 const LIFE: Incarnation = Incarnation(1);
 
 /// After how many commands there is a sample of the state.
-const STATES: [usize; 3] = [24, 40, 43];
+const STATES: [usize; 5] = [24, 40, 43, 55, 61];
 
 fn worker(name: &str) -> WorkerId {
     WorkerId(name.into())
@@ -246,6 +249,38 @@ fn commands() -> Vec<Command> {
     ]
 }
 
+/// Version 2: a hosted run whose host is replaced, and one that never gets a host.
+fn commands_of_version_2() -> Vec<Command> {
+    let (run, rate) = (HOSTED_RUN, SpawnRate::ONE_PER_SECOND);
+    let start = |run, kind| {
+        let distribution = WorkerPolicy { master_side: Some(kind), ..WorkerPolicy::default() };
+        let plan = Plan::new(5, rate, Some(20_000_000)).edited(10_000_000, 9, rate);
+        Command::StartRun { run, spec: Box::new(RunSpec { distribution, ..RunSpec::of_one_class("shape", "A", plan) }) }
+    };
+    let host = |kind, name: &str| HostId { kind, name: name.into(), incarnation: LIFE };
+    let act = |epoch, seq, action| Command::HostAct { run, epoch, seq, at_us: 3_000_000, action };
+    vec![
+        Command::RaiseVersion(2),
+        start(run, HostKind::Client),
+        Command::ClaimHost { run, host: host(HostKind::Client, "akrida run"), after_epoch: 0, at_us: 0 },
+        Command::NoteWarning { run, worker: worker("w1"), text: "its file differs".into() },
+        act(1, 1, HostAction::BeginSetup),
+        act(1, 2, HostAction::Launch { users: 2, rate, run_time_ms: Some(60_000), has_fallback: true }),
+        Command::LaunchRun { run },
+        Command::EditRun { run, at_us: 1_000_000, users: 3, rate },
+        Command::LoseHost { run, epoch: 1, at_us: 2_000_000 },
+        Command::ClaimHost { run, host: host(HostKind::Master, "master-1"), after_epoch: 1, at_us: 2_500_000 },
+        act(2, 1, HostAction::Warn("a listener raised".into())),
+        act(2, 2, HostAction::Edit { users: 4, rate }),
+        act(2, 3, HostAction::Reset),
+        act(2, 4, HostAction::Stop(StopReason::Quit)),
+        Command::EndRun { run, missing: vec![] },
+        act(2, 5, HostAction::Finish { exit_code: Some(3) }),
+        start(UNCLAIMED_RUN, HostKind::Master),
+        Command::TimeOutHostClaim { run: UNCLAIMED_RUN, epoch: 0 },
+    ]
+}
+
 fn record(number: usize, command: Command) -> Record {
     let request = match command {
         Command::SetMembers(_) => Some(RequestKey { key: "key".into(), fingerprint: 9, author: None }),
@@ -266,12 +301,12 @@ fn applied(records: impl IntoIterator<Item = Record>) -> ClusterState {
 }
 
 fn records() -> Vec<Record> {
-    commands().into_iter().enumerate().map(|(at, command)| record(at, command)).collect()
+    commands().into_iter().chain(commands_of_version_2()).enumerate().map(|(at, command)| record(at, command)).collect()
 }
 
 #[test]
 fn an_earlier_log_gives_the_same_state() {
-    assert_complete(&commands());
+    assert_complete(&[commands(), commands_of_version_2()].concat());
     let records = records();
     let written: Vec<_> = records
         .iter()
@@ -297,5 +332,6 @@ fn an_earlier_log_gives_the_same_state() {
 fn the_view_of_a_run_keeps_its_fields() {
     let state = applied(records());
     let view = |run| RunView::of(state.find_run(run).unwrap());
-    assert_fields_kept("run-view", &[("closed-model", view(RUN)), ("open-model", view(OPEN_RUN))]);
+    let runs = [("closed-model", RUN), ("open-model", OPEN_RUN), ("hosted", HOSTED_RUN), ("unclaimed", UNCLAIMED_RUN)];
+    assert_fields_kept("run-view", &runs.map(|(name, run)| (name, view(run))));
 }

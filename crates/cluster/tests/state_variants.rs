@@ -164,6 +164,8 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::NotKnownToAll,
         Refusal::NoSuchWorker { worker: worker() },
         Refusal::NoWorkerHasTags { tags: "zone:a".to_owned(), connected: 2 },
+        Refusal::WrongHostEpoch,
+        Refusal::HostActionOutOfOrder,
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }

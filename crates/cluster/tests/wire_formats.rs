@@ -44,6 +44,7 @@ fn frames_keep_their_header_and_their_kinds() {
         ("masters", FrameKind::Masters),
         ("part", FrameKind::Part),
         ("chunks", FrameKind::Chunks),
+        ("master-side", FrameKind::MasterSide),
     ];
     assert_eq!(kinds.map(|(_, kind)| kind), FrameKind::ALL);
     let frame = |kind| Frame { kind, version: 1, body: Bytes::from_static(b"body") };

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use akrida_cluster::wire::body::{pack, pack_named, unpack};
+use akrida_cluster::wire::master_side::Segment;
 use akrida_cluster::wire::{Assignment, FromWorker, Leadership, PlanTime, Running, ToWorker};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::ChunkedFile;
@@ -163,7 +164,12 @@ impl Draw {
             workers: 3,
             segment: 1,
             stop_timeout_ms: self.numbers[3],
+            is_hosted: false,
         }
+    }
+
+    fn segment(&self) -> Segment {
+        Segment { first: self.numbers[0], messages: vec![self.bytes.clone().into()], received: self.numbers[1] }
     }
 
     fn messages_to(&self) -> Vec<ToWorker> {
@@ -188,6 +194,7 @@ impl Draw {
             ToWorker::Die,
             ToWorker::NotNow { reason: self.text() },
             ToWorker::Refused { reason: self.text() },
+            ToWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
         ]
     }
 
@@ -218,6 +225,8 @@ impl Draw {
             FromWorker::CloseRows { run, feeder: 2, unused: self.rows() },
             FromWorker::Log { lines: vec![self.text(), self.text()] },
             FromWorker::Goodbye,
+            FromWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
+            FromWorker::Warning { run, text: self.text() },
         ]
     }
 }
@@ -237,6 +246,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Quit
         | ToWorker::Die
         | ToWorker::NotNow { .. }
+        | ToWorker::MasterSide { .. }
         | ToWorker::Refused { .. } => {}
     }
     match from {
@@ -250,6 +260,8 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::LeaseRows { .. }
         | FromWorker::CloseRows { .. }
         | FromWorker::Log { .. }
+        | FromWorker::MasterSide { .. }
+        | FromWorker::Warning { .. }
         | FromWorker::Goodbye => {}
     }
 }

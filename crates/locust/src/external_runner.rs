@@ -236,7 +236,7 @@ impl UserPool for LocustUsers {
         self.memory_bytes.load(Ordering::Relaxed)
     }
 
-    fn drain(&self) -> LocalBoxFuture<'static, Sealed> {
+    fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let drained = self.bridge.send(Drain);
         Box::pin(async move {
             drained.await.unwrap_or_else(|error| {

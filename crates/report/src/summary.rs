@@ -8,6 +8,7 @@ use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::threshold::quantity::{Quantity, Unit};
 use akrida_model::threshold::result::{self, ThresholdResult};
 use akrida_state::drill::DrillNote;
+use akrida_state::view::master_side::LostHostView;
 use akrida_state::view::validity::Validity;
 use akrida_state::view::{
     ArrivalsView, EndpointView, ErrorView, ExceptionView, HistoryPoint, Incidents, LostWorkerView, RunInfo, RunView,
@@ -104,10 +105,23 @@ fn incidents(incidents: &Incidents) -> Value {
     let lost = incidents.lost_workers.iter();
     let lost =
         lost.map(|LostWorkerView { worker, at_s, .. }| json!({"name": worker.to_string(), "at_s": finite(*at_s)}));
-    json!({
+    let mut summary = json!({
         "leader_changes_s": incidents.leader_changes_s.iter().copied().map(finite).collect::<Vec<_>>(),
         "lost_workers": lost.collect::<Vec<_>>(),
         "audit": {"lost": incidents.audit.lost(), "doubled": incidents.audit.doubled()},
+    });
+    if !incidents.lost_hosts.is_empty() {
+        summary["lost_hosts"] = incidents.lost_hosts.iter().map(lost_host).collect();
+    }
+    summary
+}
+
+fn lost_host(lost: &LostHostView) -> Value {
+    json!({
+        "name": lost.host,
+        "at_s": finite(lost.at_s),
+        "successor": lost.successor,
+        "taken_over_at_s": lost.taken_over_at_s.map(finite),
     })
 }
 
@@ -312,11 +326,18 @@ mod tests {
         let worker = WorkerId("w".into());
         let lost = LostWorkerView { worker, at_s: 3.5, reported_until_s: 3.0, reason: LossReason::Died };
         view.incidents.lost_workers = vec![lost];
+        let lost = LostHostView { host: "a".into(), at_s: 4.5, successor: None, taken_over_at_s: None };
+        let replaced = LostHostView { successor: Some("b".into()), taken_over_at_s: Some(5.5), ..lost.clone() };
+        view.incidents.lost_hosts = vec![replaced, lost];
         let summary = summary(&view);
         assert_eq!(problems(&summary), Vec::<String>::new());
         let incidents = json!({
             "leader_changes_s": [7_265.0],
             "lost_workers": [{"name": "w", "at_s": 3.5}],
+            "lost_hosts": [
+                {"name": "a", "at_s": 4.5, "successor": "b", "taken_over_at_s": 5.5},
+                {"name": "a", "at_s": 4.5, "successor": null, "taken_over_at_s": null},
+            ],
             "audit": {"lost": 0, "doubled": 0},
         });
         assert_eq!(summary["incidents"], incidents);

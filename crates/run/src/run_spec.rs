@@ -127,6 +127,7 @@ pub fn of_start(
         on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
         select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
         unique_rows: Vec::new(),
+        master_side: None,
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = runnable::bundled(&bundle, read_large)?;

@@ -1,12 +1,15 @@
 //! One process that is master and worker: a group of one voter and one worker, joined by actor messages.
 
 use actix::{Actor, Addr, Arbiter};
-use akrida_actors::coordinator::messages::Submit;
+use akrida_actors::coordinator::messages::{Propose, Submit};
 use akrida_actors::coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Published, ViewReceiver};
 use akrida_actors::engine::EngineOptions;
+use akrida_actors::master_side::HostLink;
 use akrida_actors::worker::{Connect, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_state::cluster_version;
+use akrida_state::command::Command;
 use akrida_state::request::Reply;
 use akrida_telemetry::monitoring::container;
 use akrida_transport::Attach;
@@ -35,6 +38,8 @@ impl Standalone {
             WorkerActor::new(worker_id, incarnation, engine).with_memory_limit(container::usable_memory_bytes())
         });
         leads.wait_for(Option::is_some).await.context("the coordinator did not start")?;
+        let raise = Propose { command: Command::RaiseVersion(cluster_version::NEWEST), request: None };
+        coordinator.send(raise).await.context("the coordinator did not start")??;
         let attach = Attach { worker: id, incarnation, downlink: worker.clone().recipient() };
         coordinator.send(attach).await.context("the coordinator did not start")?;
         worker.send(Connect(coordinator.clone().recipient())).await.context("the worker did not start")?;
@@ -45,6 +50,11 @@ impl Standalone {
     /// Gives an order and waits until it is applied or refused.
     pub(crate) async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<Reply, CommandError>> {
         self.coordinator.send(Submit { order, request: None }).await.context("the coordinator has ended")
+    }
+
+    /// A link for a host of master-side code.
+    pub(crate) fn host_link(&self) -> HostLink {
+        HostLink::to_coordinator(self.coordinator.clone().recipient())
     }
 
     /// Where the views of the run appear.

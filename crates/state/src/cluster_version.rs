@@ -12,7 +12,11 @@ use crate::command::Command;
 ///
 /// - 0: the first release, before any master has been heard
 /// - 1: every master has been heard; [`Command::ReadmitWorker`]
-pub const NEWEST: u32 = 1;
+/// - 2: [`MASTER_SIDE`]
+pub const NEWEST: u32 = 2;
+
+/// The version that has hosted runs and warnings.
+pub const MASTER_SIDE: u32 = 2;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.
@@ -27,6 +31,7 @@ impl Command {
     #[must_use]
     pub fn since(&self) -> u32 {
         match self {
+            Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
             Self::RegisterWorker { .. }
             | Self::LoseWorker { .. }
             | Self::SetScenario { .. }
@@ -55,6 +60,11 @@ impl Command {
             | Self::DescribeRun { .. }
             | Self::Access { .. } => 0,
             Self::ReadmitWorker { .. } => 1,
+            Self::ClaimHost { .. }
+            | Self::HostAct { .. }
+            | Self::LoseHost { .. }
+            | Self::TimeOutHostClaim { .. }
+            | Self::NoteWarning { .. } => MASTER_SIDE,
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::audit::Author;
 pub use crate::delta_batch::{DeltaBatch, DeltaPart};
 use crate::drill::DrillNote;
 use crate::intended::Present;
+use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
 pub use crate::refusal::Refusal;
 pub use crate::run_spec::{LossPolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
@@ -230,6 +231,55 @@ pub enum Command {
         /// Which.
         worker: WorkerId,
     },
+    /// Gives the next epoch of a run's master side to a host, if the run has none.
+    ClaimHost {
+        /// The run.
+        run: RunId,
+        /// The new owner.
+        host: HostId,
+        /// The epoch that must still be the last one.
+        after_epoch: u64,
+        /// When, in plan time.
+        at_us: u64,
+    },
+    /// Applies an action of the host, once and in order.
+    HostAct {
+        /// The run.
+        run: RunId,
+        /// The host's epoch.
+        epoch: u64,
+        /// 1, 2, 3, … within the epoch.
+        seq: u64,
+        /// When it takes effect, in plan time.
+        at_us: u64,
+        /// The action.
+        action: HostAction,
+    },
+    /// Ends the ownership of a host that is silent.
+    LoseHost {
+        /// The run.
+        run: RunId,
+        /// The host's epoch.
+        epoch: u64,
+        /// When the fallback plan takes effect, in plan time.
+        at_us: u64,
+    },
+    /// Stops a run that is not launched because no host claims it.
+    TimeOutHostClaim {
+        /// The run.
+        run: RunId,
+        /// The epoch that must still be the last one.
+        epoch: u64,
+    },
+    /// Adds a worker's warning to a run.
+    NoteWarning {
+        /// The run.
+        run: RunId,
+        /// The worker.
+        worker: WorkerId,
+        /// One line.
+        text: Arc<str>,
+    },
 }
 
 /// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
@@ -255,7 +305,7 @@ pub enum StopReason {
     DataExhausted,
     /// A worker was lost, and the run was to fail then; or none was left.
     WorkerLost,
-    /// No participant could prepare it.
+    /// No participant could prepare it, or its master side had no host.
     NoWorkerReady,
     /// The code of its locustfile has ended the users of all workers.
     Quit,

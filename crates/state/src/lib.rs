@@ -17,6 +17,7 @@ mod departures;
 pub mod drill;
 pub mod elections;
 pub mod format;
+mod hosting;
 pub mod intended;
 pub mod limits;
 pub mod master_side;
@@ -37,6 +38,7 @@ mod runs;
 pub mod slots;
 pub mod snapshot;
 pub mod view;
+pub mod warning;
 pub mod worker;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -252,7 +254,9 @@ impl ClusterState {
                 self.members.clone_from(members);
                 Ok(Vec::new())
             }
-            Command::EditRun { run, at_us, users, rate } => self.active_run(*run)?.edit(*at_us, *users, *rate),
+            Command::EditRun { run, at_us, users, rate } => {
+                self.active_run(*run)?.edit_by_operator(*at_us, *users, *rate)
+            }
             Command::ResetStatistics { run, at_us, keep_series } => self.active_run(*run)?.reset(*at_us, *keep_series),
             Command::StopRun { run, at_us, reason } => Ok(self.active_run(*run)?.stop(*at_us, *reason, time_ms)),
             Command::NoteElection { run, at_us } => self.active_run(*run)?.note_election(*at_us),
@@ -273,6 +277,22 @@ impl ClusterState {
             }
             Command::Access { change, author } => self.change_access(change, author).map(|()| Vec::new()),
             Command::ReadmitWorker { worker } => self.readmit(worker),
+            Command::ClaimHost { run, host, after_epoch, at_us } => {
+                self.change_hosted(*run, |run, side| side.claim(run, host, *after_epoch, *at_us))
+            }
+            Command::HostAct { run, epoch, seq, at_us, action } => self.change_hosted(*run, |run, side| {
+                Ok(if side.advance(*epoch, *seq)? { side.act(run, action, *at_us, time_ms) } else { Vec::new() })
+            }),
+            Command::LoseHost { run, epoch, at_us } => {
+                self.change_hosted(*run, |run, side| side.lose(run, *epoch, *at_us, time_ms))
+            }
+            Command::TimeOutHostClaim { run, epoch } => {
+                self.change_hosted(*run, |run, side| side.time_out(run, *epoch, time_ms))
+            }
+            Command::NoteWarning { run, worker, text } => {
+                self.active_run(*run)?.warn(Some(worker), text);
+                Ok(Vec::new())
+            }
         }
     }
 

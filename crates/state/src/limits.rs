@@ -95,3 +95,12 @@ pub const SATURATED_INVALID_S: u32 = 30;
 
 /// Generator errors per thousand requests above which a run is invalid; any makes it degraded.
 pub const GENERATOR_ERRORS_INVALID_PERMILLE: u64 = 10;
+
+/// Warnings that a run keeps of one worker, or of its master side.
+pub const WARNINGS_PER_SOURCE_MAX: usize = 16;
+
+/// Warnings of a run from which it keeps no further ones of workers.
+pub const WARNINGS_MAX: usize = 200;
+
+/// How long a hosted run waits for a host before its launch.
+pub const HOST_CLAIM_TIMEOUT: Duration = Duration::from_secs(30);

@@ -5,13 +5,14 @@
 use std::sync::Arc;
 
 use akrida_model::ids::Incarnation;
+use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use serde::{Deserialize, Serialize};
 
 use crate::command::StopReason;
 
 /// The kind of process that hosts master-side code.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum HostKind {
     /// A master that was started with the file.
     Master,
@@ -20,7 +21,7 @@ pub enum HostKind {
 }
 
 /// One incarnation of a process that hosts master-side code, or offers to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HostId {
     /// Its kind.
     pub kind: HostKind,
@@ -62,4 +63,79 @@ pub enum HostAction {
         /// The exit code that it chose, if any.
         exit_code: Option<u8>,
     },
+    /// Adds a warning to the run. It does not change the verdict.
+    Warn(Arc<str>),
+}
+
+/// How the master side ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finished {
+    /// The exit code that its code chose, if any.
+    pub exit_code: Option<u8>,
+}
+
+/// The master side of a hosted run in the replicated state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MasterSide {
+    /// The last epoch; 0 before the first claim.
+    pub epoch: u64,
+    /// Its owner; `None` before the first claim and after the owner's loss.
+    pub owner: Option<HostId>,
+    /// How many actions of this epoch are applied.
+    pub applied: u64,
+    /// Whether [`HostAction::BeginSetup`] is applied, in any epoch.
+    pub has_begun_setup: bool,
+    /// Whether [`HostAction::Launch`] is applied, in any epoch.
+    pub may_launch: bool,
+    /// The load while the run has no host.
+    pub fallback: Option<Fallback>,
+    /// How many edits of the load came from others than a host.
+    pub operator_edits: u64,
+    /// Set by [`HostAction::Finish`].
+    pub finished: Option<Finished>,
+    /// Hosts that were lost after [`HostAction::Launch`], at most `limits::INCIDENTS_KEPT_MAX`.
+    pub losses: Vec<HostLoss>,
+    /// Why the run was stopped before its launch, if for lack of a host.
+    pub failure: Option<HostFailure>,
+}
+
+impl MasterSide {
+    /// Whether `host` owns the last epoch.
+    #[must_use]
+    pub fn is_owned_by(&self, host: &HostId) -> bool {
+        self.owner.as_ref() == Some(host)
+    }
+}
+
+/// A load shape that was evaluated in advance.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fallback {
+    /// Its stages and its end.
+    pub plan: Plan,
+    /// The end of the live plan, which applies again with the next host's first edit.
+    pub live_end_us: Option<u64>,
+    /// Whether the run follows it now.
+    pub is_in_use: bool,
+}
+
+/// The loss of a host. Instants are in plan time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HostLoss {
+    /// The host.
+    pub host: HostId,
+    /// Its epoch.
+    pub epoch: u64,
+    /// When it was declared lost; `None` if the run had ended.
+    pub at_us: Option<u64>,
+    /// The host of the next epoch, and when it took over.
+    pub successor: Option<(HostId, u64)>,
+}
+
+/// Why a hosted run was never launched.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HostFailure {
+    /// No host claimed it in time.
+    NoHost,
+    /// This host was lost during `test_start`, which must not fire twice.
+    LostInSetup(HostId),
 }

@@ -92,4 +92,10 @@ pub enum Refusal {
         /// Workers that are connected.
         connected: u64,
     },
+    /// The epoch of the run's master side is another one, or cannot be claimed by this host.
+    #[error("the host does not own the run's master side")]
+    WrongHostEpoch,
+    /// An earlier action of the host is not applied.
+    #[error("an earlier action of the host is missing")]
+    HostActionOutOfOrder,
 }

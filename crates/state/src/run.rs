@@ -13,9 +13,11 @@ use serde::{Deserialize, Serialize};
 use crate::command::{RunSpec, StopReason};
 use crate::drill::DrillNote;
 use crate::limits;
+use crate::master_side::MasterSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::rows::FeederRows;
 use crate::slots::Slots;
+use crate::warning::Warning;
 
 /// A run: its plan, its workers, its statistics and where it stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +55,22 @@ pub struct Run {
     /// The segment of the statistics that ends by itself: the first one, or that of a reset before this end.
     #[serde(default)]
     pub(super) early_segment: u32,
+    #[serde(default, skip_serializing_if = "Extension::is_empty")]
+    pub(super) extension: Extension,
+}
+
+/// What version 2 of the state adds to a run. It is one field because only the last one can be left out, and a run
+/// that uses none of it must keep the bytes of version 1.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Extension {
+    pub(super) master_side: Option<MasterSide>,
+    pub(super) warnings: Vec<Warning>,
+}
+
+impl Extension {
+    fn is_empty(&self) -> bool {
+        self.master_side.is_none() && self.warnings.is_empty()
+    }
 }
 
 fn no_notes() -> Arc<str> {
@@ -75,6 +93,7 @@ pub enum RunPhase {
 impl Run {
     pub(super) fn new(id: RunId, spec: RunSpec, participants: Vec<Participant>, time_ms: u64) -> Self {
         let rows = spec.distribution.unique_rows.iter().map(|unique| unique.map(FeederRows::new)).collect();
+        let master_side = spec.distribution.master_side.map(|_| MasterSide::default());
         let mut run = Self {
             id,
             spec,
@@ -98,6 +117,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
+            extension: Extension { master_side, warnings: Vec::new() },
         };
         run.deal_afresh();
         run
@@ -138,6 +158,18 @@ impl Run {
     #[must_use]
     pub fn slots(&self) -> &Slots {
         &self.slots
+    }
+
+    /// Its master side; `None` unless the run is hosted.
+    #[must_use]
+    pub fn master_side(&self) -> Option<&MasterSide> {
+        self.extension.master_side.as_ref()
+    }
+
+    /// Whether its launch waits for the master side.
+    #[must_use]
+    pub fn awaits_host_setup(&self) -> bool {
+        self.master_side().is_some_and(|side| !side.may_launch)
     }
 
     /// Its load.

@@ -18,6 +18,9 @@ impl Run {
         if self.phase() != RunPhase::Preparing {
             return Err(Refusal::NoSuchRun);
         }
+        if self.awaits_host_setup() {
+            return Err(Refusal::RunIsPreparing);
+        }
         self.launched_unix_ms = Some(time_ms);
         self.note_idle_users();
         Ok(vec![Effect::LaunchRun(self.live().map(|(position, _)| position).collect())])
@@ -29,9 +32,21 @@ impl Run {
         }
         self.spec.plan = self.spec.plan.edited(at_us, users, rate);
         self.edited_at_us = at_us;
+        Ok(self.plan_changed())
+    }
+
+    pub(super) fn edit_by_operator(&mut self, at_us: u64, users: u64, rate: SpawnRate) -> Result<Vec<Effect>, Refusal> {
+        let effects = self.edit(at_us, users, rate)?;
+        if let Some(side) = &mut self.extension.master_side {
+            side.operator_edits += 1;
+        }
+        Ok(effects)
+    }
+
+    pub(super) fn plan_changed(&mut self) -> Vec<Effect> {
         let mut effects = vec![Effect::UpdateRun];
         effects.extend(self.keep_within_bounds());
-        Ok(effects)
+        effects
     }
 
     pub(super) fn reset(&mut self, at_us: u64, keep_series: bool) -> Result<Vec<Effect>, Refusal> {
@@ -138,6 +153,9 @@ impl Run {
     /// Keeps of an ended run what is looked up later.
     pub(super) fn thin(&mut self) {
         self.stats.recent.clear();
+        if let Some(side) = &mut self.extension.master_side {
+            side.fallback = None;
+        }
         self.kept_bytes = packed_size(self);
     }
 

@@ -9,6 +9,8 @@ use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 
+use crate::master_side::HostKind;
+
 /// The specification of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunSpec {
@@ -101,6 +103,9 @@ pub struct WorkerPolicy {
     pub select_tags: Vec<Arc<str>>,
     /// Rows of each feeder of the scenario that is `unique`, and whether they recycle; `None` for the other feeders.
     pub unique_rows: Vec<Option<UniqueFeeder>>,
+    /// Who claims the run's master-side code first; `None` if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub master_side: Option<HostKind>,
 }
 
 /// A `unique` feeder as the leader knows it.

@@ -155,6 +155,11 @@ pub(super) struct FrameWriter {
 }
 
 impl FrameWriter {
+    /// The protocol version that was agreed on.
+    pub(super) fn protocol(&self) -> u8 {
+        self.version
+    }
+
     /// Writes what is queued, and pings, until the connection breaks, or until all senders of the queue are gone and
     /// everything is written. `finish` closes the queue for new frames.
     pub(super) async fn run(mut self, mut queue: FrameQueue, finish: &Notify) -> LinkError {

@@ -243,7 +243,7 @@ impl Keeper {
     async fn carry(&mut self, line: Line) -> LinkError {
         // Held here too: a worker that has nothing to say on a link still listens to it.
         let (sender, waiting) = queue();
-        let uplinker = Uplinker::open(sender.clone());
+        let uplinker = Uplinker::open(sender.clone(), line.grant.protocol);
         let master = Arc::clone(&line.grant.master.name);
         tracing::info!(address = %self.master, %master, "linked to a master");
         self.group.attempts.up(self.link);

@@ -54,6 +54,13 @@ impl FrameSender {
         })
     }
 
+    /// Queues a frame that may be lost, if that leaves room for those that may not: half of the queue is theirs.
+    pub(super) fn offer(&self, kind: FrameKind, body: Bytes) -> bool {
+        let has_room = self.frames.capacity() > LINK_QUEUE_FRAMES_MAX / 2
+            && self.bytes.available_permits() >= limits::LINK_QUEUE_BYTES_MAX / 2 + body.len();
+        has_room && self.try_push(kind, body).is_ok()
+    }
+
     /// Whether anything waits, or is being written.
     pub(super) fn is_busy(&self) -> bool {
         self.bytes.available_permits() < limits::LINK_QUEUE_BYTES_MAX

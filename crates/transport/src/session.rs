@@ -9,7 +9,7 @@ use akrida_cluster::wire::body::{pack, unpack};
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{HandshakeError, PeerHello, WorkerHello};
-use akrida_cluster::wire::{FromWorker, Leadership};
+use akrida_cluster::wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
 
@@ -36,6 +36,7 @@ pub struct Attachments {
 /// loses its connection.
 pub(super) struct Session {
     worker: WorkerHello,
+    protocol: u8,
     queue: FrameSender,
     cut: Arc<Notify>,
     /// Taken when the actor starts.
@@ -60,7 +61,8 @@ pub(super) struct Line {
 impl Session {
     pub(super) fn new(worker: WorkerHello, line: Line) -> Self {
         let (sender, waiting) = queue();
-        Self { worker, queue: sender, cut: Arc::new(Notify::new()), line: Some((line, waiting)) }
+        let protocol = line.writer.protocol();
+        Self { worker, protocol, queue: sender, cut: Arc::new(Notify::new()), line: Some((line, waiting)) }
     }
 }
 
@@ -81,20 +83,23 @@ impl Handler<Downlink> for Session {
     type Result = ();
 
     fn handle(&mut self, message: Downlink, _: &mut Self::Context) {
-        let (kind, body) = packed(&message);
-        if self.queue.try_push(kind, body).is_err() {
+        let is_segment = matches!(message, Downlink::Message(ToWorker::MasterSide { .. }));
+        let Some((kind, body)) = packed(message, self.protocol) else { return };
+        if is_segment {
+            self.queue.offer(kind, body);
+        } else if self.queue.try_push(kind, body).is_err() {
             self.cut.notify_one();
         }
     }
 }
 
-fn packed(message: &Downlink) -> (FrameKind, Bytes) {
-    match message {
-        Downlink::Leads { term } => (FrameKind::Leadership, pack(&Leadership::Leads { term: *term })),
-        Downlink::Follows { term } => (FrameKind::Leadership, pack(&Leadership::Follows { term: *term })),
-        Downlink::Masters(masters) => (FrameKind::Masters, pack(masters)),
-        Downlink::Message(message) => (FrameKind::ToWorker, pack(message)),
-    }
+fn packed(message: Downlink, protocol: u8) -> Option<(FrameKind, Bytes)> {
+    Some(match message {
+        Downlink::Leads { term } => (FrameKind::Leadership, pack(&Leadership::Leads { term })),
+        Downlink::Follows { term } => (FrameKind::Leadership, pack(&Leadership::Follows { term })),
+        Downlink::Masters(masters) => (FrameKind::Masters, pack(&masters)),
+        Downlink::Message(message) => (FrameKind::ToWorker, pack(&message.for_protocol(protocol)?)),
+    })
 }
 
 /// Attaches the worker, carries messages until the connection ends, and detaches it.

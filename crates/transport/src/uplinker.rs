@@ -1,6 +1,7 @@
 //! Sends a worker's messages on one connection to a master.
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AtomicResponse, Context, Handler, Message, WrapFuture};
+use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::pack;
 use akrida_cluster::wire::frame::FrameKind;
 
@@ -11,6 +12,7 @@ use crate::{SendToMaster, limits};
 /// said again on the next.
 pub(super) struct Uplinker {
     queue: FrameSender,
+    protocol: u8,
 }
 
 /// Answered when everything that was said before is queued.
@@ -20,10 +22,10 @@ pub(super) struct Flush;
 
 impl Uplinker {
     /// Starts one for the connection whose frames are queued there.
-    pub(super) fn open(queue: FrameSender) -> Addr<Self> {
+    pub(super) fn open(queue: FrameSender, protocol: u8) -> Addr<Self> {
         Self::create(|context| {
             context.set_mailbox_capacity(limits::UPLINK_MAILBOX);
-            Self { queue }
+            Self { queue, protocol }
         })
     }
 }
@@ -35,10 +37,17 @@ impl Actor for Uplinker {
 impl Handler<SendToMaster> for Uplinker {
     type Result = AtomicResponse<Self, ()>;
 
-    /// Answers when there is place for the message, and takes no other one before.
+    /// Answers when there is place for the message, and takes no other one before. A segment is dropped instead.
     fn handle(&mut self, SendToMaster(message): SendToMaster, _: &mut Self::Context) -> Self::Result {
-        let queue = self.queue.clone();
-        let pushed = async move { queue.push(FrameKind::FromWorker, pack(&message)).await };
+        let (queue, message) = (self.queue.clone(), message.for_protocol(self.protocol));
+        let pushed = async move {
+            match message {
+                Some(segment @ FromWorker::MasterSide { .. }) => _ = queue.offer(FrameKind::FromWorker, pack(&segment)),
+                Some(message) => return queue.push(FrameKind::FromWorker, pack(&message)).await,
+                None => {}
+            }
+            true
+        };
         AtomicResponse::new(Box::pin(pushed.into_actor(self).map(|is_open, _, context| {
             if !is_open {
                 context.stop();

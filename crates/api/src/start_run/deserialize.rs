@@ -74,8 +74,19 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
         // Without `..`, so that a new field of `StartRun` cannot be forgotten.
-        let StartRun { bundle, text, host, classes, params: _, select_tags, on_loss, strategy, options, shape } =
-            self.start;
+        let StartRun {
+            bundle,
+            text,
+            host,
+            classes,
+            params: _,
+            select_tags,
+            on_loss,
+            strategy,
+            options,
+            shape,
+            hosts_master_side,
+        } = self.start;
         while let Some(key) = self.map.next_key_seed(KeyVisitor)? {
             if self.seen.contains(&key) {
                 return Err(Error::custom(format_args!("duplicate field `{key}`")));
@@ -90,6 +101,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
                 "strategy" => *strategy = self.map.next_value()?,
                 "options" => *options = self.map.next_value()?,
                 "shape" => *shape = self.map.next_value()?,
+                "hosts_master_side" => *hosts_master_side = self.map.next_value()?,
                 _ => return seed.deserialize(key.into_deserializer()).map(Some),
             }
             self.seen.insert(key);

@@ -50,6 +50,9 @@ pub struct StartRun {
     /// The load shape of a locustfile that says how much load there is; its first one if `None`, and none if it is `Default`.
     #[serde(default)]
     pub shape: Option<String>,
+    /// Whether the client will run the master-side code of the locustfile, as `akrida run` does. The run then waits for it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hosts_master_side: bool,
 }
 
 /// A master's own parameters as it offers them for a start: all but the label, which belongs to one run.

@@ -21,6 +21,8 @@ impl Coordinator {
         self.forget_strangers(at);
         let mut outputs = self.give_up_the_silent(at);
         self.settle_clock(at);
+        outputs.extend(self.watch_host(at));
+        outputs.extend(self.push_status(at));
         let Some(run) = at.run() else { return outputs };
         outputs.extend(self.note_takeover(run));
         outputs.extend(self.give_up_the_unready(run, at));
@@ -113,7 +115,7 @@ impl Coordinator {
     pub(super) fn launch_if_all_are_ready(&mut self, at: At<'_>) -> Vec<Output> {
         let Some(run) = at.run().filter(|run| run.phase() == RunPhase::Preparing) else { return Vec::new() };
         let is_ready = |worker: &WorkerId| self.sessions.get(worker).is_some_and(|session| session.is_ready(run.id()));
-        if run.live().all(|(_, participant)| is_ready(&participant.worker)) {
+        if !run.awaits_host_setup() && run.live().all(|(_, participant)| is_ready(&participant.worker)) {
             return self.propose(Command::LaunchRun { run: run.id() });
         }
         Vec::new()

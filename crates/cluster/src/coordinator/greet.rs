@@ -181,5 +181,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         workers: run.participants().len(),
         segment: run.stats().segment,
         stop_timeout_ms: spec.stop_timeout_ms,
+        is_hosted: run.master_side().is_some(),
     }
 }

@@ -1,5 +1,7 @@
 //! The purpose of a proposal, so that no two with the same purpose are under way at a time.
 
+use std::sync::Arc;
+
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_state::command::Command;
 
@@ -33,6 +35,11 @@ pub(super) enum Intent {
     NoteRequest,
     Access,
     Readmit(WorkerId),
+    ClaimHost(RunId, u64),
+    HostAct(RunId, u64, u64),
+    LoseHost(RunId, u64),
+    TimeOutHostClaim(RunId),
+    Warn(RunId, WorkerId, Arc<str>),
 }
 
 impl Intent {
@@ -65,6 +72,11 @@ impl Intent {
             Command::NoteRequest => Self::NoteRequest,
             Command::Access { .. } => Self::Access,
             Command::ReadmitWorker { worker } => Self::Readmit(worker.clone()),
+            Command::ClaimHost { run, after_epoch, .. } => Self::ClaimHost(*run, *after_epoch),
+            Command::HostAct { run, epoch, seq, .. } => Self::HostAct(*run, *epoch, *seq),
+            Command::LoseHost { run, epoch, .. } => Self::LoseHost(*run, *epoch),
+            Command::TimeOutHostClaim { run, .. } => Self::TimeOutHostClaim(*run),
+            Command::NoteWarning { run, worker, text } => Self::Warn(*run, worker.clone(), Arc::clone(text)),
         }
     }
 }

@@ -10,6 +10,7 @@ mod duplicates;
 mod effects;
 mod exhausted;
 mod greet;
+mod hosts;
 mod intent;
 mod operator_commands;
 mod plan_clock;
@@ -28,15 +29,18 @@ use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{Command, RunSpec, RunWords};
 use akrida_state::limits::{LOST_AFTER, REBALANCE_EVERY};
+use akrida_state::master_side::HostId;
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_state::{Applied, ClusterState};
 
 use crate::limits;
+use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, ToWorker};
 use deltas::Deltas;
 use duplicates::DuplicateWorker;
+use hosts::HostWatch;
 use intent::Intent;
 use plan_clock::PlanClock;
 use session::Session;
@@ -65,6 +69,7 @@ pub struct Coordinator {
     rows_moved_us: u64,
     /// Processes that were turned away because another one has their name.
     duplicates: BTreeMap<WorkerId, DuplicateWorker>,
+    hosts: HostWatch,
     work: LeaderWork,
 }
 
@@ -122,6 +127,8 @@ pub enum Input {
         /// What.
         message: FromWorker,
     },
+    /// A host of master-side code has sent a request.
+    Host(FromHost),
     /// The link of a worker ended.
     Unlinked {
         /// Which worker.
@@ -189,6 +196,8 @@ pub enum Output {
     Send(WorkerId, ToWorker),
     /// Tell a certain life of a worker something, and no other.
     SendTo(WorkerId, Incarnation, ToWorker),
+    /// Send to a host of master-side code, the way its last request came.
+    SendToHost(HostId, ToHost),
 }
 
 /// What a decision is taken on: the time and the state as it is applied.
@@ -229,6 +238,7 @@ impl Coordinator {
             took_over: under_load,
             preparing_since_us: now.mono_us,
             balanced_us: now.mono_us,
+            hosts: HostWatch::new(now.mono_us),
             ..Self::default()
         }
     }
@@ -237,6 +247,9 @@ impl Coordinator {
     pub fn step(&mut self, input: Input, now: Now, state: &ClusterState) -> Vec<Output> {
         let at = At { now, state };
         match input {
+            Input::Message { worker, incarnation, message: FromWorker::MasterSide { run, epoch, segment } } => {
+                hosts::relay_to_host((&worker, incarnation), (run, epoch), segment, at).into_iter().collect()
+            }
             Input::Message { worker, incarnation, message }
                 if denial::denies_its_run(&worker, incarnation, &message, at) =>
             {
@@ -255,6 +268,7 @@ impl Coordinator {
                 }
                 other => self.hear(&worker, incarnation, other, at),
             },
+            Input::Host(message) => self.hear_host(message, at),
             Input::Unlinked { worker, incarnation, died } => self.unlinked(&worker, incarnation, died, at),
             Input::Applied { command, applied } => self.applied(&command, applied, at),
             Input::AppliedLate { command, applied } => self.follow_up(&command, applied, at),
@@ -338,6 +352,7 @@ impl Coordinator {
         outputs.extend(self.launch_if_all_are_ready(at));
         outputs.extend(self.resend_turned_away(at));
         outputs.extend(self.propose_batch(at));
+        outputs.extend(self.push_status(at));
         outputs
     }
 

@@ -1,8 +1,8 @@
 //! Turns the orders of operators into commands.
 
-use akrida_state::ClusterState;
 use akrida_state::command::{Command, Refusal, RunSpec, StopReason};
 use akrida_state::run::{Run, RunPhase};
+use akrida_state::{ClusterState, cluster_version};
 
 use super::{At, Coordinator, Now, OperatorCommand};
 use crate::limits;
@@ -15,18 +15,17 @@ impl Coordinator {
     pub fn order(&self, order: OperatorCommand, now: Now, state: &ClusterState) -> Result<Command, Refusal> {
         let at = At { now, state };
         match order {
-            OperatorCommand::Start(run, spec) => {
+            OperatorCommand::Start(run, mut spec) => {
                 may_start(&spec, at)?;
+                if state.cluster_version() < cluster_version::MASTER_SIDE {
+                    // A master of 0.1.0 may be among us. The run goes ahead as it would there.
+                    spec.distribution.master_side = None;
+                }
                 Ok(Command::StartRun { run, spec })
             }
             OperatorCommand::Edit { users, rate } => {
                 let run = running(at)?;
-                let ahead_us = limits::EDIT_AHEAD.as_micros() as u64;
-                let at_us = match run.phase() {
-                    RunPhase::Preparing => 0,
-                    _ => self.instant_us(run, at).saturating_add(ahead_us),
-                };
-                Ok(Command::EditRun { run: run.id(), at_us, users, rate })
+                Ok(Command::EditRun { run: run.id(), at_us: self.edit_instant_us(run, at), users, rate })
             }
             OperatorCommand::Reset => {
                 let run = running(at)?;
@@ -56,8 +55,16 @@ impl Coordinator {
         }
     }
 
+    /// When a change of the plan takes effect that is proposed now.
+    pub(super) fn edit_instant_us(&self, run: &Run, at: At<'_>) -> u64 {
+        match run.phase() {
+            RunPhase::Preparing => 0,
+            _ => self.instant_us(run, at).saturating_add(limits::EDIT_AHEAD.as_micros() as u64),
+        }
+    }
+
     /// The instant of plan time that it is, or the latest that is known of.
-    fn instant_us(&self, run: &Run, at: At<'_>) -> u64 {
+    pub(super) fn instant_us(&self, run: &Run, at: At<'_>) -> u64 {
         self.plan_now_us(run.id(), at).unwrap_or(run.stats().until_us)
     }
 }

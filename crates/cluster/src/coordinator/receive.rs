@@ -143,6 +143,15 @@ impl Coordinator {
             FromWorker::CloseRows { run, feeder, unused } if run == active.id() => {
                 self.propose(Command::CloseRows { run, worker, incarnation, feeder, unused })
             }
+            FromWorker::Warning { run, text } if takes_part && run == active.id() => {
+                let text = one_line(&text);
+                let in_flight = self.under_way.iter().filter(|intent| matches!(intent, Intent::Warn(..)));
+                if !active.accepts_warning(Some(&worker), &text) || in_flight.count() >= limits::WARNINGS_IN_FLIGHT_MAX
+                {
+                    return Vec::new();
+                }
+                self.propose(Command::NoteWarning { run, worker, text })
+            }
             _ => Vec::new(),
         }
     }

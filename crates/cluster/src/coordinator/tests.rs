@@ -35,6 +35,7 @@ const RUN: RunId = RunId(1);
 const SECOND: Duration = Duration::from_secs(1);
 
 struct Leader {
+    to_hosts: Vec<(HostId, ToHost)>,
     state: ClusterState,
     coordinator: Coordinator,
     settings: Settings,
@@ -53,7 +54,7 @@ impl Leader {
         let state = ClusterState::default();
         let coordinator = Coordinator::lead(settings.clone(), now, &state);
         let (proposals, sent, sent_to) = (VecDeque::new(), Vec::new(), Vec::new());
-        Self { state, coordinator, settings, now, next: 1, proposals, sent, sent_to, refused: 0 }
+        Self { to_hosts: Vec::new(), state, coordinator, settings, now, next: 1, proposals, sent, sent_to, refused: 0 }
     }
 
     /// A leader with these workers in a run that is not launched yet.
@@ -98,6 +99,7 @@ impl Leader {
     fn carry_out(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
+                Output::SendToHost(host, message) => self.to_hosts.push((host, message)),
                 Output::Propose(command) => self.proposals.push_back(command),
                 Output::Send(worker, message) => self.sent.push((worker, message)),
                 Output::SendTo(worker, incarnation, message) => self.sent_to.push((worker, incarnation, message)),

@@ -16,6 +16,7 @@ use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, WorkerId};
 use akrida_replica::event::Committed;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::format::FormatError;
+use akrida_state::master_side::HostId;
 use akrida_state::record::Record;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::{Applied, ClusterState, Entry};
@@ -23,6 +24,7 @@ use bytes::Bytes;
 
 use crate::coordinator::{Coordinator, Input, Now, OperatorCommand, Output, Settings};
 use crate::limits;
+use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, Leadership, ToWorker};
 use proposals::{Proposals, Waiting};
 use reads::{Reader, Reads};
@@ -76,6 +78,8 @@ pub enum Action<A> {
     Read(u64),
     /// Tell one life of a worker something.
     Tell(WorkerId, Incarnation, ToWorker),
+    /// Send to a host of master-side code.
+    SendToHost(HostId, ToHost),
     /// Tell all workers who leads, as [`Master::leadership`] has it.
     Announce,
     /// Tell somebody what became of what he asked for.
@@ -272,6 +276,11 @@ impl<A> Master<A> {
         self.ask_for_proof(now);
     }
 
+    /// A host of master-side code has sent a request. A follower drops it.
+    pub fn hear_host(&mut self, message: FromHost, now: Now) {
+        self.step(Input::Host(message), now);
+    }
+
     /// The link of a worker's life has ended; `died` if its process is certainly gone.
     pub fn unlinked(&mut self, worker: WorkerId, incarnation: Incarnation, died: bool, now: Now) {
         self.unconfirmed.forget(&worker, incarnation);
@@ -366,6 +375,7 @@ impl<A> Master<A> {
                     }
                 }
                 Output::SendTo(worker, life, message) => self.actions.push(Action::Tell(worker, life, message)),
+                Output::SendToHost(host, message) => self.actions.push(Action::SendToHost(host, message)),
             }
         }
     }

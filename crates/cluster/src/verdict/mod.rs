@@ -42,7 +42,7 @@ pub struct Verdict {
 /// Evaluates a run that has ended.
 #[must_use]
 pub fn evaluate(view: &RunView, circumstances: Circumstances) -> Verdict {
-    if let Some(reason) = without_workers(view) {
+    if let Some(reason) = without_processes(view) {
         return Verdict { exit: Exit::Failed { code: 1 }, reason: Some(reason) };
     }
     let Circumstances { policy, locustfile_code, may_be_stopped } = circumstances;
@@ -75,7 +75,7 @@ pub fn reason_of_others(view: &RunView) -> Option<String> {
     if view.status != Status::Stopped {
         return Some("the run has not ended yet".to_owned());
     }
-    without_workers(view).or_else(|| of_others(view))
+    without_processes(view).or_else(|| of_others(view))
 }
 
 fn of_others(view: &RunView) -> Option<String> {
@@ -84,8 +84,11 @@ fn of_others(view: &RunView) -> Option<String> {
     (!flaws.is_empty()).then(|| format!("the run has failed: {}", flaws.join("; ")))
 }
 
-/// Why a run ended that no worker was left for.
-fn without_workers(view: &RunView) -> Option<String> {
+/// Why a run ended that had no worker left, or no host for its master-side code.
+fn without_processes(view: &RunView) -> Option<String> {
+    if let Some(failure) = view.master_side.as_ref().and_then(|side| side.failure.clone()) {
+        return Some(failure);
+    }
     match view.run.stop_reason? {
         StopReason::NoWorkerReady => Some(not_prepared(&view.incidents.excluded_workers)),
         StopReason::WorkerLost => Some("the run has failed, since it lost a worker".to_owned()),

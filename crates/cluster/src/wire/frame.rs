@@ -51,11 +51,13 @@ pub enum FrameKind {
     Part = 14,
     /// A [`super::chunks::ChunkMessage`].
     Chunks = 15,
+    /// A [`super::master_side::Forwarded`].
+    MasterSide = 16,
 }
 
 impl FrameKind {
     /// All kinds.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 16] = [
         Self::Hello,
         Self::Challenge,
         Self::Proof,
@@ -71,6 +73,7 @@ impl FrameKind {
         Self::Masters,
         Self::Part,
         Self::Chunks,
+        Self::MasterSide,
     ];
 
     fn of(byte: u8) -> Option<Self> {

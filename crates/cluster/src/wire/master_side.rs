@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
+pub use akrida_state::master_side::Finished;
 use akrida_state::master_side::{HostAction, HostId};
 use akrida_state::run::RunPhase;
 use serde::{Deserialize, Serialize};
@@ -117,13 +118,6 @@ pub struct HostStatus {
     pub workers: Vec<HostedWorker>,
 }
 
-/// How the master side ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finished {
-    /// The exit code that its code chose, if any.
-    pub exit_code: Option<u8>,
-}
-
 /// A participant of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostedWorker {
@@ -135,4 +129,13 @@ pub struct HostedWorker {
     pub is_ready: bool,
     /// The version of its program. 0.1.0 exchanges no segments.
     pub version: Arc<str>,
+}
+
+/// What masters forward to each other for a host that is attached to a follower.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Forwarded {
+    /// From the follower.
+    ToLeader(FromHost),
+    /// From the leader.
+    ToHost(HostId, ToHost),
 }

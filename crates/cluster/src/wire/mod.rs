@@ -5,11 +5,13 @@
 //! - [`handshake`]: who may speak at all
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
+//! - [`downgrade`]: what a peer of an earlier protocol is sent
 //! - [`excess`]: what is more than a worker says
 //! - [`refused`]: who was not let in
 
 pub mod body;
 pub mod chunks;
+pub mod downgrade;
 pub mod excess;
 pub mod frame;
 pub mod handshake;
@@ -28,6 +30,8 @@ use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use serde::{Deserialize, Serialize};
+
+use self::master_side::Segment;
 
 /// Who leads, as a master announces it to every worker that is attached to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -143,6 +147,15 @@ pub enum ToWorker {
     /// A drill: the worker's process ends at once and without a word, as if it had been killed. One that nobody would start
     /// again stays.
     Die,
+    /// A segment from the host of the run's master-side code.
+    MasterSide {
+        /// The run.
+        run: RunId,
+        /// The host's epoch.
+        epoch: u64,
+        /// The segment.
+        segment: Segment,
+    },
 }
 
 /// A worker's part of a run.
@@ -168,6 +181,9 @@ pub struct Assignment {
     pub segment: u32,
     /// Grace for running tasks at the end.
     pub stop_timeout_ms: u64,
+    /// Whether a host runs master-side code for the run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_hosted: bool,
 }
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
@@ -252,6 +268,22 @@ pub enum FromWorker {
     },
     /// The worker leaves in good order: its users are stopped and its last delta is safe.
     Goodbye,
+    /// A segment for the host of the run's master-side code.
+    MasterSide {
+        /// The run.
+        run: RunId,
+        /// The epoch of the host that it is for.
+        epoch: u64,
+        /// The segment.
+        segment: Segment,
+    },
+    /// A warning for the run's output and report. Repeated while the worker is in the run.
+    Warning {
+        /// The run.
+        run: RunId,
+        /// One line.
+        text: Arc<str>,
+    },
 }
 
 /// Plan time as the leader knows it.

@@ -1,10 +1,12 @@
 //! The interface between the wiring and the process that runs it.
 
 use akrida_model::ids::{LogIndex, ProposalId, WorkerId};
+use akrida_state::master_side::HostId;
 use bytes::Bytes;
 
 use crate::coordinator::Now;
 use crate::master::{Done, Master, Outcome};
+use crate::wire::master_side::ToHost;
 use crate::wire::{Leadership, MasterEndpoint, ToWorker};
 
 /// The clocks and the I/O of a master. No method waits.
@@ -26,6 +28,9 @@ pub trait Host<A, L> {
 
     /// Sends on the link of a worker.
     fn send(&mut self, worker: &WorkerId, link: &L, message: Downstream);
+
+    /// Sends to a host of master-side code, the way its last request came.
+    fn send_to_host(&mut self, to: &HostId, message: ToHost);
 
     /// Answers a request.
     fn answer(&mut self, asker: A, outcome: Outcome);

@@ -64,6 +64,7 @@ impl<A, L: PartialEq> Wiring<A, L> {
             Action::Propose(proposal, record) => host.propose(proposal, record),
             Action::Read(read) => host.read(read),
             Action::Tell(worker, incarnation, message) => self.send(host, &worker, incarnation, message),
+            Action::SendToHost(to, message) => host.send_to_host(&to, message),
             Action::Announce => {
                 host.observe(Notice::Leadership, &self.master);
                 self.send_to_all(host, &Downstream::Leadership(self.master.leadership()));

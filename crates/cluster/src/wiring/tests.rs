@@ -37,6 +37,8 @@ impl Host<(), u8> for Recorder {
         self.sent.push((*link, message));
     }
 
+    fn send_to_host(&mut self, _: &akrida_state::master_side::HostId, _: crate::wire::master_side::ToHost) {}
+
     fn answer(&mut self, (): (), _: Outcome) {
         self.calls.push("answer");
     }

@@ -132,6 +132,18 @@ impl WorkerCore {
         self.session.is_welcomed()
     }
 
+    /// The run that it is in or prepares.
+    #[must_use]
+    pub fn run(&self) -> Option<RunId> {
+        self.run.as_ref().map(|run| run.id)
+    }
+
+    /// The statistics segment of the open interval, which is the one that [`Output::Seal`] ends.
+    #[must_use]
+    pub fn segment(&self) -> u32 {
+        self.run.as_ref().map_or(0, ActiveRun::segment)
+    }
+
     /// Sealed deltas that are not known to be safe.
     #[must_use]
     pub fn unsafe_deltas(&self) -> usize {
@@ -227,6 +239,8 @@ impl WorkerCore {
             ToWorker::Quit => self.retire(),
             ToWorker::Die if self.profile.is_supervised => vec![Output::Die],
             ToWorker::Die => Vec::new(),
+            // The shell passes segments on by itself.
+            ToWorker::MasterSide { .. } => Vec::new(),
             ToWorker::NotNow { reason } => {
                 self.session.put_off(now_us);
                 let run = self.run.as_ref().map(|run| run.id);

@@ -115,6 +115,11 @@ impl ActiveRun {
         Running { run: self.id, plan_us: self.plan_us(now_us) }
     }
 
+    /// The statistics segment of the open interval.
+    pub(super) fn segment(&self) -> u32 {
+        self.sealing.segment()
+    }
+
     /// A leader says something about the run.
     pub(super) fn hear(&mut self, message: ToWorker, now_us: u64) -> Vec<Output> {
         match message {

@@ -128,6 +128,22 @@ impl Plan {
         Self { ends_at_us, ..self.clone() }
     }
 
+    /// The same plan with another end, earlier or later.
+    #[must_use]
+    pub fn with_end(&self, ends_at_us: Option<u64>) -> Self {
+        Self { ends_at_us, ..self.clone() }
+    }
+
+    /// This plan until an instant, and from then on the current stage, the later stages and the end of another one.
+    /// Both are of the closed model.
+    #[must_use]
+    pub fn continued_by(&self, at_us: u64, other: &Self) -> Self {
+        let current = self.edited(at_us, other.target_at(at_us), other.rate_at(at_us));
+        let later = other.stages.iter().filter(|stage| stage.starts_at_us > at_us);
+        let plan = later.fold(current, |plan, stage| plan.edited(stage.starts_at_us, stage.to_users, stage.rate));
+        Self { ends_at_us: other.ends_at_us.map(|end_us| end_us.max(at_us)), ..plan }
+    }
+
     /// Users that should exist at an instant: user `k` exists if `k` is less than this.
     #[must_use]
     pub fn users_at(&self, at_us: u64) -> u64 {

@@ -211,10 +211,10 @@ fn compiled(
 ) -> anyhow::Result<Prepared> {
     let scenario = origin.runnable(bundle, read_large)?;
     if external_runner.is_some() {
-        return Ok(Prepared { scenario, http: HttpOptions::default(), external_runner });
+        return Ok(Prepared { scenario, http: HttpOptions::default(), external_runner, warnings: Vec::new() });
     }
     let http = Handle::current().block_on(http_setup::http_options(&scenario, options))?;
-    Ok(Prepared { scenario, http: HttpOptions { kept, ..http }, external_runner: None })
+    Ok(Prepared { scenario, http: HttpOptions { kept, ..http }, external_runner: None, warnings: Vec::new() })
 }
 
 fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<MasterLinksOptions> {

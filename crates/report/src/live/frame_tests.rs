@@ -59,6 +59,7 @@ pub(in crate::live) fn view() -> RunView {
         validity: Validity { verdict: validity::Verdict::Valid, reasons: Vec::new() },
         heat: akrida_model::stats::heat::HeatMap::default(),
         rounded_latencies: 0,
+        master_side: None,
     }
 }
 

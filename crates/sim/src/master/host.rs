@@ -80,6 +80,8 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
         self.effects.push(Effect::Send(*link, down));
     }
 
+    fn send_to_host(&mut self, _: &akrida_state::master_side::HostId, _: akrida_cluster::wire::master_side::ToHost) {}
+
     fn answer(&mut self, asker: Asker, outcome: Outcome) {
         self.effects.push(Effect::Answer(asker, outcome));
     }

@@ -53,6 +53,7 @@ impl RunView {
             validity: Validity { verdict: Verdict::Valid, reasons: Vec::new() },
             heat: HeatMap::default(),
             rounded_latencies: 0,
+            master_side: None,
         }
     }
 }

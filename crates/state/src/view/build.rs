@@ -7,6 +7,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
 
+use super::master_side::{self, MasterSideView};
 use super::silence::Silence;
 use super::validity::Validity;
 use super::{
@@ -54,6 +55,7 @@ impl RunView {
             validity: validity(run),
             heat: stats.heat.clone(),
             rounded_latencies: stats.total.rounded_latencies,
+            master_side: run.master_side().map(MasterSideView::of),
         }
     }
 }
@@ -61,12 +63,15 @@ impl RunView {
 pub(super) fn validity(run: &Run) -> Validity {
     let incidents = incidents(run);
     let limits = run.spec().validity;
+    // The stop reason of a run that had no host blames the workers, for lack of a better one.
+    let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
     Validity::judge(run.stats(), arrivals(run), limits)
         .without_figures_of(run.missing())
-        .of_run_that_stopped(run.stop_reason(), &incidents)
+        .of_run_that_stopped(stop_reason, &incidents)
         .after(&incidents, run.plan().users_max(), limits.accepted)
         .with_idle_time(idle::longest_of(run))
         .with_silence(silence(run))
+        .with_reasons(master_side::reasons(run))
 }
 
 /// While a run goes on, requests may still be answered.
@@ -155,6 +160,7 @@ fn incidents(run: &Run) -> Incidents {
         burnt_rows: run.burnt_rows(),
         drills: run.drills().to_vec(),
         audit: Audit { by_workers: run.exchanges_of_workers(), merged: run.exchanges_merged() },
+        lost_hosts: master_side::lost_hosts(run),
     }
 }
 

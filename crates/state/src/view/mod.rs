@@ -7,6 +7,7 @@ pub mod build;
 mod history;
 mod idle;
 pub mod line;
+pub mod master_side;
 mod request_errors;
 pub mod series_changes;
 pub mod silence;
@@ -25,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::StopReason;
 use crate::drill::DrillNote;
 use crate::worker::LossReason;
+use master_side::{LostHostView, MasterSideView};
 use validity::Validity;
 
 /// A run as users see it.
@@ -75,6 +77,9 @@ pub struct RunView {
     /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds.
     #[serde(default)]
     pub rounded_latencies: u64,
+    /// Its master-side code; `None` unless the run is hosted.
+    #[serde(default)]
+    pub master_side: Option<MasterSideView>,
 }
 
 /// What happened in mid-run to the cluster that generated the load.
@@ -96,6 +101,9 @@ pub struct Incidents {
     /// Whether the workers' own counters and what was merged say the same.
     #[serde(default)]
     pub audit: Audit,
+    /// Hosts of the master-side code that were lost while there was load.
+    #[serde(default)]
+    pub lost_hosts: Vec<LostHostView>,
 }
 
 /// The requests of a run, counted in two ways: by the workers themselves, and where their deltas are merged.

@@ -89,7 +89,7 @@ impl Validity {
 
     /// The same after what happened to the cluster in mid-run, for a plan with `users_max` users.
     #[must_use]
-    pub fn after(mut self, incidents: &Incidents, users_max: u64, accepted: Accepted) -> Self {
+    pub fn after(self, incidents: &Incidents, users_max: u64, accepted: Accepted) -> Self {
         let weight = |is_accepted| unless(is_accepted, Verdict::Degraded);
         let losses = incidents.lost_workers.iter().map(|lost| (weight(accepted.worker_losses), loss(lost)));
         let change = |at_s: &f64| (weight(accepted.elections), format!("leader changed at {at_s:.1} s"));
@@ -99,6 +99,12 @@ impl Validity {
             let reason = format!("up to {idle} of {users_max} users did not run: no worker could take them");
             reasons.push((Verdict::Degraded, reason));
         }
+        self.with_reasons(reasons)
+    }
+
+    /// The same with further reasons.
+    #[must_use]
+    pub(super) fn with_reasons(mut self, reasons: Vec<(Verdict, String)>) -> Self {
         self.verdict = reasons.iter().map(|(weight, _)| *weight).fold(self.verdict, Verdict::max);
         self.reasons.extend(reasons);
         self

@@ -42,6 +42,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        is_hosted: false,
     }
 }
 

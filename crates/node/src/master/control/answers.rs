@@ -110,6 +110,9 @@ impl MasterControl for Control {
             {
                 self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
             }
+            if matches!(&order, OperatorCommand::Start(_, spec) if spec.distribution.master_side.is_some()) {
+                self.raise_version_for_hosted_run().await;
+            }
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
             // Whoever is answered looks at the views next.
             answered(self.published.catch_up()).await?;

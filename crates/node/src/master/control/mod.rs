@@ -30,7 +30,7 @@ use akrida_transport::peers::{PeerAddress, Peers};
 use akrida_transport::rejected_peers::RejectedPeers;
 use akrida_web::{ControlError, WebAddress};
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::changes::Changes;
 use super::coordinator_client::{answered, control_error};
@@ -51,6 +51,12 @@ const CALLED_LONGER: Duration = Duration::from_secs(10);
 
 /// How long a master that ends waits for another one to lead.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(3);
+
+/// How long the start of a hosted run waits for masters that have never said which version they know.
+const PEER_VERSION_WAIT: Duration = Duration::from_secs(2);
+
+/// How often it looks for them meanwhile.
+const PEER_VERSION_POLL: Duration = Duration::from_millis(20);
 
 /// A running master, as its web port and its regular work use it.
 pub(super) struct Control {
@@ -251,21 +257,38 @@ impl Control {
         self.raise_version(&group.members).await;
     }
 
-    /// Lets new commands be used once every master of the group knows them.
-    async fn raise_version(&self, group: &[MemberStatus]) {
+    /// Lets new commands be used once every master of the group knows them. Returns whether it raised the version.
+    async fn raise_version(&self, group: &[MemberStatus]) -> bool {
         let (own, present) = (self.peer_status.own.borrow().clone(), self.peer_status.peers.present());
         let newest_of = |member: &MemberStatus| {
             let mut heard = present.iter().chain([&own]);
             heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
         };
-        let Some(common) = cluster_version::common(group.iter().map(newest_of)) else { return };
-        if self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
-            && self.propose(Command::RaiseVersion(common)).await.is_ok()
-        {
+        let Some(common) = cluster_version::common(group.iter().map(newest_of)) else { return false };
+        let is_raised = self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
+            && self.propose(Command::RaiseVersion(common)).await.is_ok();
+        if is_raised {
             tracing::info!(
                 version = common,
                 "all masters know this version of the replicated state; it is used from now on"
             );
+        }
+        is_raised
+    }
+
+    /// Raises the version now if a run needs it, so that the first run of a new cluster does not depend on when the
+    /// reconciler looks. A master that has not connected yet gets a moment to do so.
+    async fn raise_version_for_hosted_run(&self) {
+        let deadline = Instant::now() + PEER_VERSION_WAIT;
+        while self.look(|sight| sight.state.cluster_version() < cluster_version::MASTER_SIDE).await == Ok(true) {
+            let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else { return };
+            let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::MASTER_SIDE);
+            if has_old_master || Instant::now() >= deadline {
+                return tracing::warn!("the master-side code of the run is not hosted: not all masters are upgraded");
+            }
+            if !self.raise_version(&group.members).await {
+                sleep(PEER_VERSION_POLL).await;
+            }
         }
     }
 

@@ -156,6 +156,7 @@ impl FakeWorker {
 
     pub(super) fn hear(&mut self, message: ToWorker, now_us: u64) -> Vec<FromWorker> {
         match message {
+            ToWorker::MasterSide { .. } => unreachable!("no run is hosted"),
             ToWorker::Welcome { last_seq, .. } => {
                 self.is_welcome = true;
                 self.lease_until_us = self.lease_until_us.max(self.hello_us + LEASE.as_micros() as u64);

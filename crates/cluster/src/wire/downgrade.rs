@@ -1,0 +1,44 @@
+//! Rewrites messages for a peer of an earlier protocol, which would end its link over anything that it does not know.
+//!
+//! - protocol 1: release 0.1.0
+//! - protocol 2: segments of the master side, warnings, [`Assignment::is_hosted`](super::Assignment::is_hosted) and
+//!   [`FrameKind::MasterSide`]
+
+use super::frame::FrameKind;
+use super::{FromWorker, ToWorker};
+
+impl ToWorker {
+    /// The message as a worker of this protocol can read it; `None` if it is not sent.
+    #[must_use]
+    pub fn for_protocol(self, protocol: u8) -> Option<Self> {
+        match self {
+            _ if protocol >= 2 => Some(self),
+            Self::MasterSide { .. } => None,
+            Self::Begin(mut assignment) => {
+                assignment.is_hosted = false;
+                Some(Self::Begin(assignment))
+            }
+            other => Some(other),
+        }
+    }
+}
+
+impl FromWorker {
+    /// The message as a master of this protocol can read it; `None` if it is not sent.
+    #[must_use]
+    pub fn for_protocol(self, protocol: u8) -> Option<Self> {
+        match self {
+            _ if protocol >= 2 => Some(self),
+            Self::MasterSide { .. } | Self::Warning { .. } => None,
+            other => Some(other),
+        }
+    }
+}
+
+impl FrameKind {
+    /// Whether a peer of this protocol knows the kind.
+    #[must_use]
+    pub fn is_in_protocol(self, protocol: u8) -> bool {
+        protocol >= 2 || self != Self::MasterSide
+    }
+}

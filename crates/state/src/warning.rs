@@ -1,0 +1,41 @@
+//! The warnings of a run: what its workers and its master side want its reader to know.
+
+use std::sync::Arc;
+
+use akrida_model::ids::WorkerId;
+use serde::{Deserialize, Serialize};
+
+use crate::limits;
+use crate::run::Run;
+
+/// A warning. It does not change the verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Warning {
+    /// The worker that it comes from; `None` for the master side.
+    pub worker: Option<WorkerId>,
+    /// One line.
+    pub text: Arc<str>,
+}
+
+impl Run {
+    /// Its warnings, oldest first.
+    #[must_use]
+    pub fn warnings(&self) -> &[Warning] {
+        &self.extension.warnings
+    }
+
+    /// Whether a warning is new and within the limits. Workers cannot use up the room of the master side.
+    #[must_use]
+    pub fn accepts_warning(&self, worker: Option<&WorkerId>, text: &str) -> bool {
+        let of_source = || self.warnings().iter().filter(|warning| warning.worker.as_ref() == worker);
+        let has_room = of_source().count() < limits::WARNINGS_PER_SOURCE_MAX
+            && (worker.is_none() || self.warnings().len() < limits::WARNINGS_MAX);
+        has_room && of_source().all(|warning| *warning.text != *text)
+    }
+
+    pub(super) fn warn(&mut self, worker: Option<&WorkerId>, text: &Arc<str>) {
+        if self.accepts_warning(worker, text) {
+            self.extension.warnings.push(Warning { worker: worker.cloned(), text: Arc::clone(text) });
+        }
+    }
+}
