@@ -21,6 +21,9 @@ pub const RUN_EDIT: &str = "/api/v1/runs/{id}/edit";
 /// Forgets the statistics of a run so far.
 pub const RUN_RESET: &str = "/api/v1/runs/{id}/reset";
 
+/// The WebSocket of a client that hosts the master-side code of a run.
+pub const RUN_HOST: &str = "/api/v1/runs/{id}/host";
+
 /// Notes in a run what a drill has cost it.
 pub const RUN_DRILLS: &str = "/api/v1/runs/{id}/drills";
 

@@ -47,6 +47,11 @@ impl ClusterClient {
         Self { masters: Masters::new(masters, patience) }
     }
 
+    /// Its masters, beginning with the one that answered last.
+    pub(super) fn masters_in_turn(&self) -> Vec<MasterUrl> {
+        self.masters.in_turn().map(|(_, master)| master.clone()).collect()
+    }
+
     /// Starts a run.
     ///
     /// # Errors

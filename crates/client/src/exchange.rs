@@ -112,7 +112,7 @@ impl Masters {
     }
 
     /// All masters with their places, the preferred one first.
-    fn in_turn(&self) -> impl Iterator<Item = (usize, &MasterUrl)> {
+    pub(super) fn in_turn(&self) -> impl Iterator<Item = (usize, &MasterUrl)> {
         self.all.iter().enumerate().cycle().skip(self.preferred.get()).take(self.all.len())
     }
 

@@ -18,6 +18,7 @@ use crate::limits;
 /// A run that is followed. Following ends when this is dropped; the run does not.
 #[derive(Debug)]
 pub struct FollowedRun {
+    client: Rc<ClusterClient>,
     views: watch::Receiver<Option<Arc<RunView>>>,
     orders: mpsc::Sender<OperatorCommand>,
     is_stopped_from_here: Cell<bool>,
@@ -32,7 +33,7 @@ pub fn follow(client: Rc<ClusterClient>, run: RunId) -> FollowedRun {
     let lost = Rc::new(RefCell::new(None));
     actix_rt::spawn(give_orders(Rc::clone(&client), run, waiting));
     actix_rt::spawn({
-        let lost = Rc::clone(&lost);
+        let (client, lost) = (Rc::clone(&client), Rc::clone(&lost));
         async move {
             if let Err(reason) = publish(&client, run, &sender).await {
                 *lost.borrow_mut() = Some(reason);
@@ -40,7 +41,7 @@ pub fn follow(client: Rc<ClusterClient>, run: RunId) -> FollowedRun {
             // Whoever waits for the next view learns from the end of the sender that there is none.
         }
     });
-    FollowedRun { views, orders, is_stopped_from_here: Cell::new(false), lost }
+    FollowedRun { client, views, orders, is_stopped_from_here: Cell::new(false), lost }
 }
 
 impl FollowedRun {
@@ -48,6 +49,12 @@ impl FollowedRun {
     #[must_use]
     pub fn views(&self) -> watch::Receiver<Option<Arc<RunView>>> {
         self.views.clone()
+    }
+
+    /// The client that follows it.
+    #[must_use]
+    pub fn client(&self) -> Rc<ClusterClient> {
+        Rc::clone(&self.client)
     }
 
     /// Passes an order on. What the cluster has against it is logged.

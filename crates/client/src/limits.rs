@@ -32,3 +32,9 @@ pub const CLIENT_RUN_LOST_AFTER: Duration = Duration::from_secs(300);
 
 /// Orders of an operator that wait to be sent to the cluster.
 pub const CLIENT_ORDERS_WAITING_MAX: usize = 64;
+
+/// How long a host's link may be silent, or take to connect, before the next master is tried.
+pub const HOST_LINK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The least time that one attempt of a host's link at all masters takes.
+pub const HOST_LINK_ROUND_MIN: Duration = Duration::from_millis(200);

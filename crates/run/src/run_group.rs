@@ -1,8 +1,10 @@
 //! The masters that a followed run belongs to: this process, or a cluster far away.
 
 use akrida_actors::coordinator::ViewReceiver;
+use akrida_actors::master_side::HostLink;
 use akrida_client::FollowedRun;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_model::ids::RunId;
 
 use crate::standalone::Standalone;
 
@@ -15,6 +17,9 @@ pub trait RunGroup {
     /// Gives an order; the inner error is what the group has against it. An order that travels far may be refused later,
     /// which is then logged.
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>>;
+
+    /// Opens a link to the leader for a host of this run's master-side code.
+    async fn host_link(&self, run: RunId) -> HostLink;
 }
 
 impl RunGroup for Standalone {
@@ -25,6 +30,10 @@ impl RunGroup for Standalone {
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
         Ok(self.order(order).await?.map(|_| ()).map_err(|refusal| refusal.to_string()))
     }
+
+    async fn host_link(&self, _: RunId) -> HostLink {
+        self.host_link()
+    }
 }
 
 impl RunGroup for FollowedRun {
@@ -34,5 +43,10 @@ impl RunGroup for FollowedRun {
 
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
         Ok(self.order(order))
+    }
+
+    async fn host_link(&self, run: RunId) -> HostLink {
+        let (sender, receiver) = akrida_client::host_link(self.client(), run);
+        HostLink { sender, receiver }
     }
 }

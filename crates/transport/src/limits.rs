@@ -78,6 +78,9 @@ pub const REFUSED_RETRY: Duration = Duration::from_secs(15);
 /// Bytes that wait to be written to a worker or master.
 pub const LINK_QUEUE_BYTES_MAX: usize = FRAME_BYTES_MAX;
 
+/// Bytes of master-side messages that wait beside them. Further ones are dropped.
+pub const LINK_QUEUE_OFFERED_BYTES_MAX: usize = 32 * 1024 * 1024;
+
 /// Bytes that are read from a link, or put together for it, at once.
 pub const LINK_CHUNK_BYTES: usize = 64 * 1024;
 

@@ -14,6 +14,7 @@ use crate::limits;
 pub(super) struct FrameSender {
     frames: mpsc::Sender<Queued>,
     bytes: Arc<Semaphore>,
+    offered_bytes: Arc<Semaphore>,
 }
 
 /// What comes out of it, in order.
@@ -41,7 +42,8 @@ pub(super) enum NotQueued {
 pub(super) fn queue() -> (FrameSender, FrameQueue) {
     let (sender, receiver) = mpsc::channel(LINK_QUEUE_FRAMES_MAX);
     let bytes = Arc::new(Semaphore::new(limits::LINK_QUEUE_BYTES_MAX));
-    (FrameSender { frames: sender, bytes }, FrameQueue(receiver))
+    let offered_bytes = Arc::new(Semaphore::new(limits::LINK_QUEUE_OFFERED_BYTES_MAX));
+    (FrameSender { frames: sender, bytes, offered_bytes }, FrameQueue(receiver))
 }
 
 impl FrameSender {
@@ -54,14 +56,14 @@ impl FrameSender {
         })
     }
 
-    /// Queues a frame that may be lost, if that leaves room for those that may not: half of the queue is theirs.
+    /// Queues a frame that may be lost. Such frames have bytes of their own, and leave half of the places to the others.
     pub(super) fn offer(&self, kind: FrameKind, body: Bytes) -> bool {
-        let has_room = self.frames.capacity() > LINK_QUEUE_FRAMES_MAX / 2
-            && self.bytes.available_permits() >= limits::LINK_QUEUE_BYTES_MAX / 2 + body.len();
-        has_room && self.try_push(kind, body).is_ok()
+        let Ok(bytes) = Arc::clone(&self.offered_bytes).try_acquire_many_owned(cost(&body)) else { return false };
+        self.frames.capacity() > LINK_QUEUE_FRAMES_MAX / 2
+            && self.frames.try_send(Queued { kind, body, _bytes: bytes }).is_ok()
     }
 
-    /// Whether anything waits, or is being written.
+    /// Whether anything waits or is being written, beside what was only offered.
     pub(super) fn is_busy(&self) -> bool {
         self.bytes.available_permits() < limits::LINK_QUEUE_BYTES_MAX
     }
@@ -122,6 +124,21 @@ mod tests {
         assert_eq!(sender.try_push(FrameKind::Raft, third.clone()), Ok(()));
         drop(waiting);
         assert_eq!(sender.try_push(FrameKind::Raft, Bytes::new()), Err(NotQueued::Closed));
+    }
+
+    #[test]
+    fn offered_frames_leave_room_for_the_others() {
+        for size in [0, 1024 * 1024] {
+            let (sender, _waiting) = queue();
+            let body = Bytes::from(vec![0; size]);
+            assert!(sender.offer(FrameKind::MasterSide, body.clone()));
+            while sender.offer(FrameKind::MasterSide, body.clone()) {}
+            assert!(!sender.is_busy());
+            let share = Bytes::from(vec![0; limits::LINK_QUEUE_BYTES_MAX / LINK_QUEUE_FRAMES_MAX]);
+            for _ in 0..LINK_QUEUE_FRAMES_MAX / 2 {
+                assert_eq!(sender.try_push(FrameKind::Raft, share.clone()), Ok(()));
+            }
+        }
     }
 
     #[test]

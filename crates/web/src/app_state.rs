@@ -19,6 +19,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 use crate::cluster_handle::{ClusterHandle, ControlError};
+use crate::custom_routes::{Admission, CustomRoutes};
 use crate::failure::Failure;
 use crate::feed::Broadcaster;
 use crate::https::Https;
@@ -141,6 +142,8 @@ pub struct WebSetup {
     pub has_class_picker: bool,
     /// The folder of another front end, which is served in place of the web pages.
     pub front_end: Option<PathBuf>,
+    /// Answers requests that no route of ours matches.
+    pub custom_routes: Option<CustomRoutes>,
     /// The last lines of this master's log, oldest first.
     pub recent_log: fn() -> Vec<String>,
     /// Tells the metrics of this master.
@@ -183,6 +186,9 @@ pub(super) struct ConcurrencyLimits {
     pub(super) starts: Arc<Semaphore>,
     /// Chunks of files that may be taken in.
     pub(super) chunks: Arc<Semaphore>,
+    /// WebSockets of hosts that may be opened.
+    pub(super) hosts: Arc<Semaphore>,
+    pub(super) custom_routes: Arc<Admission>,
     /// Documents that may be made.
     documents: Arc<Semaphore>,
     /// Changes of the masters' scenario: one, because each begins with what the one before has left.
@@ -194,7 +200,8 @@ impl ConcurrencyLimits {
         let starts = Arc::new(Semaphore::new(limits::WEB_STARTS_AT_ONCE_MAX));
         let chunks = Arc::new(Semaphore::new(limits::WEB_CHUNKS_AT_ONCE_MAX));
         let documents = Arc::new(Semaphore::new(limits::WEB_DOCUMENTS_AT_ONCE_MAX));
-        Self { starts, chunks, documents, scenario: Arc::new(Semaphore::new(1)) }
+        let (hosts, custom_routes) = (Arc::new(Semaphore::new(limits::WEB_HOSTS_MAX)), Arc::new(Admission::new()));
+        Self { starts, chunks, hosts, custom_routes, documents, scenario: Arc::new(Semaphore::new(1)) }
     }
 
     /// Has another thread make a document once it is its turn, for which it waits so long. The turn lasts as long as the

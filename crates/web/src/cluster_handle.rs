@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_actors::master_side::HostLink;
 use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
@@ -105,6 +106,16 @@ pub trait MasterControl: Send + Sync + 'static {
     /// Notes in a run what a drill has cost it, as the leader.
     fn note_drill(&self, _run: RunId, _drill: DrillNote, _key: Option<RequestKey>) -> Answering<'_, ()> {
         Box::pin(async { Err(ControlError::Impossible("this master does no drills".to_owned())) })
+    }
+
+    /// A link to the leader for a host of master-side code; `None` if this master has none to give.
+    fn open_host_link(&self) -> Option<HostLink> {
+        None
+    }
+
+    /// The web port of a member of the cluster.
+    fn web_address_of(&self, _master: &str) -> Option<WebAddress> {
+        None
     }
 
     /// What everything goes through that reaches or leaves this master.

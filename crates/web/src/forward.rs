@@ -32,9 +32,7 @@ static WARNED: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// The leader's answer to a request.
 pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
-    let scheme = if site.is_https() { "https" } else { "http" };
-    let url = format!("{scheme}://{}{}", authority(leader), relayed.path_and_query);
-    let mut request = site.client.request(relayed.method.clone(), url);
+    let mut request = site.client.request(relayed.method.clone(), url(site, leader, relayed));
     request = request.insert_header((FORWARDED_BY, &*site.setup.name));
     for header in relayed.caller.headers(relayed.path(), site.cluster().access().relay_key()) {
         request = request.insert_header(header);
@@ -60,6 +58,12 @@ pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed
         }
     }
     Ok(passed_on.body(body))
+}
+
+/// The URL of a request at another master.
+pub(super) fn url(site: &AppState, master: &WebAddress, relayed: &Relayed) -> String {
+    let scheme = if site.is_https() { "https" } else { "http" };
+    format!("{scheme}://{}{}", authority(master), relayed.path_and_query)
 }
 
 /// Why a request had no answer, and what may help.

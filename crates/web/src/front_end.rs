@@ -19,6 +19,7 @@ use sha2::{Digest, Sha256};
 
 use crate::app_state::{AppState, LocustPage};
 use crate::cluster_handle::ControlError;
+use crate::custom_routes;
 use crate::failure::Failure;
 use crate::routes::looked_at;
 
@@ -26,7 +27,8 @@ type Answer = Result<HttpResponse, Failure>;
 
 /// Registers the paths of a front end in a folder.
 pub(super) fn configure(config: &mut ServiceConfig, folder: &Path) {
-    config.service(looked_at("/", |route| route.to(page))).service(Files::new("/assets", folder.join("assets")));
+    let assets = Files::new("/assets", folder.join("assets")).default_handler(web::to(custom_routes::or_not_found));
+    config.service(looked_at("/", |route| route.to(page))).service(assets);
 }
 
 /// The page, with what Locust's interface tells it of what this master has applied. The page asks for news itself.

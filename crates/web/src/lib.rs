@@ -15,6 +15,7 @@ mod chunks;
 mod cluster;
 pub mod cluster_handle;
 mod connections;
+mod custom_routes;
 mod documents;
 mod drills;
 mod failure;
@@ -24,6 +25,7 @@ mod forward;
 mod front_end;
 mod gate;
 mod health;
+mod host_socket;
 mod https;
 mod idempotency;
 mod latencies;
@@ -53,6 +55,7 @@ pub use app_state::{
 pub use cluster_handle::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress,
 };
+pub use custom_routes::{CustomRoutes, RouteRequest, RouteResponse};
 pub use health::is_ready;
 pub use https::Https;
 pub use security::password::hash as hash_password;

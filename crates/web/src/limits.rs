@@ -113,3 +113,21 @@ pub const WEB_KEEP_ALIVE: Duration = Duration::from_secs(75);
 
 /// How long requests in flight get when the web port closes.
 pub const WEB_STOP_GRACE: Duration = Duration::from_secs(6);
+
+/// WebSockets of hosts of master-side code that a master serves at once.
+pub const WEB_HOSTS_MAX: usize = 32;
+
+/// How long such a socket may be silent before it is closed.
+pub const WEB_HOST_IDLE: Duration = Duration::from_secs(30);
+
+/// Size of the body of a request to a custom route.
+pub const WEB_CUSTOM_BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Requests to custom routes that one master serves at once.
+pub const WEB_CUSTOM_AT_ONCE_MAX: usize = 64;
+
+/// How long a custom route may take.
+pub const WEB_CUSTOM_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Idempotency keys of requests to custom routes that a master remembers.
+pub const WEB_CUSTOM_KEYS_MAX: usize = 1_024;

@@ -13,8 +13,8 @@ use crate::ui;
 use akrida_api::{openapi, paths};
 
 use crate::{
-    audit, chunks, cluster, documents, drills, feed, front_end, gate, health, latencies, locust, metrics, runs,
-    scenario,
+    audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, locust,
+    metrics, runs, scenario,
 };
 
 /// Registers every path. With a front end of its own the web pages are not served.
@@ -47,7 +47,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
         .service(at("/swarm").route(web::post().to(locust::swarm)))
         .service(at("/stop").route(web::get().to(locust::stop)).route(web::post().to(locust::stop)))
         .service(at("/stats/reset").route(web::get().to(locust::reset)).route(web::post().to(locust::reset)))
-        .default_service(web::to(gate::not_found));
+        .default_service(web::to(custom_routes::or_not_found));
 }
 
 /// What balancers and monitoring ask.
@@ -75,6 +75,7 @@ fn of_runs(config: &mut ServiceConfig) {
         .service(at(paths::RUN_STOP).route(web::post().to(runs::stop)))
         .service(at(paths::RUN_EDIT).route(web::post().to(runs::edit)))
         .service(at(paths::RUN_RESET).route(web::post().to(runs::reset)))
+        .service(at(paths::RUN_HOST).route(web::get().to(host_socket::open)))
         .service(at(paths::RUN_DRILLS).route(web::post().to(drills::note)))
         .service(at(paths::FAULTS).route(web::post().to(drills::suffer)))
         .service(at(paths::RUN_DESCRIBE).route(web::post().to(runs::describe)))

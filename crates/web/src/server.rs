@@ -58,6 +58,8 @@ fn serve(listener: TcpListener, setup: WebSetup, report: &mpsc::Sender<io::Resul
 fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketAddr)> {
     let address = listener.local_addr()?;
     SockRef::from(&listener).listen(limits::WEB_BACKLOG.cast_signed())?;
+    // Connections inherit it. The socket of a host carries many small messages, none of which may wait for the last.
+    SockRef::from(&listener).set_tcp_nodelay(true)?;
     metrics::register();
     let turns = ConcurrencyLimits::new();
     let https = setup.https.clone();

@@ -13,6 +13,8 @@ use bytes::Bytes;
 use include_dir::{Dir, File, include_dir};
 use sha2::{Digest, Sha256};
 
+use crate::app_state::AppState;
+use crate::custom_routes;
 use crate::failure::Failure;
 
 /// The files that `build.rs` had built.
@@ -40,12 +42,20 @@ pub(super) async fn login(request: HttpRequest) -> Result<HttpResponse, Failure>
     answer("login.html", "no-cache", &request)
 }
 
-/// A file whose name changes with its content. One that is not here may be of another build, as while masters are upgraded
-/// one by one: with this answer balancers ask the next master.
-pub(super) async fn asset(name: web::Path<String>, request: HttpRequest) -> Result<HttpResponse, Failure> {
+/// A file whose name changes with its content, or one of a custom page. One that is not here may be of another build, as
+/// while masters are upgraded one by one: with this answer balancers ask the next master.
+pub(super) async fn asset(
+    name: web::Path<String>,
+    request: HttpRequest,
+    payload: web::Payload,
+    site: web::Data<AppState>,
+) -> Result<HttpResponse, Failure> {
+    if let Ok(file) = answer(&format!("assets/{name}"), "public, max-age=31536000, immutable", &request) {
+        return Ok(file);
+    }
     let reason = "this master has the web pages of another build";
-    answer(&format!("assets/{name}"), "public, max-age=31536000, immutable", &request)
-        .map_err(|_| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "other_build", reason))
+    let custom = custom_routes::answer(&request, payload, &site).await?;
+    custom.ok_or_else(|| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "other_build", reason))
 }
 
 /// The icon.

@@ -364,6 +364,7 @@ impl Master {
         let setup = WebSetup {
             name: name.into(),
             cluster: ClusterHandle::new(fake.clone()),
+            custom_routes: None,
             build_spec: akrida::compose::web_parts::build_spec(WorkerPolicy::default()),
             renderers: Renderers {
                 summary: |view| json!({"id": view.run.id.to_string()}),

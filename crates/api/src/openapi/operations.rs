@@ -70,6 +70,9 @@ fn runs(api: &mut Writer) {
     api.put("putChunk", paths::CHUNK, "Takes in a part of a data file, named by its SHA-256.")
         .takes_as(BYTES, bytes())
         .gives::<Done>(200);
+    api.get("hostRun", paths::RUN_HOST, "The WebSocket by which `akrida run` hosts the master-side code of a run.")
+        .fails(&[400])
+        .gives_nothing(101);
     api.get("openFeed", paths::FEED, "The live feed, a WebSocket with an event a second.")
         .asked::<u64>("after", "Only what came after this entry of the log.")
         .fails(&[400])

@@ -139,3 +139,14 @@ pub enum Forwarded {
     /// From the leader.
     ToHost(HostId, ToHost),
 }
+
+impl Forwarded {
+    /// Whether it carries a segment.
+    #[must_use]
+    pub fn is_segment(&self) -> bool {
+        matches!(
+            self,
+            Self::ToLeader(FromHost { request: HostRequest::Relay { .. }, .. }) | Self::ToHost(_, ToHost::Relay { .. })
+        )
+    }
+}

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use akrida_actors::coordinator::ViewReceiver;
+use akrida_actors::master_side::HostLink;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::ids::RunId;
 use akrida_run::run_group::RunGroup;
@@ -44,6 +45,10 @@ impl Followed {
 impl RunGroup for Followed {
     fn views(&self) -> ViewReceiver {
         self.views.clone()
+    }
+
+    async fn host_link(&self, _: RunId) -> HostLink {
+        self.control.host_link()
     }
 
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {

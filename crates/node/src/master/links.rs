@@ -15,6 +15,7 @@ use bytes::Bytes;
 use tokio::sync::watch;
 
 use super::files::Files;
+use super::host_router::HostRouter;
 
 /// What this master says of itself. What its data folder says of it is known before anybody else hears of it: a link that
 /// was made without would carry messages of another cluster. `command` is a hash of the run that it is to start by itself.
@@ -36,15 +37,16 @@ pub(super) fn own_hello(
 pub(super) struct RaftInbound {
     raft: OnceLock<RaftHandle>,
     files: OnceLock<Arc<Files>>,
+    hosts: OnceLock<Arc<HostRouter>>,
     /// Which life of each other master was heard last.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
 }
 
 impl RaftInbound {
-    /// From now on, messages reach the raft thread, and questions about files are answered.
-    pub(super) fn open(&self, raft: RaftHandle, files: Arc<Files>) {
+    /// From now on, messages reach the raft thread and hosts, and questions about files are answered.
+    pub(super) fn open(&self, raft: RaftHandle, files: Arc<Files>, hosts: Arc<HostRouter>) {
         // It is opened once, by whoever made it.
-        let _ = (self.raft.set(raft), self.files.set(files));
+        let _ = (self.raft.set(raft), self.files.set(files), self.hosts.set(hosts));
     }
 
     /// Whether another life of this master was heard before.
@@ -66,6 +68,9 @@ impl PeerInbox for RaftInbound {
         let kind = match kind {
             PeerFrameKind::Raft => PeerFrame::Raft,
             PeerFrameKind::Formation => PeerFrame::Formation,
+            PeerFrameKind::MasterSide => {
+                return self.hosts.get().into_iter().for_each(|hosts| hosts.receive(&peer.name, &body));
+            }
             PeerFrameKind::Chunks => {
                 return self.files.get().into_iter().for_each(|files| files.hear(&peer.name, &body));
             }

@@ -18,6 +18,7 @@ mod event_log;
 mod files;
 mod files_reconciler;
 mod followed;
+mod host_router;
 mod huge_pages;
 mod intent;
 mod links;
@@ -64,6 +65,7 @@ use self::control::{Control, PeerStatus};
 use self::embedded_worker::EmbeddedWorker;
 use self::files::Files;
 use self::files_reconciler::FilesReconciler;
+use self::host_router::HostRouter;
 use self::links::{RaftInbound, RaftOutbound};
 pub use self::members::member_of;
 use self::placement::Placement;
@@ -170,7 +172,8 @@ impl Master {
         let opened = opened.await.context("the coordinator did not start")?;
         let (raft, thread) = opened.context(TransientError::new("no thread for the Raft log"))?;
         let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
-        inbound.open(raft.clone(), Arc::clone(&files));
+        let hosts = Arc::new(HostRouter::start(coordinator.clone().recipient(), peers.clone(), raft.status()));
+        inbound.open(raft.clone(), Arc::clone(&files), Arc::clone(&hosts));
         let server_options = ServerOptions {
             partition_switch: partition_switch.clone(),
             secrets,
@@ -182,7 +185,8 @@ impl Master {
         let attachments = attachments(&coordinator);
         let links = open_links(ports.links, server_options, &runtime, attachments.clone(), &peers)?;
         let (others, rejected_peers, places) = (peers.clone(), links.rejected_peers(), links.places());
-        let peer_status = PeerStatus { own: own.subscribe(), peers: others, rejected_peers, places, partition_switch };
+        let peer_status =
+            PeerStatus { own: own.subscribe(), peers: others, rejected_peers, places, partition_switch, hosts };
         let control = Control::new(
             config,
             coordinator,
@@ -325,6 +329,7 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
         load: part.load(),
         has_class_picker: config.web.class_picker,
         front_end: config.web.build_path.clone(),
+        custom_routes: None,
         recent_log: akrida_telemetry::logging::recent_lines,
         metrics: web_parts::metrics_of(watched),
         users: config.web.users.clone(),

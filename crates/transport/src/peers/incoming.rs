@@ -75,6 +75,7 @@ async fn receive(mut reader: FrameReader, peer: &PeerHello, inbox: &dyn PeerInbo
             FrameKind::Raft => PeerFrameKind::Raft,
             FrameKind::Formation => PeerFrameKind::Formation,
             FrameKind::Chunks => PeerFrameKind::Chunks,
+            FrameKind::MasterSide => PeerFrameKind::MasterSide,
             other => return LinkError::NotAllowed(other),
         };
         inbox.receive(peer, kind, frame.body);

@@ -12,10 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use akrida_cluster::wire::body::pack;
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::Secrets;
+use akrida_cluster::wire::master_side::Forwarded;
 use bytes::Bytes;
 use rustls::pki_types::CertificateDer;
 use tokio::runtime::Handle;
@@ -49,6 +51,8 @@ pub enum PeerFrameKind {
     Formation,
     /// A question or answer about chunks of files.
     Chunks,
+    /// A message from or to a host of master-side code that is attached to a follower.
+    MasterSide,
 }
 
 /// Takes what other masters say. All calls come from the thread of the links: they must be quick and never wait.
@@ -145,6 +149,15 @@ impl Peers {
         self.0.peers().get(to).is_some_and(|peer| peer.outgoing.send(kind.into(), body))
     }
 
+    /// Forwards a message from or to a host, as [`Self::send`] does. A master of protocol 1 is sent none.
+    pub fn forward(&self, to: &str, message: &Forwarded) -> bool {
+        let body = pack(message);
+        self.0
+            .peers()
+            .get(to)
+            .is_some_and(|peer| peer.outgoing.offer(FrameKind::MasterSide, body, message.is_segment()))
+    }
+
     /// Whether a large message to another master is still being sent.
     #[must_use]
     pub fn is_busy(&self, to: &str) -> bool {
@@ -236,6 +249,7 @@ impl From<PeerFrameKind> for FrameKind {
             PeerFrameKind::Raft => Self::Raft,
             PeerFrameKind::Formation => Self::Formation,
             PeerFrameKind::Chunks => Self::Chunks,
+            PeerFrameKind::MasterSide => Self::MasterSide,
         }
     }
 }

@@ -55,7 +55,13 @@ impl ReportedState {
 }
 
 /// Where messages go while a connection is up.
-type Slot = Arc<Mutex<Option<FrameSender>>>;
+type Slot = Arc<Mutex<Option<Up>>>;
+
+/// A connection that is up.
+struct Up {
+    queue: FrameSender,
+    protocol: u8,
+}
 
 impl Outgoing {
     pub(super) fn start(runtime: &Handle, site: &Arc<PeerContext>, address: &PeerAddress) -> Self {
@@ -67,12 +73,19 @@ impl Outgoing {
     /// Queues a message, if there is a connection and place.
     pub(super) fn send(&self, kind: FrameKind, body: Bytes) -> bool {
         let lane = if body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
-        body.len() <= PEER_MESSAGE_BYTES_MAX && of(&lane.up).as_ref().is_some_and(|up| up.try_push(kind, body).is_ok())
+        body.len() <= PEER_MESSAGE_BYTES_MAX && lane.queue(kind, |queue| queue.try_push(kind, body).is_ok())
+    }
+
+    /// Queues a message that may be lost. Segments of all sizes take the bulk lane: there they stay in order, and no
+    /// heartbeat waits behind them.
+    pub(super) fn offer(&self, kind: FrameKind, body: Bytes, is_segment: bool) -> bool {
+        let lane = if is_segment || body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
+        lane.queue(kind, |queue| queue.offer(kind, body))
     }
 
     /// Whether a large message is on its way.
     pub(super) fn is_busy(&self) -> bool {
-        of(&self.bulk.up).as_ref().is_some_and(FrameSender::is_busy)
+        of(&self.bulk.up).as_ref().is_some_and(|up| up.queue.is_busy())
     }
 
     /// Why it cannot be reached, if it was tried in vain.
@@ -95,6 +108,11 @@ impl Lane {
         let task = runtime.spawn(keeping).abort_handle();
         Self { up, trouble, wake, task }
     }
+
+    /// Has `push` queue a frame, if the connection is up and its protocol has such frames.
+    fn queue(&self, kind: FrameKind, push: impl FnOnce(&FrameSender) -> bool) -> bool {
+        of(&self.up).as_ref().is_some_and(|up| kind.is_in_protocol(up.protocol) && push(&up.queue))
+    }
 }
 
 impl Drop for Lane {
@@ -103,7 +121,7 @@ impl Drop for Lane {
     }
 }
 
-fn of(slot: &Slot) -> std::sync::MutexGuard<'_, Option<FrameSender>> {
+fn of(slot: &Slot) -> std::sync::MutexGuard<'_, Option<Up>> {
     slot.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -238,7 +256,7 @@ async fn call_at(
 /// Writes what is sent, until the connection ends.
 async fn carry(mut reader: FrameReader, writer: FrameWriter, slot: &Slot) -> LinkError {
     let (sender, waiting) = queue();
-    *of(slot) = Some(sender);
+    *of(slot) = Some(Up { queue: sender, protocol: writer.protocol() });
     let never = Notify::new();
     let ended = tokio::select! {
         error = writer.run(waiting, &never) => error,

@@ -86,6 +86,13 @@ impl Credential {
     }
 }
 
+/// Whether a cookie, as `name=value`, is that of a session.
+pub(crate) fn is_session_cookie(cookie: &str) -> bool {
+    let name = cookie.split('=').next().unwrap_or_default().trim();
+    // Cookies are decoded when they are read.
+    url::form_urlencoded::parse(name.as_bytes()).any(|(name, _)| [PLAIN_COOKIE, HOST_COOKIE].contains(&&*name))
+}
+
 /// The cookie of a session. Without a secret it takes the place of one that is to be forgotten.
 pub(super) fn cookie(secret: Option<&str>, is_https: bool) -> Cookie<'static> {
     let age = if secret.is_some() { limits::SESSION_AGE_MAX.as_secs().cast_signed() } else { 0 };

@@ -49,6 +49,11 @@ pub(crate) async fn admit(
 }
 
 impl AppState {
+    /// Who makes a request for a path that is open, if they may at least look.
+    pub(crate) async fn viewer(&self, request: &HttpRequest) -> Result<Caller, Failure> {
+        self.caller(request, Need::Somebody(Role::Viewer)).await
+    }
+
     /// Who makes a request, if they may.
     async fn caller(&self, request: &HttpRequest, need: Need) -> Result<Caller, Failure> {
         let access = self.cluster().access();

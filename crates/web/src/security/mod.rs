@@ -43,6 +43,7 @@ use accounts::{Accounts, UnusableHash};
 use attempts::Attempts;
 pub(super) use caller::Caller;
 use client_address::Client;
+pub(super) use credential::is_session_cookie;
 pub use credential::new_secret;
 
 /// What all threads of a web port know about who may do what.

@@ -46,6 +46,11 @@ pub(crate) fn changes_by_get(method: &Method, path: &str) -> bool {
     method.is_safe() && CHANGED_BY_GET.contains(&path)
 }
 
+/// Whether a request is admitted without a login.
+pub(crate) fn is_open(method: &Method, path: &str) -> bool {
+    need(method, path) == Need::Nothing
+}
+
 /// What a request needs. What is not known here needs somebody: a new path is closed until it is named.
 pub(super) fn need(method: &Method, path: &str) -> Need {
     let looks = !changes(method, path);
@@ -53,11 +58,13 @@ pub(super) fn need(method: &Method, path: &str) -> Need {
         return Need::Nothing;
     }
     let is_own = method == Method::POST && path == paths::LOGOUT;
-    Need::Somebody(if looks && !LOOKED_AT_BY_OPERATORS.contains(&path) || is_own {
-        Role::Viewer
-    } else {
-        Role::Operator
-    })
+    let is_for_operators = LOOKED_AT_BY_OPERATORS.contains(&path) || is_host_socket(path);
+    Need::Somebody(if looks && !is_for_operators || is_own { Role::Viewer } else { Role::Operator })
+}
+
+/// Whether a path is [`paths::RUN_HOST`], which is opened with GET and steers a run.
+fn is_host_socket(path: &str) -> bool {
+    paths::RUN_HOST.split_once("{id}").is_some_and(|(start, end)| path.starts_with(start) && path.ends_with(end))
 }
 
 #[cfg(test)]
@@ -79,6 +86,7 @@ mod tests {
             assert_eq!(need(Method::GET, path), operator, "{path}");
             assert_eq!(need(Method::HEAD, path), operator, "{path}");
         }
+        assert_eq!(need(Method::GET, "/api/v1/runs/7/host"), operator);
         assert_eq!(need(Method::POST, "/api/v1/login"), Need::Nothing);
         assert_eq!(need(Method::POST, "/api/v1/logout"), viewer);
         assert_eq!(need(Method::DELETE, "/api/v1/runs"), operator);

@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use akrida_actors::coordinator::messages::{Propose, ProveLeadership, Submit};
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_actors::master_side::HostLink;
 use akrida_api::{ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::bundle::Bundle;
@@ -24,7 +25,7 @@ use akrida_storage::status::Phase;
 use akrida_storage::store::StoredSnapshot;
 use akrida_storage::store::backup::{self, Origin};
 use akrida_transport::partition_switch::PartitionSwitch;
-use akrida_web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role};
+use akrida_web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress};
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::task::spawn_blocking;
@@ -224,6 +225,15 @@ impl MasterControl for Control {
             let noted = self.coordinator.send(Propose { command, request: key });
             answered(noted).await?.map(drop).map_err(control_error)
         })
+    }
+
+    fn open_host_link(&self) -> Option<HostLink> {
+        Some(self.host_link())
+    }
+
+    fn web_address_of(&self, master: &str) -> Option<WebAddress> {
+        let id = self.published.members.borrow().iter().find(|member| *member.name == *master)?.id;
+        self.address_of(master, id)
     }
 
     fn partition_switch(&self) -> PartitionSwitch {

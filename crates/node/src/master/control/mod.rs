@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use actix::Addr;
 use akrida_actors::coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
 use akrida_actors::coordinator::{CoordinatorActor, Published};
+use akrida_actors::master_side::HostLink;
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::membership::roster;
 use akrida_cluster::wire::handshake::PeerHello;
@@ -37,6 +38,7 @@ use super::coordinator_client::{answered, control_error};
 use super::data_in_place::DataInPlace;
 use super::drills::Drills;
 use super::files::Files;
+use super::host_router::HostRouter;
 use super::members;
 use super::resource_usage::ResourceUsage;
 use super::steady_clock::SteadyClock;
@@ -95,6 +97,7 @@ pub(super) struct PeerStatus {
     pub(super) partition_switch: PartitionSwitch,
     /// Connections of workers.
     pub(super) places: ConnectionPermits,
+    pub(super) hosts: Arc<HostRouter>,
 }
 
 /// Since when a master has known of no leader.
@@ -154,6 +157,11 @@ impl Control {
     /// The large files of scenarios.
     pub(super) fn files(&self) -> &Arc<Files> {
         &self.files
+    }
+
+    /// A link for a host of master-side code, to whichever master leads.
+    pub(super) fn host_link(&self) -> HostLink {
+        self.peer_status.hosts.link()
     }
 
     /// What this master uses and may use.
