@@ -2,9 +2,11 @@
 
 use std::ffi::OsString;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
+use akrida_run::locustfile;
 use akrida_run::runnable::Origin;
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation};
@@ -12,10 +14,25 @@ use crate::commands;
 
 /// Runs the program: parses its arguments, does what they ask for, and says how it ended.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    match cli::parse(arguments, &Environment::of_process()) {
+    match invocation(arguments.into_iter().collect(), &Environment::of_process()) {
         Ok(invocation) => concluded_by(invocation, &Origin::File),
-        Err(error) => refused(&error),
+        Err(error) => match error.downcast_ref::<CliError>() {
+            Some(error) => refused(error),
+            None => concluded(Err(error)),
+        },
     }
+}
+
+/// What the arguments ask for. If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
+fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<Invocation> {
+    let mut first = cli::parse(arguments.clone(), environment)?;
+    let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };
+    let outline = locustfile::read(options)?;
+    let mut invocation = cli::parse_with_claims(arguments, environment, &outline.claimed)?;
+    if let Some(options) = invocation.options_mut() {
+        options.outline = Some(Arc::new(outline));
+    }
+    Ok(invocation)
 }
 
 pub(crate) fn concluded_by(invocation: Invocation, origin: &Origin) -> ExitCode {

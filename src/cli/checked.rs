@@ -109,6 +109,8 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         scenario,
         python: selection.python.clone(),
         of_locustfile: Vec::new(),
+        contested: Vec::new(),
+        outline: None,
         unknown_keys: Vec::new(),
         host: load.host.clone(),
         params: load.to_params(output.profile.clone()),

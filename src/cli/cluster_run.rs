@@ -13,6 +13,7 @@ use akrida_state::command::LossPolicy;
 use clap::{Arg, CommandFactory, FromArgMatches};
 
 use super::cluster_args::ClusterRunArgs;
+use super::locustfile_options::Claims;
 use super::scenario_source::Source;
 use super::{CliError, Environment, Invocation, argument_text, parse_run, role_help};
 
@@ -55,13 +56,14 @@ pub(super) fn parse(
     arguments: Vec<OsString>,
     environment: &Environment,
     source: &Source,
+    claims: Claims,
 ) -> Result<Invocation, CliError> {
     if let Some(help) = role_help::asked_for(&arguments) {
         return Err(CliError::of_answer(help));
     }
     let (own, rest) = split(arguments);
     let cluster = cluster_run(own, environment);
-    match (cluster, parse_run(rest, environment, source)) {
+    match (cluster, parse_run(rest, environment, source, claims)) {
         (Ok(cluster), Ok(Invocation::Run(mut options))) => {
             // They are about the web UI of this process, which has none.
             options.notices.clear();

@@ -34,6 +34,12 @@ impl CliError {
         Self { exit: Exit::Passed, text }
     }
 
+    /// The problems in one line.
+    pub(super) fn summary(&self) -> String {
+        let problems = self.text.trim_start_matches("error: ").lines().take_while(|line| !line.is_empty());
+        problems.map(str::trim).collect::<Vec<_>>().join("; ")
+    }
+
     /// The exit code: [`Exit::Passed`] for help and version, else [`Exit::Usage`].
     #[must_use]
     pub fn exit(&self) -> Exit {

@@ -1,21 +1,39 @@
-//! Options that a locustfile adds to the command line and to files. Only Locust knows them: they are set aside for it.
+//! Options that a locustfile or a plugin adds to the command line and to files. Only Locust knows them: they are set aside
+//! for it.
+//!
+//! An option that Akrida gained after 0.1.0 is *contested*: a locustfile that defines the same name must keep working. It is
+//! set aside at first, and the arguments are parsed again once the loaded file has claimed the names that it defines.
 
 use std::ffi::OsString;
 use std::iter::Peekable;
 use std::path::Path;
 
-use akrida_run::locustfile::is_locustfile;
+use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_run::option_problem::Problem;
 
-use super::layers::{self, Reading, Setting, SettingValue};
+use super::layers::{self, IsLeft, Reading, Setting, SettingValue};
 use super::scenario_source::{DEFAULT_LOCUSTFILE, DEFAULT_SCENARIO};
 use super::{CliError, Environment, option_table};
+
+/// How alike, from 0 to 1, an option of a worker must be to one of ours to look like a typo.
+const TYPO_LIKENESS_MIN: f64 = 0.93;
+
+/// Which of our options the locustfile defines, too.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Claims<'a> {
+    /// It has not been loaded yet.
+    Unknown,
+    /// These, named as they are typed.
+    Known(&'a [String]),
+}
 
 /// What only a locustfile may know.
 #[derive(Default)]
 pub(super) struct OfLocustfile {
     /// As arguments for Locust, from the weakest layer to the strongest.
     pub(super) arguments: Vec<String>,
+    /// Options that are ours unless it defines them, each with its words, in the same order.
+    pub(super) contested: Vec<Vec<String>>,
     /// What is wrong with the keys of files among it if the locustfile does not know them either.
     pub(super) unknown_keys: Vec<Problem>,
 }
@@ -28,56 +46,76 @@ pub(super) struct OfLocustfile {
 pub(super) fn read(
     arguments: Vec<OsString>,
     environment: &Environment,
+    claims: Claims,
 ) -> Result<(Reading, Option<OfLocustfile>), CliError> {
-    let (ours, aside) = set_aside(arguments.clone());
-    let named = named_by(&ours);
-    let mut reading = layers::read(ours, environment)?;
-    if runs_locustfile(named, &reading.settings, environment) {
-        let unknown = std::mem::take(&mut reading.unknown);
-        reading.problems.retain(|problem| unknown.iter().all(|key| key.problem != *problem));
-        let mut of_locustfile = OfLocustfile::default();
-        for key in unknown {
-            of_locustfile.arguments.extend(key.arguments);
-            of_locustfile.unknown_keys.push(key.problem);
-        }
-        of_locustfile.arguments.extend(aside);
-        return Ok((reading, Some(of_locustfile)));
+    let is_left = |name: &str| match claims {
+        Claims::Unknown => !option_table::is_from_first_release(name),
+        Claims::Known(claimed) => claimed.iter().any(|claimed| claimed == name),
+    };
+    let (ours, typed) = set_aside(arguments.clone(), &is_left);
+    let (named, is_complete) = (named_by(&ours), ours == arguments);
+    let mut reading = layers::read(ours, environment, &is_left)?;
+    if !runs_locustfile(named, &reading.settings, environment) {
+        // With everything that was given, so that what is unknown is told.
+        let is_complete = is_complete && reading.left.is_empty();
+        return Ok((if is_complete { reading } else { layers::read(arguments, environment, &|_| false)? }, None));
     }
-    // With everything that was typed, so that what is unknown is told.
-    let reading = if aside.is_empty() { reading } else { layers::read(arguments, environment)? };
-    Ok((reading, None))
+    let unknown = std::mem::take(&mut reading.unknown);
+    reading.problems.retain(|problem| unknown.iter().all(|key| key.problem != *problem));
+    let mut of_locustfile = OfLocustfile::default();
+    let left = [std::mem::take(&mut reading.left), typed.contested].concat();
+    match claims {
+        Claims::Unknown => of_locustfile.contested = left,
+        Claims::Known(_) => of_locustfile.arguments.extend(left.into_iter().flatten()),
+    }
+    for key in unknown {
+        of_locustfile.arguments.extend(key.arguments);
+        of_locustfile.unknown_keys.push(key.problem);
+    }
+    of_locustfile.arguments.extend(typed.arguments);
+    Ok((reading, Some(of_locustfile)))
 }
 
 impl OfLocustfile {
-    /// What a worker is told of it. A mistyped option of its own looks the same.
-    pub(super) fn notices_of_worker(&self) -> impl Iterator<Item = String> {
-        let names = self.arguments.iter().filter_map(|argument| argument.split('=').next());
-        let options = names.filter(|name| name.starts_with("--"));
-        options.map(|name| format!("{name} has no effect on a worker: options of a locustfile come with the run"))
+    /// What a worker is told of it. Only its Locust processes can reject an option, and with a mistyped `--master-host` it
+    /// never starts any.
+    pub(super) fn notices_of_worker(&self, starts_locust: bool) -> impl Iterator<Item = String> {
+        self.arguments.iter().filter_map(|argument| name_of(argument)).filter_map(move |name| {
+            let unknown = name.strip_prefix("--").filter(|_| !option_table::is_known(name));
+            let meant = unknown.and_then(|key| layers::most_like(key, TYPO_LIKENESS_MIN));
+            let hint = meant.map(|meant| format!("; did you mean --{meant}?"));
+            if starts_locust {
+                hint.map(|hint| format!("{name} is passed to the locustfile{hint}"))
+            } else {
+                Some(format!(
+                    "{name} has no effect on a worker that starts no Locust process{}",
+                    hint.unwrap_or_default()
+                ))
+            }
+        })
     }
 }
 
-/// Takes out unknown long options, each with the words up to the next option: which of these are user classes, Locust
-/// knows. What follows a `--` is never an option of ours, whatever its name.
-fn set_aside(arguments: Vec<OsString>) -> (Vec<OsString>, Vec<String>) {
-    let is_known = |name: &str| option_table::find(name).is_some() || ["help", "version"].contains(&name);
-    let (mut ours, mut aside) = (Vec::new(), Vec::new());
+/// Takes out the options that are unknown or left to the locustfile, each with the words up to the next option: which of
+/// these are user classes, Locust knows. What follows a `--` is never an option of ours, whatever its name.
+fn set_aside(arguments: Vec<OsString>, is_left: IsLeft) -> (Vec<OsString>, OfLocustfile) {
+    let (mut ours, mut aside) = (Vec::new(), OfLocustfile::default());
     let mut rest = arguments.into_iter().peekable();
+    ours.extend(rest.next());
     while let Some(argument) = rest.next() {
         let text = argument.to_string_lossy().into_owned();
-        let name = text.strip_prefix("--").map(|name| name.split('=').next().unwrap_or(name));
-        match name {
-            Some("") if text == "--" => {
+        match name_of(&text) {
+            Some("--") if text == "--" => {
                 ours.push(argument);
                 ours.extend(words(&mut rest));
-                aside.extend(rest.by_ref().map(text_of));
+                aside.arguments.extend(rest.by_ref().map(text_of));
             }
-            Some(name) if !is_known(name) => {
-                let has_value = text.contains('=');
-                aside.push(text);
-                if !has_value {
-                    aside.extend(words(&mut rest).map(text_of));
+            Some(name) if !option_table::is_known(name) || is_left(name) => {
+                let mut option = vec![text.clone()];
+                if !(text.starts_with("--") && text.contains('=')) {
+                    option.extend(words(&mut rest).map(text_of));
                 }
+                if option_table::is_known(name) { aside.contested.push(option) } else { aside.arguments.extend(option) }
             }
             _ => ours.push(argument),
         }
@@ -90,9 +128,15 @@ fn words(rest: &mut Peekable<impl Iterator<Item = OsString>>) -> impl Iterator<I
     std::iter::from_fn(move || rest.next_if(|next| !is_option(&next.to_string_lossy())))
 }
 
-/// Whether a word is an option, and no negative number.
+/// Whether a word is an option, and neither a negative number nor a lone dash.
 fn is_option(word: &str) -> bool {
-    word.strip_prefix('-').is_some_and(|rest| !rest.starts_with(|first: char| first.is_ascii_digit() || first == '.'))
+    word.strip_prefix('-').is_some_and(|rest| rest.starts_with(|first: char| !first.is_ascii_digit() && first != '.'))
+}
+
+/// The name of the option that a word starts with: `--model` of `--model=small`, and `-m` of `-msmall`.
+fn name_of(word: &str) -> Option<&str> {
+    let end = if word.starts_with("--") { word.find('=') } else { word.char_indices().nth(2).map(|(at, _)| at) };
+    is_option(word).then(|| &word[..end.unwrap_or(word.len())])
 }
 
 fn text_of(argument: OsString) -> String {
@@ -122,7 +166,22 @@ fn runs_locustfile(typed: Option<OsString>, settings: &[Setting], environment: &
     });
     let is_here = |name: &str| environment.current_dir.join(name).is_file();
     match typed.or(set) {
-        Some(named) => is_locustfile(Path::new(&named), &environment.current_dir),
+        Some(named) => named == SENT_LOCUSTFILE || is_locustfile(Path::new(&named), &environment.current_dir),
         None => !is_here(DEFAULT_SCENARIO) && is_here(DEFAULT_LOCUSTFILE),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_option_that_is_left_to_the_file_keeps_its_words_in_every_spelling() {
+        let typed = "akrida --users 5 Visitor -u7 --users=8 Buyer -t 3 -m small -- --users 9";
+        let (ours, aside) =
+            set_aside(typed.split(' ').map(OsString::from).collect(), &|name| ["--users", "-u"].contains(&name));
+        assert_eq!(ours, ["akrida", "Buyer", "-t", "3", "--"]);
+        assert_eq!(aside.contested, [vec!["--users", "5", "Visitor"], vec!["-u7"], vec!["--users=8"]]);
+        assert_eq!(aside.arguments, ["-m", "small", "--users", "9"]);
     }
 }

@@ -50,7 +50,7 @@ use flags::CommandLine;
 pub use flags::{Flags, command};
 pub use import_args::{ImportArgs, ImportFrom};
 use layers::{Effective, Reading};
-use locustfile_options::OfLocustfile;
+use locustfile_options::{Claims, OfLocustfile};
 use roles::Role;
 use scenario_source::Source;
 pub use target_args::TargetArgs;
@@ -142,30 +142,61 @@ pub enum Invocation {
     Man,
 }
 
+impl Invocation {
+    /// The options of a run that it has, unless it is a worker or has none.
+    pub fn options_mut(&mut self) -> Option<&mut RunOptions> {
+        match self {
+            Self::Master(role) => Some(&mut role.options),
+            Self::Run(options)
+            | Self::List(options)
+            | Self::DebugUser { options, .. }
+            | Self::TaskRatio { options, .. }
+            | Self::RunOnCluster { options, .. } => Some(options),
+            _ => None,
+        }
+    }
+}
+
 /// Reads `arguments`, of which the first is the program's name, with the variables and files of `environment`.
 ///
 /// A first argument that is the name of a subcommand is that subcommand, and neither variables nor files matter to
-/// it. Everything else asks for a run.
+/// it. Everything else asks for a run. If its [`RunOptions::contested`] are not empty, [`parse_with_claims`] has the last
+/// word.
 ///
 /// # Errors
 /// Help and version come as a [`CliError`] with exit code 0. Whatever is wrong comes as one error with exit code 2
 /// that names all problems: of every layer, overridden ones included. Only what the options need of each other is left
 /// out while an option is unknown or cannot be used, since the missing one may be it.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>, environment: &Environment) -> Result<Invocation, CliError> {
-    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    parse_any(arguments.into_iter().collect(), environment, Claims::Unknown)
+}
+
+/// Reads the same arguments again, after the locustfile has `claimed` some of the contested options. The others are Akrida's.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_with_claims(
+    arguments: impl IntoIterator<Item = OsString>,
+    environment: &Environment,
+    claimed: &[String],
+) -> Result<Invocation, CliError> {
+    parse_any(arguments.into_iter().collect(), environment, Claims::Known(claimed))
+}
+
+fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
     if cluster_run::is_named_by(&arguments) {
-        return cluster_run::parse(arguments, environment, &Source::FileForCluster);
+        return cluster_run::parse(arguments, environment, &Source::FileForCluster, claims);
     }
     if let Some(help) = role_help::asked_for(&arguments) {
         return Err(CliError::of_answer(help));
     }
     if let Some(arguments) = subcommand::with_role_as_option(&arguments) {
-        return parse_run(arguments, environment, &Source::File);
+        return parse_run(arguments, environment, &Source::File, claims);
     }
     if subcommand::is_named_by(&arguments) {
         return subcommand::parse(arguments, environment);
     }
-    parse_run(arguments, environment, &Source::File)
+    parse_run(arguments, environment, &Source::File, claims)
 }
 
 /// The same for a program that brings its own users: its only subcommand is `run`, it takes no scenario file, and its
@@ -181,7 +212,7 @@ pub fn parse_for_program(
     let name = arguments.first().and_then(|program| Path::new(program).file_stem());
     let name = name.map_or_else(|| PathBuf::from("program"), PathBuf::from);
     if cluster_run::is_named_by(&arguments) {
-        return cluster_run::parse(arguments, environment, &Source::ProgramForCluster(name));
+        return cluster_run::parse(arguments, environment, &Source::ProgramForCluster(name), Claims::Unknown);
     }
     if subcommand::is_named_by(&arguments) && arguments.get(1).is_some_and(|first| first != "help") {
         let word = arguments[1].to_string_lossy();
@@ -189,13 +220,48 @@ pub fn parse_for_program(
             "'{word}' is a command of akrida, and this program has only 'run'; a user class of that name comes after '--'"
         ))]));
     }
-    parse_run(arguments, environment, &Source::Program(name))
+    parse_run(arguments, environment, &Source::Program(name), Claims::Unknown)
 }
 
-fn parse_run(arguments: Vec<OsString>, environment: &Environment, source: &Source) -> Result<Invocation, CliError> {
+fn parse_run(
+    arguments: Vec<OsString>,
+    environment: &Environment,
+    source: &Source,
+    claims: Claims,
+) -> Result<Invocation, CliError> {
+    let mut worker = match parse_layers(arguments.clone(), environment, source, claims)? {
+        Invocation::Worker(worker) if !worker.options.contested.is_empty() => worker,
+        other => return Ok(other),
+    };
+    // A worker has no locustfile to ask before a run: it takes contested options, and offers them to its processes, too.
+    match parse_layers(arguments, environment, source, Claims::Known(&[])) {
+        Ok(Invocation::Worker(mut taken)) => {
+            taken.options.contested = worker.options.contested;
+            Ok(Invocation::Worker(taken))
+        }
+        Err(error) if starts_locust(&worker.options, worker.listen.as_deref()) => {
+            let notice = format!("{}; options newer than 0.1.0 go only to the locustfile", error.summary());
+            worker.options.notices.push(notice);
+            Ok(Invocation::Worker(worker))
+        }
+        other => other,
+    }
+}
+
+/// Whether a worker runs users in Locust processes of its own.
+fn starts_locust(options: &RunOptions, listen: Option<&str>) -> bool {
+    !options.scenario.as_os_str().is_empty() && listen.is_none()
+}
+
+fn parse_layers(
+    arguments: Vec<OsString>,
+    environment: &Environment,
+    source: &Source,
+    claims: Claims,
+) -> Result<Invocation, CliError> {
     let (Reading { settings, mut problems, .. }, of_locustfile) = match source {
-        Source::File | Source::FileForCluster => locustfile_options::read(arguments, environment)?,
-        Source::Program(_) | Source::ProgramForCluster(_) => (layers::read(arguments, environment)?, None),
+        Source::File | Source::FileForCluster => locustfile_options::read(arguments, environment, claims)?,
+        Source::Program(_) | Source::ProgramForCluster(_) => (layers::read(arguments, environment, &|_| false)?, None),
     };
     let mut command = command();
     if of_locustfile.is_some() {
@@ -226,7 +292,7 @@ fn parse_run(arguments: Vec<OsString>, environment: &Environment, source: &Sourc
     });
     match checked::check(&flags, &effective, environment, source, role) {
         Ok(options) if problems.is_empty() => {
-            let options = with_those_of_locustfile(options, of_locustfile.unwrap_or_default(), role);
+            let options = with_those_of_locustfile(options, of_locustfile.unwrap_or_default(), role, &flags);
             asked_for(role, file, &flags, options, &effective, environment)
                 .map_err(|problem| CliError::of_problems(&[problem]))
         }
@@ -240,13 +306,14 @@ fn parse_run(arguments: Vec<OsString>, environment: &Environment, source: &Sourc
     }
 }
 
-fn with_those_of_locustfile(options: RunOptions, of_locustfile: OfLocustfile, role: Role) -> RunOptions {
+fn with_those_of_locustfile(options: RunOptions, of_locustfile: OfLocustfile, role: Role, flags: &Flags) -> RunOptions {
+    let starts_locust = starts_locust(&options, flags.cluster.listen.as_deref());
     let mut notices = options.notices;
     if role == Role::Worker {
-        notices.extend(of_locustfile.notices_of_worker());
+        notices.extend(of_locustfile.notices_of_worker(starts_locust));
     }
-    let OfLocustfile { arguments, unknown_keys } = of_locustfile;
-    RunOptions { of_locustfile: arguments, unknown_keys, notices, ..options }
+    let OfLocustfile { arguments, contested, unknown_keys } = of_locustfile;
+    RunOptions { of_locustfile: arguments, contested, unknown_keys, notices, ..options }
 }
 
 /// What the process is. Questions about a scenario are answered by any.

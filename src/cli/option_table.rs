@@ -6,6 +6,19 @@ use clap::{Arg, ArgAction};
 
 use super::values;
 
+/// The options of a run that 0.1.0 had, as they are typed. This list never changes.
+const FIRST_RELEASE: &str = "\
+    --allow-host --allow-hosts --autoquit --autostart --build-path --cacert --class-picker --client-cert \
+    --client-key --config --config-users --csv --csv-full-history --data-dir --debug-body --debug-secrets \
+    --debug-user --dns --enable-rebalancing --equal-weights --exclude-tags --exit-code-on-error --expect-slaves \
+    --expect-workers --expect-workers-max-wait --fail-on-invalid --headful --headless --health-check-port --help \
+    --host --html --insecure --json --json-file --junit --legacy-ui --list --listen --locustfile --log-format \
+    --logfile --loglevel --master --master-bind-host --master-bind-port --master-host --master-port --metrics-port \
+    --node --node-id --only-summary --otel --print-stats --processes --profile --python --reset-stats --run-time \
+    --scenario --show-task-ratio --show-task-ratio-json --skip-log-setup --slave --spawn-rate --stop-timeout \
+    --summary-json --tags --threshold --tls-cert --tls-key --users --version --web-auth --web-base-path --web-host \
+    --web-host-display-name --web-login --web-port --worker --worker-tags -E -H -L -P -T -V -f -h -l -r -s -t -u";
+
 /// What an option takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OptionKind {
@@ -26,6 +39,8 @@ pub struct OptionSpec {
     pub key: String,
     /// Other long names.
     pub aliases: Vec<String>,
+    /// The short name, without its dash.
+    pub short: Option<char>,
     /// What it takes.
     pub kind: OptionKind,
     /// Whether it is given by place instead of by name.
@@ -74,6 +89,23 @@ pub fn find(key: &str) -> Option<&'static OptionSpec> {
     OPTIONS.iter().find(|option| option.key == key || option.aliases.iter().any(|alias| alias == key))
 }
 
+/// Whether `name`, such as `--users` or `-u`, is an option of a run.
+pub(super) fn is_known(name: &str) -> bool {
+    let is_its_short = |option: &OptionSpec| option.short.is_some_and(|short| name == format!("-{short}"));
+    is_from_first_release(name) || name.strip_prefix("--").and_then(find).is_some() || OPTIONS.iter().any(is_its_short)
+}
+
+/// Whether 0.1.0 had `name`, such as `--users` or `-u`. A locustfile may define any later option itself, and then wins.
+#[must_use]
+pub fn is_from_first_release(name: &str) -> bool {
+    first_release().any(|released| released == name)
+}
+
+/// All names for which [`is_from_first_release`] holds.
+pub fn first_release() -> impl Iterator<Item = &'static str> {
+    FIRST_RELEASE.split(' ')
+}
+
 fn specification(argument: &Arg) -> OptionSpec {
     let id = argument.get_id().as_str().to_owned();
     let key = argument.get_long().map_or_else(|| id.replace('_', "-"), str::to_owned);
@@ -97,6 +129,7 @@ fn specification(argument: &Arg) -> OptionSpec {
     OptionSpec {
         deployment_variable: deployment_variable(&key),
         positional: argument.is_positional(),
+        short: argument.get_short(),
         in_files: key != "config",
         id,
         key,
@@ -144,6 +177,8 @@ fn locust_variable(key: &str) -> Option<String> {
             return None;
         }
         _ if asks_for_something_else(key) => return None,
+        // It may be the variable of a locustfile's or a plugin's option of the same name.
+        _ if key != "user-classes" && !is_from_first_release(&format!("--{key}")) => return None,
         _ => return Some(default_variable("LOCUST", key)),
     };
     Some(name.to_owned())

@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use akrida::cli::option_table::options;
+use akrida::cli::option_table::{find, first_release, options};
 use clap::{Arg, Command};
 use serde_json::Value;
 
 use super::inventory::{Names, assert_kept};
 use super::json_keys::add_schema_keys;
-use super::run;
+use super::{released_file, run};
 use crate::support::akrida::program;
 use crate::support::cluster::free_ports;
 
@@ -20,6 +20,33 @@ fn flags_and_subcommands_stay() {
     let mut names = Names::new();
     add_command(&mut names, "akrida", &command);
     assert_kept("flags.txt", &names);
+}
+
+/// Every other option yields to one of the same name that a locustfile defines.
+#[test]
+fn the_option_table_knows_which_options_were_released() {
+    let flags = fs::read_to_string(released_file("flags.txt")).expect("the inventory");
+    let released_for = |command: &str| -> Names {
+        let spellings =
+            flags.lines().filter_map(|line| line.strip_prefix(command)).filter(|rest| rest.starts_with('-'));
+        spellings.filter_map(|spelling| spelling.split([' ', '=']).next()).map(str::to_owned).collect()
+    };
+    assert_eq!(first_release().map(str::to_owned).collect::<Names>(), released_for("akrida "));
+
+    // The options that only `run` has are taken out before a locustfile can claim them.
+    let (command, released) = (akrida::cli::command(), released_for("akrida run "));
+    let of_run = command.find_subcommand("run").expect("the subcommand").get_arguments().filter_map(Arg::get_long);
+    let unclaimable: Vec<_> =
+        of_run.filter(|long| find(long).is_none() && !released.contains(&format!("--{long}"))).collect();
+    assert!(unclaimable.is_empty(), "{unclaimable:?}: a new option of `akrida run` belongs in `Flags`");
+}
+
+#[test]
+fn later_options_have_no_variable_that_a_locustfile_may_own() {
+    let released = fs::read_to_string(released_file("variables.txt")).expect("the inventory");
+    for variable in options().iter().filter_map(|option| option.locust_variable.as_ref()) {
+        assert!(released.contains(&format!("{variable} sets ")), "{variable}");
+    }
 }
 
 fn add_command(names: &mut Names, path: &str, command: &Command) {

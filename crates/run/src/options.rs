@@ -2,12 +2,14 @@
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::RunParams;
 use akrida_cluster::verdict::ExitPolicy;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
+use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
 use akrida_scenario::dns::DnsPolicy;
 
@@ -26,7 +28,12 @@ pub struct RunOptions {
     pub python: Option<PathBuf>,
     /// Options that only the locustfile knows, with their values.
     pub of_locustfile: Vec<String>,
-    /// What is wrong with the keys of files among them if the locustfile does not know them either.
+    /// Options that Akrida gained after 0.1.0, each with its words: they are the locustfile's if it defines them. Only a
+    /// worker still has any once it runs; it offers them to its Locust processes.
+    pub contested: Vec<Vec<String>>,
+    /// The outline of the locustfile, if it was already loaded to decide the contested options.
+    pub outline: Option<Arc<Outline>>,
+    /// What is wrong with the keys of files among its options if the locustfile does not know them either.
     pub unknown_keys: Vec<Problem>,
     /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own
     /// users.

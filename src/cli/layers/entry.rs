@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use akrida_run::option_problem::{Origin, Problem};
 
-use super::{Reading, Setting, SettingValue, UnknownKey};
+use super::{IsLeft, Reading, Setting, SettingValue, UnknownKey};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
 use crate::cli::values;
 
@@ -34,16 +34,25 @@ pub(super) enum EntryValue {
 }
 
 /// Turns the entries of the file `name` into settings.
-pub(super) fn settings(name: &str, entries: Vec<Entry>) -> Reading {
+pub(super) fn settings(name: &str, entries: Vec<Entry>, is_left: IsLeft) -> Reading {
     let mut reading = Reading::default();
     let mut first_lines = BTreeMap::new();
     for entry in entries {
+        let is_ours = option_table::find(&entry.key).is_some();
+        if is_ours
+            && is_left(&format!("--{}", entry.key))
+            && let Some(arguments) = arguments(entry.clone())
+        {
+            reading.left.push(arguments);
+            continue;
+        }
         let origin = Origin::File { name: name.to_owned(), line: entry.line };
         let option = match known_option(&entry.key) {
             Ok(option) => option,
             Err(message) => {
                 let problem = Problem::new(origin, &entry.key, message);
-                let unknown = arguments(entry).map(|arguments| UnknownKey { problem: problem.clone(), arguments });
+                let arguments = arguments(entry).filter(|_| !is_ours);
+                let unknown = arguments.map(|arguments| UnknownKey { problem: problem.clone(), arguments });
                 reading.unknown.extend(unknown);
                 reading.problems.push(problem);
                 continue;
@@ -65,18 +74,15 @@ fn known_option(key: &str) -> Result<&'static OptionSpec, String> {
     match option_table::find(key) {
         Some(option) if option.in_files => Ok(option),
         Some(_) => Err("only allowed on the command line".to_owned()),
-        None => Err(match most_like(key) {
+        None => Err(match most_like(key, SUGGESTION_LIKENESS_MIN) {
             Some(known) => format!("unknown key; did you mean {known}?"),
             None => "unknown key; allowed: the long names of the options, see 'akrida --help'".to_owned(),
         }),
     }
 }
 
-/// What a command line that sets the same has in its place; `None` if the key is ours, or no option takes such a value.
+/// What a command line that sets the same has in its place; `None` if no option takes such a value.
 fn arguments(entry: Entry) -> Option<Vec<String>> {
-    if option_table::find(&entry.key).is_some() {
-        return None;
-    }
     let name = format!("--{}", entry.key);
     let items = match entry.value {
         EntryValue::Text(text) if !text.starts_with('[') => return Some(vec![format!("{name}={text}")]),
@@ -87,13 +93,14 @@ fn arguments(entry: Entry) -> Option<Vec<String>> {
     Some(std::iter::once(name).chain(items).collect())
 }
 
-fn most_like(key: &str) -> Option<&'static str> {
+/// The known key that is most like `key`, if it is at least so alike, from 0 to 1.
+pub(in crate::cli) fn most_like(key: &str, likeness_min: f64) -> Option<&'static str> {
     option_table::options()
         .iter()
         .filter(|option| option.in_files)
         .flat_map(|option| std::iter::once(&option.key).chain(&option.aliases))
         .map(|known| (strsim::jaro_winkler(&key.replace('_', "-"), known), known.as_str()))
-        .filter(|(likeness, _)| *likeness >= SUGGESTION_LIKENESS_MIN)
+        .filter(|(likeness, _)| *likeness >= likeness_min)
         .max_by(|a, b| a.0.total_cmp(&b.0))
         .map(|(_, known)| known)
 }

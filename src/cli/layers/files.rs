@@ -7,7 +7,7 @@ use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
 
-use super::{Reading, Setting, SettingValue, entry, key_value_file, toml_file};
+use super::{IsLeft, Reading, Setting, SettingValue, entry, key_value_file, toml_file};
 use crate::cli::Environment;
 
 /// A place where a configuration file may lie.
@@ -20,11 +20,11 @@ struct SearchPath {
 }
 
 /// Reads the files that exist, and the one that the command line names.
-pub(super) fn read(typed: &[Setting], environment: &Environment) -> Reading {
+pub(super) fn read(typed: &[Setting], environment: &Environment, is_left: IsLeft) -> Reading {
     let mut reading = Reading::default();
     for place in places(typed, environment) {
         match content(&place) {
-            Ok(Some(text)) => reading.add(parse(&place, &text)),
+            Ok(Some(text)) => reading.add(parse(&place, &text, is_left)),
             Ok(None) => {}
             Err(problem) => reading.problems.push(problem),
         }
@@ -88,7 +88,7 @@ fn text_of(name: &str, bytes: Vec<u8>) -> Result<String, Problem> {
     })
 }
 
-fn parse(place: &SearchPath, text: &str) -> Reading {
+fn parse(place: &SearchPath, text: &str, is_left: IsLeft) -> Reading {
     let (entries, mut problems) = if has_extension(&place.path, &["toml"]) {
         match toml_file::entries(&place.name, text) {
             Ok(Some(entries)) => (entries, Vec::new()),
@@ -101,7 +101,7 @@ fn parse(place: &SearchPath, text: &str) -> Reading {
     } else {
         key_value_file::entries(&place.name, text)
     };
-    let mut reading = entry::settings(&place.name, entries);
+    let mut reading = entry::settings(&place.name, entries, is_left);
     problems.append(&mut reading.problems);
     Reading { problems, ..reading }
 }

@@ -20,6 +20,7 @@ use super::option_table::OptionSpec;
 use super::{CliError, Environment};
 pub use effective::Effective;
 pub(crate) use effective::with_valid_values;
+pub(in crate::cli) use entry::most_like;
 pub(in crate::cli) use files::is_cluster_file;
 
 /// An option as one layer sets it.
@@ -51,6 +52,8 @@ pub(crate) struct Reading {
     pub(crate) problems: Vec<Problem>,
     /// The keys among it that a locustfile may know, from the weakest layer to the strongest.
     pub(crate) unknown: Vec<UnknownKey>,
+    /// The keys that were left to a locustfile although they are options, each as arguments, in the same order.
+    pub(crate) left: Vec<Vec<String>>,
 }
 
 /// A key of a file that is no option of ours.
@@ -61,13 +64,16 @@ pub(crate) struct UnknownKey {
     pub(crate) arguments: Vec<String>,
 }
 
+/// Whether an option of ours, named as it is typed, is left to the locustfile.
+pub(crate) type IsLeft<'a> = &'a dyn Fn(&str) -> bool;
+
 /// Reads all layers.
 ///
 /// # Errors
 /// Help and version, if they were asked for.
-pub(crate) fn read(arguments: Vec<OsString>, environment: &Environment) -> Result<Reading, CliError> {
+pub(crate) fn read(arguments: Vec<OsString>, environment: &Environment, is_left: IsLeft) -> Result<Reading, CliError> {
     let typed = command_line::read(arguments)?;
-    let mut reading = files::read(&typed.settings, environment);
+    let mut reading = files::read(&typed.settings, environment, is_left);
     for stronger in [variables::read(environment), typed] {
         reading.add(stronger);
     }
@@ -80,5 +86,6 @@ impl Reading {
         self.settings.extend(stronger.settings);
         self.problems.extend(stronger.problems);
         self.unknown.extend(stronger.unknown);
+        self.left.extend(stronger.left);
     }
 }

@@ -241,8 +241,21 @@ fn options_of_another_role_are_named() {
 }
 
 #[test]
-fn a_worker_names_the_options_that_only_a_locustfile_may_know() {
-    let notice = "--master-hots has no effect on a worker: options of a locustfile come with the run";
+fn a_worker_keeps_the_options_of_its_locustfile() {
+    let surroundings = Surroundings::empty().file("here/locust.conf", "region = eu\n");
+    for file in ["l.py", "-"] {
+        let options = surroundings.worker(&["--worker", "-f", file, "--shard", "east", "--processes=1", "-k3"]).options;
+        assert_eq!(options.of_locustfile, ["--region=eu", "--shard", "east", "-k3"]);
+        assert_eq!((options.scenario.to_str(), options.notices), (Some(file), Vec::new()));
+    }
+    let bridge = Surroundings::empty().worker(&["bridge", "-f", "l.py", "--shard", "east"]);
+    assert_eq!(bridge.options.notices, ["--shard has no effect on a worker that starts no Locust process"]);
+    assert!(Surroundings::empty().problems(&["--worker", "--shard=east"])[0].starts_with("unknown option --shard"));
+}
+
+#[test]
+fn a_worker_names_an_option_that_looks_mistyped() {
+    let notice = "--master-hots is passed to the locustfile; did you mean --master-host?";
     let pod = Surroundings::empty().variable("LOCUST_LOCUSTFILE", "/l.py");
     let typed = pod.worker(&["--worker", "--processes=1", "--master-hots", "m1"]);
     assert_eq!(typed.options.notices, [notice]);

@@ -17,6 +17,8 @@ fn defaults_are_those_of_locust() {
         scenario: PathBuf::from("akrida.yml"),
         python: None,
         of_locustfile: Vec::new(),
+        contested: Vec::new(),
+        outline: None,
         unknown_keys: Vec::new(),
         host: None,
         params: RunParams {
@@ -191,6 +193,27 @@ fn options_that_only_a_locustfile_knows_are_set_aside() {
     let run = Surroundings::empty().run(&["-f", "l.py", "--data-dir", "a", "--", "Visitor", "--data-dir", "b"]);
     assert_eq!(run.of_locustfile, ["--data-dir", "b"]);
     assert_eq!(run.user_classes, ["Visitor"]);
+}
+
+#[test]
+fn short_options_of_a_locustfile_are_set_aside() {
+    let run =
+        Surroundings::empty().run(&["-m", "small", "-fl.py", "-u5", "-mlarge", "-r", "2", "-i", "-5", "-vv", "-é"]);
+    assert_eq!(run.of_locustfile, ["-m", "small", "-mlarge", "-i", "-5", "-vv", "-é"]);
+    assert_eq!((run.params.users, run.params.spawn_rate_per_s), (5, 2.0));
+    let problems = Surroundings::with_scenario().problems(&["-m", "small"]);
+    assert!(matches!(&problems[..], [one] if one.starts_with("unknown option -m")), "{problems:?}");
+}
+
+#[test]
+fn an_option_that_a_locustfile_claims_is_not_akridas_in_any_layer() {
+    let surroundings = Surroundings::empty().file("here/locust.conf", "users = many\nspawn-rate = 4\n");
+    let arguments = ["-f", "l.py", "--headless", "--users", "all", "-u", "3"];
+    let Ok(Invocation::Run(run)) = surroundings.parse_with_claims(&arguments, &["--users"]) else { panic!("no run") };
+    assert_eq!(run.of_locustfile, ["--users=many", "--users", "all"]);
+    assert_eq!((run.params.users, run.params.spawn_rate_per_s, run.contested.len()), (3, 4.0, 0));
+    let unclaimed = surroundings.parse_with_claims(&arguments, &[]).expect_err("not a number");
+    assert!(unclaimed.text().contains("locust.conf:1: users: "), "{unclaimed}");
 }
 
 #[test]

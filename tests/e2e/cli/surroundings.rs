@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 
 use akrida::cli::{
     CliError, Environment, Exit, Invocation, MasterRole, RunOptions, WorkerRole, parse, parse_for_program,
+    parse_with_claims,
 };
 
 /// The surroundings of one parse, in a folder of their own.
@@ -60,6 +61,12 @@ impl Surroundings {
     pub(crate) fn parse<A: Into<OsString> + Clone>(&self, arguments: &[A]) -> Result<Invocation, CliError> {
         let arguments = std::iter::once("akrida".into()).chain(arguments.iter().cloned().map(Into::into));
         parse(arguments, &self.environment)
+    }
+
+    /// The same after a locustfile has claimed options.
+    pub(crate) fn parse_with_claims(&self, arguments: &[&str], claimed: &[&str]) -> Result<Invocation, CliError> {
+        let arguments = std::iter::once("akrida").chain(arguments.iter().copied()).map(OsString::from);
+        parse_with_claims(arguments, &self.environment, &claimed.iter().map(ToString::to_string).collect::<Vec<_>>())
     }
 
     /// The same of a program that brings its own users.

@@ -246,7 +246,18 @@ def described(parser, options):
     ]
 
 
-def understood(arguments):
+def claimed(parser, contested):
+    """The contested options, each with its name, that the locustfile or a plugin defines."""
+    from locust import argument_parser
+
+    stock = argument_parser.get_empty_argument_parser()
+    argument_parser.setup_parser_arguments(stock)
+    added = parser._option_string_actions.keys() - stock._option_string_actions.keys()
+    named = [(words[0].partition("=")[0] if words[0].startswith("--") else words[0][:2], words) for words in contested]
+    return [(name, words) for name, words in named if name in added]
+
+
+def understood(arguments, contested):
     """What these arguments say: options that the locustfile has added, and user classes. `None` lacks none. Then all options,
     those of Locust among them."""
     from locust import argument_parser
@@ -259,6 +270,8 @@ def understood(arguments):
         arguments = []
         for one in parser._actions + parser._mutually_exclusive_groups:
             one.required = False
+    claims = claimed(parser, contested)
+    arguments = [word for _, words in claims for word in words] + arguments
     flags = [name for action in parser._actions if action.nargs == 0 for name in action.option_strings]
     arguments = [part for argument in arguments for part in as_typed(argument, flags)]
     refuse_options_of_locust(arguments)
@@ -266,6 +279,7 @@ def understood(arguments):
     options = {key: value for key, value in said.items() if key not in known and is_plain(value)}
     told = {
         "arguments": arguments,
+        "claimed": [name for name, _ in claims],
         "options": options,
         "own_options": described(parser, options),
         "user_classes": said["user_classes"] or [],
@@ -293,7 +307,7 @@ try:
 
         for definition in classes.values():
             filter_tasks_by_tags(definition, set(asked["tags"]) or None, set(asked["exclude_tags"]) or None)
-    told, said = understood(asked["arguments"])
+    told, said = understood(asked["arguments"], asked["contested"])
     wanted = [shape for shape in shapes if asked["shape"] in (None, type(shape).__name__)]
     say(
         version=locust.__version__,

@@ -39,6 +39,10 @@ pub struct Outline {
     /// The arguments that say so: each of its processes is started with them.
     #[serde(default)]
     pub arguments: Vec<String>,
+    /// The names of the contested options that it or a plugin defines, such as `--project` or `-i`. They are among the
+    /// arguments.
+    #[serde(default, skip_serializing)]
+    pub claimed: Vec<String>,
     /// The user classes that stand among those arguments.
     #[serde(default)]
     pub user_classes: Vec<String>,
@@ -97,6 +101,8 @@ pub struct OutlineRequest {
     /// Options that the locustfile adds, with their values, and user classes that may stand among them. `None` if nobody
     /// says any yet, so that none can be missing.
     pub arguments: Option<Vec<String>>,
+    /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
+    pub contested: Vec<Vec<String>>,
     /// The only load shape that is to be asked; all if `None`.
     pub shape: Option<String>,
     /// Options that a load shape may look at, by Locust's names, in place of what the arguments say.

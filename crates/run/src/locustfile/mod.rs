@@ -54,8 +54,12 @@ pub fn is_one(file: &Path) -> bool {
 
 /// Has Locust read the file that the options name.
 pub fn read(options: &RunOptions) -> anyhow::Result<Outline> {
+    if let Some(outline) = &options.outline {
+        return Ok(Outline::clone(outline));
+    }
     let request = OutlineRequest {
         arguments: Some(options.of_locustfile.clone()),
+        contested: options.contested.clone(),
         ..questions::of(&options.params, &selection(options))
     };
     let read = outline_of(&options.scenario, options.python.clone(), &request);

@@ -38,6 +38,7 @@ pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> OutlineRequ
         tags: selection.tags.clone(),
         exclude_tags: selection.exclude_tags.clone(),
         arguments: None,
+        contested: Vec::new(),
         shape: None,
         options: options.map(|(name, value)| (name.to_owned(), value)).into(),
         run_time,
