@@ -9,6 +9,7 @@
 //! - [`wiring`]: connects a master with its log and its workers
 //! - [`membership`]: the steps of adding, removing and replacing masters
 //! - [`autostart`]: starts the run that masters were told to start, once
+//! - [`master_side`]: the host of a run's master-side code, and its message streams with workers
 //! - [`chunks`]: replicates large data files
 //! - [`verdict`]: the exit code of a run
 //! - [`worker`]: a worker's decisions
@@ -21,6 +22,7 @@ pub mod coordinator;
 mod fixtures;
 pub mod limits;
 pub mod master;
+pub mod master_side;
 pub mod membership;
 pub mod verdict;
 pub mod wire;
