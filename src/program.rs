@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 use std::process::ExitCode;
-use std::sync::Arc;
 
+use akrida_locust::python::controller::InitError;
+use akrida_node::master;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
-use akrida_run::locustfile;
+use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::runnable::Origin;
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation};
@@ -26,11 +27,17 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 /// What the arguments ask for. If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
 fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<Invocation> {
     let mut first = cli::parse(arguments.clone(), environment)?;
+    let purpose = match &first {
+        Invocation::Run(_) => Purpose::RunHere,
+        Invocation::Master(role) => master::purpose(role),
+        Invocation::RunOnCluster { cluster, .. } if !cluster.keeps_scenario => Purpose::Host,
+        _ => Purpose::Inspect,
+    };
     let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };
-    let outline = locustfile::read(options)?;
-    let mut invocation = cli::parse_with_claims(arguments, environment, &outline.claimed)?;
+    let (claimed, preloaded) = loading::preload(options, purpose)?;
+    let mut invocation = cli::parse_with_claims(arguments, environment, &claimed)?;
     if let Some(options) = invocation.options_mut() {
-        options.outline = Some(Arc::new(outline));
+        options.preloaded = preloaded;
     }
     Ok(invocation)
 }
@@ -54,7 +61,12 @@ pub(crate) fn refused(error: &CliError) -> ExitCode {
 fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {
     let exit = exit.unwrap_or_else(|error| {
         print_to_stderr(&format!("akrida: {error:#}\n"));
-        if error.is::<TransientError>() { Exit::Failed { code: 1 } } else { Exit::Usage }
+        match error.downcast_ref() {
+            Some(InitError { exit_code: 0, .. }) => Exit::Passed,
+            Some(InitError { exit_code, .. }) => Exit::Failed { code: (*exit_code).into() },
+            None if error.is::<TransientError>() => Exit::Failed { code: 1 },
+            None => Exit::Usage,
+        }
     });
     exit.into()
 }

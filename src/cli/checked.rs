@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use akrida_config::logging::LoggingConfig;
 use akrida_model::class_change::ClassChange;
+use akrida_run::locustfile::loading::Preloaded;
 use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_run::option_problem::Problem;
 use akrida_run::options::{ClientCertificate, Console, ExpectedWorkers, Log, Outputs, RunOptions, StartMode, Tls};
@@ -111,6 +112,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         of_locustfile: Vec::new(),
         contested: Vec::new(),
         outline: None,
+        preloaded: Preloaded::default(),
         unknown_keys: Vec::new(),
         host: load.host.clone(),
         params: load.to_params(output.profile.clone()),

@@ -21,8 +21,8 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
     if options.user_classes.len() > 1 {
         bail!("--debug-user watches one user: name one user class, not {}", options.user_classes.join(", "));
     }
-    let (Runnable { scenario, natives, external_runner, .. }, _) = origin.selected(options)?;
-    if external_runner.is_some() {
+    let (Runnable { scenario, natives, outline }, _) = origin.selected(options)?;
+    if outline.is_some() {
         bail!("--debug-user does not see what users of a locustfile do; Locust has run_single_user for that");
     }
     logging::start(&options.log, std::io::stderr())?;

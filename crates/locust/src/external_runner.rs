@@ -14,6 +14,7 @@ use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::limits::STOP_GRACE;
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_actors::worker::RunWarning;
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
@@ -32,9 +33,12 @@ use crate::bridge::{Bridge, BridgeMode};
 use crate::chosen_classes::ChosenClasses;
 use crate::message::to_worker::File;
 use crate::python::load_shape::Shape;
-use crate::python::process::Launch;
+use crate::python::worker::Launch;
 use crate::session::Run;
 use crate::session::class_settings::{ClassSettings, common_host};
+
+const UNHOSTED: &str = "no process runs the master-side code of the locustfile during this run, so its listeners fire only \
+    on workers; start the run with 'akrida run', or start all masters with -f";
 
 /// Runs the users of a run in Locust.
 #[derive(Clone, Debug)]
@@ -47,6 +51,8 @@ pub struct LocustRunner {
     pub settings: Vec<ClassSettings>,
     /// Its load shape, which may choose the classes of users.
     pub shape: Option<Shape>,
+    /// Whether it has code that Locust would run on a master.
+    pub has_master_side: bool,
 }
 
 /// Locust processes that run users.
@@ -55,7 +61,7 @@ pub enum Processes {
     /// Some that are started for a run, and end with it.
     Own {
         /// What they run.
-        launch: Launch,
+        launch: Box<Launch>,
         /// How many there are; at least 1.
         count: usize,
     },
@@ -97,7 +103,12 @@ impl ExternalRunner for LocustRunner {
         assignment: &Assignment,
         links: &RunLinks,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
-        let Self { processes, mut options, mut settings, shape } = self.clone();
+        let Self { processes, mut options, mut settings, shape, has_master_side } = self.clone();
+        if let Some(shape) = shape.as_ref().filter(|shape| shape.stages.is_empty() && !links.is_hosted) {
+            let reason =
+                format!("the load shape {} needs master-side code, and not all masters support that", shape.name);
+            return Box::pin(std::future::ready(Err(reason.into())));
+        }
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
         let stop_timeout = Duration::from_millis(assignment.stop_timeout_ms).max(STOP_GRACE);
         let plan = &assignment.plan;
@@ -110,18 +121,32 @@ impl ExternalRunner for LocustRunner {
         let users = plan.stages().first().map_or(0, |stage| stage.to_users);
         let spawned = Spawned { at_us: plan.target_reached_us(0), users };
         let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
+        let (warnings, is_hosted) = (links.warnings.clone(), links.is_hosted);
+        let master_side = is_hosted.then(|| links.master_side.clone());
+        if has_master_side && !is_hosted && position == 0 {
+            warnings.do_send(RunWarning { run: assignment.run, text: UNHOSTED.to_owned() });
+        }
+        let stop_timeout_s = Duration::from_millis(assignment.stop_timeout_ms).as_secs_f64();
         Box::pin(async move {
             let (mut users, processes) = match processes {
                 Processes::Own { launch, count } => {
                     // Locustfiles share test data out by these numbers. Nobody knows how many processes other workers have:
                     // as many as this one, if they are alike.
                     run.options.insert("expect_workers".to_owned(), Value::from(workers * count));
-                    (started(Launch { first: position * count, ..launch }, count).await?, count)
+                    (
+                        started(Launch { first: position * count, is_hosted, stop_timeout_s, ..*launch }, count)
+                            .await?,
+                        count,
+                    )
                 }
                 Processes::Connected(bridge) => (LocustUsers::behind(bridge, false), 1),
             };
             (users.chosen, users.stop_timeout) = (chosen, stop_timeout);
-            users.bridge.send(Begin { run, spawned, processes, exhausted }).await.map_err(gone)??;
+            users
+                .bridge
+                .send(Begin { run, spawned, processes, exhausted, warnings, master_side })
+                .await
+                .map_err(gone)??;
             Ok(Box::new(users) as Box<dyn UserPool>)
         })
     }

@@ -10,17 +10,18 @@
 //! - [`session`]: the master half of Locust's protocol, without clock and socket
 //! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
 //! - [`message`]: what both sides say; [`zmtp`] carries it
-//! - [`master_half`]: what a locustfile does on a master, after the run
+//! - [`host`]: connects the process that has a `LocalRunner` or a `MasterRunner` with runs
 //! - [`python`]: finds Python, reads locustfiles, starts Locust's processes
 
 pub mod bridge;
 pub mod chosen_classes;
 pub mod external_runner;
+pub mod host;
 pub mod limits;
 pub mod log_line;
-pub mod master_half;
 pub mod message;
 pub mod python;
 pub mod report;
 pub mod session;
+mod stall_detector;
 pub mod zmtp;

@@ -57,11 +57,38 @@ pub const LAST_REPORT_WAIT: Duration = Duration::from_secs(10);
 /// How long a process that has ended in the middle of a run stays away before another one is started.
 pub const RESTART_AFTER: Duration = Duration::from_secs(1);
 
-/// How long the code of a locustfile may take to judge a run that is over. It is loaded for that, too.
-pub const MASTER_HALF_WAIT: Duration = Duration::from_secs(60);
+/// How long `on_stop` and the listeners of `test_stop` may take in our own processes, after the stop timeout.
+pub const STOP_WAIT: Duration = Duration::from_secs(60);
+
+/// How long the code of a locustfile may take from the end of its run to its exit code.
+pub const VERDICT_WAIT: Duration = Duration::from_secs(60);
+
+/// How long a host waits for the leader to record its exit code.
+pub const FINISH_WAIT: Duration = Duration::from_secs(5);
+
+/// How long a worker waits for master-side code that does not answer, before a run and at its end.
+pub const MASTER_SIDE_WAIT: Duration = Duration::from_secs(5);
+
+/// Longest message between master-side code and a worker. `messages.py` has the same.
+pub const RELAYED_MESSAGE_BYTES_MAX: usize = 8 * 1_024 * 1_024;
+
+/// With more undelivered, reports and heartbeats are not relayed: the rest of the buffer is for the file's own messages.
+pub const RELAYED_REPORT_BACKLOG_BYTES_MAX: usize = 8 * 1_024 * 1_024;
+
+/// With more that the controller process has not read, a host accepts no messages of workers.
+pub const CONTROLLER_BACKLOG_BYTES_MAX: usize = 16 * 1_024 * 1_024;
+
+/// How often a master loads its locustfile again within one run.
+pub const RELOADS_MAX: u32 = 3;
+
+/// Requests for routes of a locustfile that wait for their response.
+pub const ROUTE_REQUESTS_MAX: usize = 256;
+
+/// Lines that a process may write before the log is open.
+pub const HELD_LINES_MAX: usize = 1_000;
 
 /// How long the last lines of a process that has ended are waited for. They are in its pipe by then.
-pub const LAST_WORDS_WAIT: Duration = Duration::from_secs(1);
+pub const LAST_LINES_WAIT: Duration = Duration::from_secs(1);
 
 /// Last lines of a process that are kept to say why it failed.
 pub const LAST_LINES: usize = 20;

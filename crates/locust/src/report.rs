@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn exceptions_of_listeners_are_known_by_their_tracebacks() {
-        let worker = include_str!("python/worker.py");
+        let worker = include_str!("../python/akrida_runtime/listeners.py");
         assert!(worker.contains(&format!("\nOF_LISTENER = {OF_LISTENER:?}\n")), "both say the same");
         let is_known = |traceback: String| {
             let measured = exception(&Exception { msg: "no luck".into(), traceback });

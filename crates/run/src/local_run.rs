@@ -14,13 +14,16 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
 use akrida_scenario::model::Scenario;
+use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
 use tokio::sync::mpsc;
 
 use crate::follow::{Display, follow};
+use crate::locustfile::hosting::{Hosting, judge};
+use crate::locustfile::loading::{self, Purpose};
 use crate::options::RunOptions;
 use crate::outputs::{self, Outputs};
-use crate::runnable::{Origin, Runnable};
+use crate::runnable::{Origin, Runnable, selection};
 use crate::standalone::Standalone;
 use crate::{hangup, http_setup, locustfile, logging, outcome, run_spec};
 
@@ -29,15 +32,16 @@ const KEYS_WAITING_MAX: usize = 64;
 
 /// Runs what the options ask for.
 pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
-    let (runnable, without_tasks) = origin.selected(options)?;
-    let is_alone = runnable.judgement.is_some();
-    let advice = locustfile::advice::of(runnable.outline.as_ref(), &runnable.scenario, is_alone)?;
+    let (options, loaded) = loading::open(origin, options, Purpose::RunHere, &[])?;
+    let (runnable, without_tasks) = origin.selected(&options)?;
+    let advice = locustfile::advice::of(runnable.outline.as_ref(), &runnable.scenario)?;
     logging::start(&options.log, LogLines)?;
     options.notices.iter().for_each(|notice| tracing::info!("{notice}"));
     advice.iter().for_each(|warning| tracing::warn!("{warning}"));
     without_tasks.iter().for_each(|class| tracing::warn!("{}", run_spec::of_idle_class(class)));
     actix_rt::System::new().block_on(async {
-        let exit = run_scenario(&runnable, options).await?;
+        let hosting = loaded.map(|loaded| Hosting::start(loaded, &options, (HostKind::Client, "this machine"), None));
+        let exit = run_scenario(&runnable, hosting.as_ref(), &options).await?;
         Ok(exit.unwrap_or_else(|| {
             print_to_stderr("akrida: left before the run had ended: there is no result\n");
             Exit::Failed { code: 1 }
@@ -47,10 +51,23 @@ pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
 
 /// Runs a scenario to its end, prints, writes and judges the result; `None` if the operator left at once. Needs a running
 /// actix system.
-async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Result<Option<Exit>> {
-    let Runnable { scenario, natives, external_runner, outline, judgement } = runnable;
+async fn run_scenario(
+    runnable: &Runnable,
+    hosting: Option<&Hosting>,
+    options: &RunOptions,
+) -> anyhow::Result<Option<Exit>> {
+    let Runnable { scenario, natives, outline } = runnable;
     let mut outputs = Outputs::open(options)?;
-    let spec = run_spec::of(scenario, &options.params)?;
+    let mut spec = run_spec::of(scenario, &options.params)?;
+    spec.distribution.master_side = hosting.map(|_| HostKind::Client);
+    let local = hosting.filter(|hosting| hosting.is_local());
+    // A `LocalRunner` knows better than the plan when its users have started.
+    spec.reset_when_spawned &= local.is_none();
+    let external_runner = match (local, outline) {
+        (Some(hosting), _) => Some(Arc::new(hosting.host.clone()) as _),
+        (None, Some(outline)) => Some(locustfile::external_runner(options, outline, &selection(options), None)?),
+        (None, None) => None,
+    };
     let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
     run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));
     warn_of_limits(spec.plan.users_max());
@@ -59,7 +76,7 @@ async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Resu
             Some(_) => HttpOptions::default(),
             None => http_setup::http_options(scenario, options).await?,
         },
-        external_runner: external_runner.clone(),
+        external_runner,
         scenario: Some(Arc::clone(scenario)),
         natives: Arc::clone(natives),
         arbiters: options.processes.get(),
@@ -71,9 +88,13 @@ async fn run_scenario(runnable: &Runnable, options: &RunOptions) -> anyhow::Resu
     let shape = outline.as_ref().and_then(Outline::shape);
     let display = display(options, group.views(), shape)?;
     hangup::listen_in_run(&display)?;
-    group.order(OperatorCommand::Start(RunId(fastrand::u64(..)), Box::new(spec))).await??;
+    let run = RunId(fastrand::u64(..));
+    group.order(OperatorCommand::Start(run, Box::new(spec))).await??;
+    if let Some(hosting) = hosting {
+        hosting.attach_own(&group, run).await;
+    }
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
-    let said = locustfile::verdict::of(judgement.as_ref(), outline.as_ref(), options, &view).await;
+    let said = judge(hosting, &view).await;
     // Nobody else knows of the run.
     conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
 }

@@ -1,6 +1,7 @@
 //! Starts logging as the options say.
 
 use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use akrida_config::logging::LogLevel;
 use akrida_os::transient_error::TransientError;
@@ -12,9 +13,10 @@ use crate::options::Log;
 const OF_ONE_MACHINE: [&str; 4] =
     ["akrida_storage=warn", "akrida::audit=warn", "akrida_node::master=warn", "akrida_node::master::event_log=info"];
 
-/// Starts logging as the options say; `fallback` takes the lines when no file is named. Called once.
+/// Starts logging as the options say; `fallback` takes the lines when no file is named. Only the first call has an effect.
 pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result<()> {
-    if log.skip {
+    static HAS_STARTED: AtomicBool = AtomicBool::new(false);
+    if log.skip || HAS_STARTED.swap(true, Ordering::Relaxed) {
         return Ok(());
     }
     // Who asks for everything gets it.

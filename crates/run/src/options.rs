@@ -13,6 +13,7 @@ use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
 use akrida_scenario::dns::DnsPolicy;
 
+use crate::locustfile::loading::Preloaded;
 use crate::option_problem::Problem;
 
 /// The longest span that is accepted, ten years, so that no sum of instants and spans can overflow.
@@ -31,8 +32,10 @@ pub struct RunOptions {
     /// Options that Akrida gained after 0.1.0, each with its words: they are the locustfile's if it defines them. Only a
     /// worker still has any once it runs; it offers them to its Locust processes.
     pub contested: Vec<Vec<String>>,
-    /// The outline of the locustfile, if it was already loaded to decide the contested options.
+    /// The outline of the locustfile, once that is loaded.
     pub outline: Option<Arc<Outline>>,
+    /// The process that has loaded it to decide the contested options, by `locustfile::loading::preload`.
+    pub preloaded: Preloaded,
     /// What is wrong with the keys of files among its options if the locustfile does not know them either.
     pub unknown_keys: Vec<Problem>,
     /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own

@@ -20,8 +20,8 @@ use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use anyhow::{Context, anyhow, ensure};
 
-use crate::locustfile::custom_options;
-use crate::locustfile::shapes::LocalLocustfile;
+use crate::locustfile::own_file::OwnFile;
+use crate::locustfile::{custom_options, shapes};
 use crate::options::{RunOptions, SPAN_MAX};
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
@@ -110,7 +110,7 @@ pub fn of_start(
     start: &StartRun,
     defaults: &WorkerPolicy,
     read_large: &ReadLarge,
-    own_file: &LocalLocustfile,
+    own_file: &OwnFile,
 ) -> anyhow::Result<RunSpec> {
     let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
     let bundle = custom_options::changed(bundle, &start.options)?;
@@ -119,15 +119,15 @@ pub fn of_start(
     ensure!(start.select_tags.len() <= limits::TAGS_MAX, "a run selects by at most {} tags", limits::TAGS_MAX);
     let is_short = |text: &String| text.chars().count() <= limits::ENDPOINT_NAME_CHARS_MAX;
     ensure!(params.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
-    // Before the load shape, which may take seconds.
     params.parse_thresholds().map_err(anyhow::Error::msg)?;
-    let bundle = own_file.shaped(bundle, start)?;
+    let master_side = own_file.host_of(&bundle, start);
+    let bundle = shapes::for_request(bundle, start, master_side.is_some())?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
         on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
         select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
         unique_rows: Vec::new(),
-        master_side: None,
+        master_side,
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = runnable::bundled(&bundle, read_large)?;

@@ -4,9 +4,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::user::native::registry::NativeUsers;
-use akrida_locust::python::judgement::Judgement;
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkedFile;
@@ -27,12 +25,8 @@ pub struct Runnable {
     pub scenario: Arc<Scenario>,
     /// The code of users in Rust.
     pub natives: Arc<NativeUsers>,
-    /// Runs the users, if another program does.
-    pub external_runner: Option<Arc<dyn ExternalRunner>>,
     /// What Locust says of the locustfile, if it is one.
     pub outline: Option<Outline>,
-    /// Hears what the locustfile says of the run, if one process has all users.
-    pub judgement: Option<Judgement>,
 }
 
 /// Where scenarios come from.
@@ -63,7 +57,7 @@ impl Origin {
                 Arc::new(users.outline.scenario(&name, &|data| read_data(Path::new(data)))?)
             }
         };
-        Ok(Runnable { scenario, natives: self.natives(), external_runner: None, outline: None, judgement: None })
+        Ok(Runnable { scenario, natives: self.natives(), outline: None })
     }
 
     /// What the options ask for, and the classes that their tags left without tasks.
@@ -71,11 +65,8 @@ impl Origin {
         if matches!(self, Self::File) && locustfile::is_one(&options.scenario) {
             let outline = locustfile::read(options)?;
             let Selected { scenario, without_tasks } = locustfile::selected(&outline, options)?;
-            let judgement = locustfile::verdict::judgement(options);
-            let external_runner =
-                Some(locustfile::external_runner(options, &outline, &selection(options), None, judgement.clone())?);
             let (scenario, natives, outline) = (Arc::new(scenario), Arc::default(), Some(outline));
-            return Ok((Runnable { scenario, natives, external_runner, outline, judgement }, without_tasks));
+            return Ok((Runnable { scenario, natives, outline }, without_tasks));
         }
         let all = self.all(options)?;
         let selection = selection(options);

@@ -67,7 +67,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
         let failover = actix_rt::spawn(Failover::watch(Rc::clone(&cluster), target.counter()));
         let request = run::start_run(&options, bundle);
-        let ended = run::run_scenario(client, &request, &[], Duration::ZERO, &scenario, &options).await;
+        let ended = run::run_scenario(client, &request, &[], Duration::ZERO, (&scenario, None), &options).await;
         failover.abort();
         let failover = failover.await.ok().transpose()?;
         let counted = target.stop().await.received;

@@ -20,11 +20,14 @@ use akrida_report::live::LogLines;
 use akrida_run::bundle_file::{LargeFile, Packed};
 use akrida_run::follow::follow as follow_to_the_end;
 use akrida_run::local_run::{conclude, display};
+use akrida_run::locustfile::hosting::{Hosting, judge};
+use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::options::{ExpectedWorkers, RunOptions};
 use akrida_run::outputs::Outputs;
 use akrida_run::runnable::Origin;
 use akrida_run::{awaited_workers, hangup, locustfile, logging, run_spec};
 use akrida_scenario::model::Scenario;
+use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
 use anyhow::{Context, anyhow};
 use tokio::time::{Instant, sleep};
@@ -33,9 +36,12 @@ use crate::cli::ClusterRun;
 
 /// Runs what the options ask for on a cluster.
 pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
+    let purpose = if cluster.keeps_scenario { Purpose::Inspect } else { Purpose::Host };
+    let (options, loaded) = loading::open(origin, options, purpose, &[])?;
+    let options = &options;
     let packed = origin.packed(options)?.context("no scenario is named")?;
     let Packed { bundle, scenario, large } = packed;
-    let mut warnings = locustfile::advice::of_sent(&bundle, &scenario, false)?;
+    let mut warnings = locustfile::advice::of_sent(&bundle, &scenario)?;
     logging::start(&options.log, LogLines)?;
     warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
     warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
@@ -46,10 +52,14 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     let start = StartRun {
         select_tags: cluster.select_workers.clone(),
         on_loss: cluster.on_loss.map(Into::into),
+        hosts_master_side: loaded.is_some(),
         ..start_run(options, bundle)
     };
     let turn = cluster.wait_for_turn;
-    let ended = actix_rt::System::new().block_on(run_scenario(client(), &start, &large, turn, &scenario, options))?;
+    let ended = actix_rt::System::new().block_on(async {
+        let hosting = loaded.map(|loaded| Hosting::start(loaded, options, (HostKind::Client, "akrida run"), None));
+        run_scenario(client(), &start, &large, turn, (&scenario, hosting.as_ref()), options).await
+    })?;
     Ok(ended.exit)
 }
 
@@ -96,7 +106,7 @@ pub(super) async fn run_scenario(
     start: &StartRun,
     files: &[LargeFile],
     max_wait: Duration,
-    scenario: &Scenario,
+    (scenario, hosting): (&Scenario, Option<&Hosting>),
     options: &RunOptions,
 ) -> anyhow::Result<Ended> {
     let mut outputs = Outputs::open(options)?;
@@ -118,6 +128,9 @@ pub(super) async fn run_scenario(
     let run = started.run;
     tracing::info!(%run, "started on the cluster");
     let followed = follow(client, run);
+    if let Some(hosting) = hosting {
+        hosting.attach_own(&followed, run).await;
+    }
     if started.is_unwanted {
         followed.order(OperatorCommand::Stop).map_err(|error| anyhow!(error))?;
     }
@@ -126,7 +139,7 @@ pub(super) async fn run_scenario(
     hangup::listen_in_run(&display)?;
     match follow_to_the_end(&followed, signals, &mut outputs, display).await {
         Ok(Some(view)) => {
-            let said = locustfile::verdict::of_sent(None, start.bundle.as_ref(), options, &view).await;
+            let said = judge(hosting, &view).await;
             let is_stopped_from_here = followed.is_stopped_from_here();
             let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
             Ok(Ended { exit, view: Some(view), is_stopped_from_here })

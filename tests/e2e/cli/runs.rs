@@ -19,6 +19,7 @@ fn defaults_are_those_of_locust() {
         of_locustfile: Vec::new(),
         contested: Vec::new(),
         outline: None,
+        preloaded: akrida_run::locustfile::loading::Preloaded::default(),
         unknown_keys: Vec::new(),
         host: None,
         params: RunParams {

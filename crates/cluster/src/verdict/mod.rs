@@ -13,7 +13,7 @@ use akrida_state::view::{RunView, Status, validity};
 
 pub use exit::{Exit, ExitPolicy};
 
-/// How the traceback of an exception ends that a listener of a locustfile has raised: `worker.py` has the same.
+/// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
 pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
 
 /// The exit code of a run in which listeners of a locustfile raised exceptions and nothing else failed, as Locust has it.

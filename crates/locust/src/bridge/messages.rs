@@ -6,18 +6,22 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use actix::{ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture};
+use actix::{
+    ActorFutureExt, AsyncContext, Context, Handler, Message, Recipient, ResponseActFuture, ResponseFuture, WrapFuture,
+};
 use akrida_actors::clock::PlanClock;
 use akrida_actors::user::context::UserSpec;
 use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
 use tokio::sync::oneshot;
 
+use super::master_side::MasterSide;
 use super::{Awaited, Bridge};
 use crate::limits;
-use crate::python::process::Launch;
+use crate::python::worker::Launch;
 use crate::session::Run;
 use crate::zmtp::router::Router;
 
@@ -53,6 +57,10 @@ pub struct Begin {
     pub processes: usize,
     /// Who is told when all of them have quit that were started for the run.
     pub exhausted: ExhaustedNotice,
+    /// Takes warnings for the run.
+    pub warnings: Recipient<RunWarning>,
+    /// The way to the run's master-side code, if that has a host.
+    pub master_side: Option<MasterSideLink>,
 }
 
 /// When the plan has started its first users, those of all workers.
@@ -144,9 +152,11 @@ impl Handler<Begin> for Bridge {
     type Result = ResponseActFuture<Self, Result<(), Arc<str>>>;
 
     fn handle(&mut self, begin: Begin, context: &mut Context<Self>) -> Self::Result {
-        let Begin { run, spawned, processes, exhausted } = begin;
+        let Begin { run, spawned, processes, exhausted, warnings, master_side } = begin;
+        self.warnings = Some((exhausted.run, warnings));
         self.exhausted = Some(exhausted);
-        self.classes = run.classes.len();
+        self.master_side = master_side.map(|link| MasterSide::subscribe(link, context.address().recipient()));
+        self.classes.clone_from(&run.classes);
         self.users.clear();
         self.spawned = spawned;
         self.session.begin(run);
@@ -171,7 +181,13 @@ impl Handler<SetClock> for Bridge {
         let Spawned { at_us, users } = self.spawned;
         // The last of them are told to the processes a little later.
         let at = clock.instant_of(at_us) + 2 * limits::SPAWN_EVERY;
-        self.session.all_exist_from(at.saturating_duration_since(self.began), users);
+        let at = at.saturating_duration_since(self.began);
+        match &self.master_side {
+            None => self.session.all_exist_from(at, users),
+            Some(master_side) if master_side.has_announced_ramp_end => {}
+            // Users may wait for it, so it cannot depend on the master side alone.
+            Some(_) => self.session.all_exist_from(at + 2 * limits::MASTER_SIDE_WAIT, users),
+        }
         self.go_on(context);
     }
 }
@@ -180,7 +196,9 @@ impl Handler<StartUsers> for Bridge {
     type Result = ();
 
     fn handle(&mut self, StartUsers(specs): StartUsers, context: &mut Context<Self>) {
-        self.users.extend(specs.iter().map(|spec| (spec.index.0, spec.class)));
+        let chosen = self.master_side.as_ref().and_then(|master_side| master_side.classes.as_ref());
+        let class = |spec: &UserSpec| chosen.and_then(|classes| classes.class_of(spec.index.0)).unwrap_or(spec.class);
+        self.users.extend(specs.iter().map(|spec| (spec.index.0, class(spec))));
         self.want(None);
         self.go_on(context);
     }
@@ -210,7 +228,7 @@ impl Handler<EndRun> for Bridge {
         self.processes.are_kept = false;
         let sends = self.session.end(self.now());
         self.deliver(sends);
-        let over = self.wait_for(Awaited::Over, self.session.stop_timeout() + limits::LAST_REPORT_WAIT);
+        let over = self.wait_for(Awaited::Over, self.session.end_wait());
         self.go_on(context);
         done(Some(over))
     }

@@ -2,10 +2,13 @@
 //! it decides.
 //!
 //! - [`messages`]: what the worker tells it
+//! - `master_side`: exchanges messages with the master-side code of the run; `relay`: its decisions
 //! - `processes`: Locust processes of its own, started again when they die in the middle of a run
 
+mod master_side;
 pub mod messages;
 mod processes;
+mod relay;
 
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
@@ -13,20 +16,23 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
-use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
+use actix::{Actor, Addr, AsyncContext, Context, Handler, Recipient, SpawnHandle};
 use akrida_actors::clock::PlanClock;
 use akrida_actors::user::exhausted::ExhaustedNotice;
+use akrida_actors::worker::RunWarning;
+use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_state::command::StopReason;
 use futures_util::FutureExt;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::limits;
-use crate::message::from_worker;
+use crate::message::from_worker::{self, FromWorker};
 use crate::message::to_worker::File;
 use crate::session::assignment::Counts;
 use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
+use master_side::MasterSide;
 use messages::Spawned;
 use processes::Processes;
 
@@ -42,8 +48,10 @@ pub struct Bridge {
     processes: Processes,
     /// The class of each user that is wanted, by its index in the plan.
     users: BTreeMap<u64, usize>,
-    /// How many classes the run has.
-    classes: usize,
+    /// The classes of the run.
+    classes: Vec<Arc<str>>,
+    master_side: Option<MasterSide>,
+    warnings: Option<(RunId, Recipient<RunWarning>)>,
     spawned: Spawned,
     /// Who is to be told once the code of the locustfile has ended the run.
     exhausted: Option<ExhaustedNotice>,
@@ -116,7 +124,9 @@ impl Bridge {
             senders: BTreeMap::new(),
             processes: Processes::default(),
             users: BTreeMap::new(),
-            classes: 0,
+            classes: Vec::new(),
+            master_side: None,
+            warnings: None,
             spawned: Spawned::default(),
             exhausted: None,
             waiting: Vec::new(),
@@ -134,12 +144,20 @@ impl Bridge {
         self.deliver(due);
         // Nothing else is read along with it.
         self.processes.memory_bytes.store(self.session.memory_bytes(), Ordering::Relaxed);
+        self.announce_processes();
         self.tell_who_waits();
         self.tell_if_all_have_quit();
+        self.flush(context);
+    }
+
+    /// Sends what waits for the master side, and comes back when anything is due.
+    fn flush(&mut self, context: &mut Context<Self>) {
+        let now = self.now();
+        let relay = self.master_side.as_mut().and_then(|master_side| master_side.flush(now));
         if let Some(timer) = self.timer.take() {
             context.cancel_future(timer);
         }
-        let next = self.waiting.iter().map(|waiting| waiting.until).chain(self.session.next_tick()).min();
+        let next = self.waiting.iter().map(|waiting| waiting.until).chain(self.session.next_tick()).chain(relay).min();
         self.timer = next.map(|next| {
             let delay = next.saturating_sub(self.now()).max(Duration::from_millis(1));
             context.run_later(delay, |bridge, context| {
@@ -162,18 +180,28 @@ impl Bridge {
 
     fn deliver(&mut self, sends: impl IntoIterator<Item = Send>) {
         for Send { to, node, message } in sends {
-            let bytes = crate::zmtp::frame::message(&message.to_bytes(&node));
-            let is_taken = self.senders.get(&to).is_none_or(|sender| sender.try_send(bytes).is_ok());
-            if !is_taken {
-                tracing::warn!(%node, "a Locust process takes no messages; its connection is closed");
-                self.senders.remove(&to);
-            }
+            self.write(to, &node, crate::zmtp::frame::message(&message.to_bytes(&node)));
+        }
+    }
+
+    fn write(&mut self, to: ConnectionId, node: &str, frames: Vec<u8>) {
+        if self.senders.get(&to).is_some_and(|sender| sender.try_send(frames).is_err()) {
+            tracing::warn!(%node, "a Locust process takes no messages; its connection is closed");
+            self.senders.remove(&to);
+        }
+    }
+
+    /// Adds a warning to the run.
+    fn warn(&self, text: String) {
+        if let Some((run, warnings)) = &self.warnings {
+            // Code may cause the same warning thousands of times a second, so one that finds no room can go.
+            let _ = warnings.try_send(RunWarning { run: *run, text });
         }
     }
 
     /// The users of each class that are wanted.
     fn want(&mut self, stop_timeout: Option<Duration>) {
-        let mut wanted: Counts = vec![0; self.classes];
+        let mut wanted: Counts = vec![0; self.classes.len()];
         self.users.values().for_each(|class| wanted[*class] += 1);
         self.session.want(wanted, stop_timeout, self.now());
     }
@@ -189,7 +217,12 @@ impl Bridge {
         for waiting in std::mem::take(&mut self.waiting) {
             match self.outcome(&waiting, now) {
                 // Nobody may be left who wants to know.
-                Some(outcome) => _ = waiting.done.send(outcome),
+                Some(outcome) => {
+                    if waiting.what == Awaited::Over {
+                        (self.master_side, self.warnings) = (None, None);
+                    }
+                    _ = waiting.done.send(outcome);
+                }
                 None => self.waiting.push(waiting),
             }
         }
@@ -218,10 +251,14 @@ impl Bridge {
                     true => Err("no Locust worker is connected to this bridge".into()),
                     false => Err(format!("{ready} of {count} Locust processes were ready in time").into()),
                 };
-                if ready >= count { Some(Ok(())) } else { is_late.then(late) }
+                let is_synced = self.master_side.as_ref().is_none_or(|master_side| master_side.relay.is_synced(now));
+                if ready >= count { is_synced.then_some(Ok(())) } else { is_late.then(late) }
             }
             Awaited::Stopped => (is_late || self.session.has_stopped_enough()).then_some(Ok(())),
-            Awaited::Over => (is_late || (self.session.is_over() && !self.processes.are_running())).then_some(Ok(())),
+            Awaited::Over => {
+                let is_drained = self.master_side.as_ref().is_none_or(|master_side| master_side.relay.is_drained(now));
+                (is_late || (self.session.is_over() && !self.processes.are_running() && is_drained)).then_some(Ok(()))
+            }
         }
     }
 }
@@ -246,7 +283,14 @@ impl Handler<Event> for Bridge {
                 self.session.join(&identity, connection, now);
             }
             Event::Says { connection, body } => match from_worker::read(&body) {
+                Ok(FromWorker::Warning(text)) => self.warn(text),
+                Ok(FromWorker::Other(kind)) => {
+                    // These may come by the thousand, and change nothing that `go_on` looks at.
+                    self.relay_custom_message(&kind, body.to_vec());
+                    return self.flush(context);
+                }
                 Ok(said) => {
+                    self.relay_stock_message(connection, &said, &body);
                     let answer = self.session.hear(connection, said, now, self.clock.now_us());
                     self.deliver(answer);
                 }

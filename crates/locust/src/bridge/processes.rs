@@ -9,7 +9,8 @@ use actix::{Addr, AsyncContext, Context, Handler, Message};
 
 use super::Bridge;
 use crate::limits;
-use crate::python::process::{Ended, Launch, Process};
+use crate::python::process::{Exited, Process};
+use crate::python::worker::Launch;
 
 /// The processes that a bridge has started.
 #[derive(Debug, Default)]
@@ -26,10 +27,10 @@ pub(super) struct Processes {
     pub(super) memory_bytes: Arc<AtomicU64>,
 }
 
-/// A process has ended.
+/// The process of this number has ended.
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
-struct HasEnded(Ended);
+struct HasEnded(usize, Exited);
 
 impl Processes {
     /// Starts so many of them, which connect to a master at this address.
@@ -57,18 +58,18 @@ impl Processes {
     fn start_one(&mut self, number: usize, bridge: &Addr<Bridge>) {
         let Some((launch, master)) = &self.launch else { return };
         let hears = bridge.clone();
-        match launch.start(number, *master, move |ended| hears.do_send(HasEnded(ended))) {
+        match launch.start(number, *master, move |ended| hears.do_send(HasEnded(number, ended))) {
             Ok(process) => self.running[number] = Some(process),
             // In mid-run it is tried again, like one that has died: memory may be short only now.
             Err(error) => {
                 let error = io::Error::other(format!("{} cannot be started: {error}", launch.python.display()));
-                bridge.do_send(HasEnded(Ended { number, status: Err(error), last_lines: Vec::new() }));
+                bridge.do_send(HasEnded(number, Exited { status: Err(error), last_lines: Vec::new() }));
             }
         }
     }
 
-    fn ended(&mut self, ended: &Ended) {
-        self.running[ended.number] = None;
+    fn ended(&mut self, number: usize, ended: &Exited) {
+        self.running[number] = None;
         let failure = match &ended.status {
             Ok(status) => format!("a Locust process has ended ({status}):\n{}", ended.last_lines.join("\n")),
             Err(error) => format!("a Locust process is missing: {error}"),
@@ -80,13 +81,13 @@ impl Processes {
 impl Handler<HasEnded> for Bridge {
     type Result = ();
 
-    fn handle(&mut self, HasEnded(ended): HasEnded, context: &mut Context<Self>) {
-        self.processes.ended(&ended);
+    fn handle(&mut self, HasEnded(number, ended): HasEnded, context: &mut Context<Self>) {
+        self.processes.ended(number, &ended);
         if self.processes.are_kept {
             let failure = self.processes.failure().unwrap_or_default();
             // By then its last words are here: whether it has quit.
             context.run_later(limits::RESTART_AFTER, move |bridge, context| {
-                bridge.replace(ended.number, &failure, &context.address());
+                bridge.replace(number, &failure, &context.address());
             });
         }
         self.go_on(context);
@@ -121,6 +122,7 @@ mod tests {
     use super::*;
     use crate::bridge::BridgeMode;
     use crate::bridge::messages::{Listen, StartProcesses};
+    use crate::python::process::Console;
 
     #[actix::test]
     async fn a_process_that_cannot_be_started_in_mid_run_is_tried_again() {
@@ -135,19 +137,8 @@ mod tests {
         let bridge = bridge.start();
         let listening = bridge.send(Listen { address: "127.0.0.1:0".to_owned() }).await.expect("it lives");
         listening.expect("a free port");
-        let (arguments, sent) = (Vec::new(), Vec::new());
-        let (python, file) = (missing.join("python"), "l.py".into());
-        let launch = Launch {
-            python,
-            file,
-            arguments,
-            sent,
-            first: 0,
-            alone: None,
-            folder: None,
-            directory: None,
-            variables: Vec::new(),
-        };
+        let console = Console { log_level: "INFO", shares_stdout: false };
+        let launch = Launch::new(missing.join("python"), "l.py".into(), console);
         let start = StartProcesses { launch, count: 1, memory_bytes: Arc::default() };
         bridge.send(start).await.expect("it lives");
 

@@ -30,6 +30,10 @@ pub enum FromWorker {
     Locustfile,
     /// The last lines of its log, those that it has told before included.
     Logs(Vec<String>),
+    /// Its number among the processes of all workers: told by workers that we start.
+    Index(u32),
+    /// A warning for the run: told by workers that we start.
+    Warning(String),
     /// Something else, which the code of a locustfile says.
     Other(String),
 }
@@ -196,6 +200,8 @@ impl<'de> Visitor<'de> for Parts {
                 Version::Number(-1) => Program::Other,
                 Version::Number(_) | Version::Text(IgnoredAny) => Program::Locust,
             }),
+            "akrida_index" => FromWorker::Index(part(&mut parts)?),
+            "akrida_warning" => FromWorker::Warning(part(&mut parts)?),
             "logs" => FromWorker::Logs(part::<Logs, _>(&mut parts)?.logs),
             _ => {
                 let _: IgnoredAny = part(&mut parts)?;

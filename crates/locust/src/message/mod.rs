@@ -2,8 +2,10 @@
 //!
 //! - [`from_worker`]: what workers say
 //! - [`to_worker`]: what masters say
+//! - [`relayed`]: what a bridge and master-side code say to each other
 
 pub mod from_worker;
+pub mod relayed;
 pub mod to_worker;
 
 #[cfg(test)]

@@ -106,7 +106,7 @@ fn one(key: &'static str, value: u64) -> BTreeMap<&'static str, u64> {
     [(key, value)].into()
 }
 
-fn message(kind: &str, data: impl Serialize, node: &str) -> Vec<u8> {
+pub(super) fn message(kind: &str, data: impl Serialize, node: &str) -> Vec<u8> {
     rmp_serde::to_vec_named(&(kind, data, node)).expect("texts, numbers and maps can be written to memory")
 }
 

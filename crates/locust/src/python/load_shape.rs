@@ -18,9 +18,11 @@ pub struct Shape {
     pub name: String,
     /// What it says, one after the other.
     pub stages: Vec<ShapeStage>,
-    /// Why it cannot be followed.
+    /// Why it cannot be evaluated in advance. Then it needs a live master side.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
+    /// Whether that is an exception at its first tick, which a live run would raise as well.
+    pub is_broken: bool,
     /// Whether it would have gone on when the run was over.
     pub is_cut: bool,
     /// Whether it says of itself that it heeds the users, the spawn rate and the run time that are asked for.
@@ -73,6 +75,13 @@ impl Outline {
         Ok(())
     }
 
+    /// What is wrong with the shape that runs, if it fails at its first tick.
+    #[must_use]
+    pub fn broken_shape(&self) -> Option<String> {
+        let Shape { name, problem, .. } = self.shapes.first().filter(|shape| shape.is_broken)?;
+        Some(format!("the load shape {name} cannot be followed: {}", problem.as_deref()?))
+    }
+
     /// The name of the shape that runs.
     #[must_use]
     pub fn shape(&self) -> Option<String> {
@@ -106,7 +115,7 @@ impl Shape {
         let looked_at: u64 = self.stages.iter().filter_map(|stage| stage.seconds).sum();
         let is_long_enough = !self.is_cut || run_time.is_some_and(|run_time| run_time <= looked_at);
         let is_same = |(name, value): (&String, &Value)| options.get(name).is_none_or(|now| now == value);
-        self.problem.is_none() && is_long_enough && self.seen.iter().all(is_same)
+        is_long_enough && self.seen.iter().all(is_same)
     }
 }
 
@@ -142,8 +151,6 @@ mod tests {
         assert!(shape.heeds_load() && !Shape::default().heeds_load());
         assert!(shape.holds_for(&options(5, "north"), None) && shape.holds_for(&options(5, "south"), Some(9)));
         assert!(!shape.holds_for(&options(6, "north"), None));
-        let problem = Some("no luck".to_owned());
-        assert!(!Shape { problem, ..shape }.holds_for(&options(5, "north"), None), "it may have more luck now");
     }
 
     #[test]

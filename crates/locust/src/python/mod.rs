@@ -1,14 +1,17 @@
-//! Python with Locust: where it is, what it says of a locustfile, and the processes that run users.
+//! Python with Locust: where it is, and the processes that run a locustfile. Their code is in `python/` of this crate.
 //!
 //! - [`interpreter`]: finds it
+//! - [`process`]: starts and watches a process; `frames`: the socket to it; `output`: its log lines
+//! - [`controller`]: the process with a `LocalRunner` or a `MasterRunner`; [`worker`]: one with a `WorkerRunner`
 //! - [`outline`]: what is in a locustfile; [`custom_options`]: the options that it adds; [`load_shape`]: its load shapes
-//! - [`process`]: a Locust worker that is started and watched; `last_words`: what a process has said when it ends;
-//!   [`judgement`]: what its code says of the run
 
+pub mod controller;
 pub mod custom_options;
+pub(crate) mod frames;
 pub mod interpreter;
-pub mod judgement;
-mod last_words;
+
 pub mod load_shape;
 pub mod outline;
+mod output;
 pub mod process;
+pub mod worker;

@@ -5,15 +5,16 @@
 //! - [`class_settings`]: what a process is told of user classes
 //! - [`assignment`]: which process runs how many users
 //! - `receive`: what becomes of what a process says
+//! - `master_side`: what the master-side code of a run does to its processes
 //! - `command_times`: when orders were given, as processes see it
 //! - `peer`: what is known of one process
 
 pub mod assignment;
 pub mod class_settings;
 mod command_times;
+mod master_side;
 mod peer;
 mod receive;
-mod stall_detector;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,7 +33,7 @@ use command_times::CommandTimes;
 use peer::{Ending, Peer};
 
 /// What the report of a run calls requests that were lost with a Locust process.
-const LOST: &str = "lost with a Locust process";
+pub(crate) const LOST: &str = "lost with a Locust process";
 
 /// How Locust processes are treated.
 #[derive(Clone, Debug, PartialEq)]
@@ -102,6 +103,8 @@ pub struct Session {
     all_exist: Option<(Duration, u64)>,
     /// How many processes have ended in this run because their code wanted it.
     quits: usize,
+    /// Whether master-side code has stopped the users, in a run that goes on.
+    is_paused: bool,
     wanted: Counts,
     stop_timeout: Duration,
     measured: Measurements,
@@ -125,6 +128,7 @@ impl Session {
             is_launched: false,
             all_exist: None,
             quits: 0,
+            is_paused: false,
             wanted: Counts::new(),
             stop_timeout: Duration::ZERO,
             measured: Measurements::default(),
@@ -137,7 +141,7 @@ impl Session {
         self.wanted = vec![0; run.classes.len()];
         self.stop_timeout = run.stop_timeout;
         (self.run, self.phase, self.measured) = (run, Phase::Running, Measurements::default());
-        (self.is_launched, self.all_exist, self.quits) = (false, None, 0);
+        (self.is_launched, self.all_exist, self.quits, self.is_paused) = (false, None, 0, false);
         let nobody = &self.wanted;
         self.peers.values_mut().for_each(|peer| peer.begin(nobody.clone()));
     }
@@ -156,6 +160,10 @@ impl Session {
     /// as the run says.
     pub fn want(&mut self, wanted: Counts, stop_timeout: Option<Duration>, now: Duration) {
         if self.phase == Phase::Running {
+            // An operator may start users again while the master side is lost.
+            if self.wanted.iter().all(|count| *count == 0) && wanted.iter().any(|count| *count > 0) {
+                self.resume();
+            }
             (self.wanted, self.stop_timeout) = (wanted, stop_timeout.unwrap_or(self.run.stop_timeout));
             self.deal(now);
         }
@@ -167,10 +175,10 @@ impl Session {
         self.all_exist = Some((at, user_count));
     }
 
-    /// How long users that stop have for the task that they are at.
+    /// How long processes get from the end of a run to their last report. Only ours go on reporting during `on_stop`.
     #[must_use]
-    pub fn stop_timeout(&self) -> Duration {
-        self.stop_timeout
+    pub fn end_wait(&self) -> Duration {
+        self.stop_timeout + if self.manners.end_with_run { limits::STOP_WAIT } else { limits::LAST_REPORT_WAIT }
     }
 
     /// All users are to stop; then the last reports are awaited. How long users have for their tasks was said before: an
@@ -179,8 +187,7 @@ impl Session {
         if self.phase != Phase::Running {
             return Vec::new();
         }
-        // Stopping takes a process at most this long, unless its code never waits.
-        self.phase = Phase::Ending { until: now + self.stop_timeout + limits::LAST_REPORT_WAIT };
+        self.phase = Phase::Ending { until: now + self.end_wait() };
         let message = if self.manners.end_with_run { ToWorker::Quit } else { ToWorker::Stop };
         let (mut sends, mut emptied) = (Vec::new(), Vec::new());
         for (node, peer) in &mut self.peers {
@@ -230,6 +237,9 @@ impl Session {
         self.forget_lost(now);
         if self.phase != Phase::Running {
             return Vec::new();
+        }
+        if self.is_paused {
+            self.peers.values_mut().for_each(Peer::skip_order);
         }
         let due: Vec<_> = self
             .peers

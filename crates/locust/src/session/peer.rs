@@ -9,6 +9,7 @@ use super::class_settings::Past;
 use crate::limits;
 use crate::message::from_worker::{Program, Report, Vitals};
 use crate::report::in_order;
+use crate::stall_detector::StallDetector;
 use crate::zmtp::router::ConnectionId;
 
 /// A Locust process. All times are durations since the session began.
@@ -27,10 +28,9 @@ pub(super) struct Peer {
     pub(super) known: Option<BTreeSet<String>>,
     /// The last line of its log that it has told.
     pub(super) last_line: Option<String>,
-    /// What it sent in a second, by its last report that came in time.
-    pub(super) pace_per_s: u64,
-    /// Whether its code has said something that nobody hears.
-    pub(super) has_said_more: bool,
+    pub(super) stalls: StallDetector,
+    /// Whether it has told its number, which then counts the processes of all workers.
+    pub(super) has_own_index: bool,
     pub(super) vitals: Vitals,
     /// The users that it should have.
     pub(super) target: Counts,
@@ -89,8 +89,8 @@ impl Peer {
             program: Program::default(),
             known: None,
             last_line: None,
-            pace_per_s: 0,
-            has_said_more: false,
+            stalls: StallDetector::default(),
+            has_own_index: false,
             vitals: Vitals::default(),
             target: nobody.clone(),
             reported: nobody.clone(),
@@ -102,7 +102,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
-        (self.target, self.reported, self.pace_per_s) = (nobody.clone(), nobody.clone(), 0);
+        (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
 
@@ -188,6 +188,12 @@ impl Peer {
         order.told.clone_from(&self.target);
         (order.told_at, order.is_done) = (Some(now), false);
         order.unheard = order.unheard.saturating_add(1);
+    }
+
+    /// It is not told of its users, because they are stopped.
+    pub(super) fn skip_order(&mut self) {
+        self.order.told.clone_from(&self.target);
+        (self.order.is_done, self.order.first_at, self.order.leaving_until) = (true, None, Duration::ZERO);
     }
 
     /// It says that it has carried an order out, which may be an earlier one.

@@ -80,11 +80,11 @@ impl Session {
                 peer.new_lines(lines).iter().for_each(|lines| log.log(node, lines));
                 None
             }
-            FromWorker::Logs(_) => None,
-            FromWorker::Other(kind) => {
-                peer.note_unheard(node, &kind);
+            FromWorker::Index(index) => {
+                (peer.index, peer.has_own_index) = (index, true);
                 None
             }
+            FromWorker::Logs(_) | FromWorker::Warning(_) | FromWorker::Other(_) => None,
         }
     }
 
@@ -95,7 +95,7 @@ impl Session {
         match self.phase {
             Phase::Running | Phase::Ending { .. } => {
                 let mut measured = report::measurements(report, plan_us);
-                peer.add_unsent(node, report, &mut measured);
+                peer.stalls.add_unsent(node, report, &mut measured);
                 self.measured.merge(&measured);
             }
             // The bridge that it was behind is lost, and this one may join the run.
@@ -137,17 +137,6 @@ impl Peer {
             return ToWorker::Quit;
         }
         ToWorker::Heartbeat
-    }
-
-    /// Says once that messages of a locustfile's code get nowhere.
-    fn note_unheard(&mut self, node: &str, kind: &str) {
-        if !std::mem::replace(&mut self.has_said_more, true) {
-            tracing::warn!(
-                node,
-                kind,
-                "the code of a locustfile sends a message to its master, where no Python hears it"
-            );
-        }
     }
 }
 

@@ -6,7 +6,9 @@ use std::time::Duration;
 use akrida_api::RunParams;
 use akrida_cluster::autostart::StartOutcome;
 use akrida_cluster::verdict::Exit;
-use akrida_locust::python::judgement::Judgement;
+use akrida_config::MasterConfig;
+use akrida_locust::host::protocol::Load;
+use akrida_locust::host::{Ending, Host};
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
@@ -15,23 +17,29 @@ use akrida_os::transient_error::TransientError;
 use akrida_run::bundle_file::Packed;
 use akrida_run::follow::{Display, follow};
 use akrida_run::local_run::{conclude, display};
-use akrida_run::locustfile::shapes::LocalLocustfile;
+use akrida_run::locustfile::hosting::{Hosting, judge};
+use akrida_run::locustfile::loading::{self, Loaded, Purpose};
+use akrida_run::locustfile::own_file::OwnFile;
 use akrida_run::options::{RunOptions, StartMode};
 use akrida_run::outputs::Outputs;
 use akrida_run::run_group::RunGroup;
 use akrida_run::runnable::Origin;
-use akrida_run::{locustfile, run_spec};
+use akrida_run::{locustfile, outcome, run_spec};
 use akrida_scenario::model::Scenario;
-use akrida_state::command::RunSpec;
+use akrida_state::command::{RunSpec, WorkerPolicy};
+use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
+use akrida_web::{BuildSpec, CustomRoutes};
 use anyhow::Context;
 use sha2::{Digest, Sha256};
+use tokio::sync::mpsc;
 
 use super::autostart::{AutostartRequest, await_start};
 use super::browser_runs::BrowserRuns;
 use super::control::Control;
 use super::followed::Followed;
 use super::intent::Intent;
+use super::master_side::{self, host_requested_runs};
 use super::{distribution, offer, ordered_shutdown};
 use crate::hangup;
 use crate::role::MasterRole;
@@ -42,8 +50,12 @@ pub(super) struct RunMode {
     is_alone: bool,
     /// Whether the users run in this process.
     runs_users: bool,
-    /// Hears what the only process of a locustfile says of a run, if the users run here.
-    judgement: Option<Judgement>,
+    /// The process of its locustfile, until a host takes it over.
+    loaded: Option<Loaded>,
+    hosting: Option<Hosting>,
+    own_file: OwnFile,
+    /// The runs that the code of that file asks for.
+    start_requests: Option<mpsc::Receiver<Load>>,
     packed: Option<Packed>,
     own: Option<AutostartRun>,
     /// On one machine, where it starts none.
@@ -61,14 +73,16 @@ struct AutostartRun {
 impl RunMode {
     /// What the options ask for. The scenario is read here, so that what is wrong with it is said before anything starts.
     pub(super) fn of(origin: &Origin, role: &MasterRole) -> anyhow::Result<Self> {
-        let options = role.options.clone();
+        let node_options = master_side::options_of(&role.config);
+        let (options, loaded) = loading::open(origin, &role.options, purpose(role), &node_options)?;
         let packed = origin.packed(&options)?;
-        let judgement = locustfile::verdict::judgement(&options).filter(|_| role.runs_users);
+        let own_file = loaded.as_ref().zip(packed.as_ref());
+        let own_file = own_file.map(|(loaded, packed)| OwnFile::new(Arc::clone(&packed.bundle), loaded.is_local()));
         let own = match options.mode {
             StartMode::WebUi => None,
             StartMode::Headless | StartMode::Autostart { .. } => {
                 let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
-                Some(AutostartRun::of(role, packed, judgement.is_some())?)
+                Some(AutostartRun::of(&role.config, &options, packed, loaded.is_some())?)
             }
         };
         let of_others = match &packed {
@@ -76,7 +90,15 @@ impl RunMode {
             _ => None,
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
-        Ok(Self { options, is_alone, runs_users, judgement, packed, own, of_others })
+        let (hosting, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
+        Ok(Self { options, is_alone, runs_users, loaded, hosting, own_file, start_requests, packed, own, of_others })
+    }
+
+    /// Starts the host of its locustfile, if that needs one. Needs a running actix system.
+    pub(super) fn start_host(&mut self, name: &str) {
+        let (sender, requests) = mpsc::channel(1);
+        let start = |loaded| Hosting::start(loaded, &self.options, (HostKind::Master, name), Some(sender));
+        (self.hosting, self.start_requests) = (self.loaded.take().map(start), Some(requests));
     }
 
     /// Whether the master has a worker in its own process, and no others.
@@ -84,9 +106,14 @@ impl RunMode {
         self.runs_users
     }
 
-    /// Who hears what the only process of a locustfile says of a run.
-    pub(super) fn judgement(&self) -> Option<&Judgement> {
-        self.judgement.as_ref()
+    /// The host of a locustfile whose `LocalRunner` has all users.
+    pub(super) fn local_host(&self) -> Option<Host> {
+        self.hosting.as_ref().filter(|hosting| hosting.is_local()).map(|hosting| hosting.host.clone())
+    }
+
+    /// The web routes that its locustfile may add.
+    pub(super) fn custom_routes(&self) -> Option<CustomRoutes> {
+        self.hosting.as_ref().map(|hosting| master_side::custom_routes(hosting.host.clone()))
     }
 
     /// A hash of the run that this master starts by itself, if it does.
@@ -104,13 +131,19 @@ impl RunMode {
         self.packed.as_ref().map(|packed| &packed.bundle)
     }
 
-    /// The locustfile that this master was given.
-    pub(super) fn own_file(&self) -> LocalLocustfile {
-        LocalLocustfile::of(&self.options, self.brings())
+    /// The locustfile that this master can host.
+    pub(super) fn own_file(&self) -> OwnFile {
+        self.own_file.clone()
     }
 
     /// Offers the scenario.
-    pub(super) async fn bring(&mut self, control: &Arc<Control>) -> anyhow::Result<()> {
+    pub(super) async fn bring(&mut self, control: &Arc<Control>, build_spec: BuildSpec) -> anyhow::Result<()> {
+        if let Some((hosting, requests)) = self.hosting.as_ref().zip(self.start_requests.take()) {
+            actix_rt::spawn(master_side::start_runs(requests, Arc::clone(control), build_spec, self.load()));
+            if self.options.mode == StartMode::WebUi {
+                actix_rt::spawn(master_side::init_on_first_leader(hosting.host.clone(), Arc::clone(control)));
+            }
+        }
         if let Some(Packed { bundle, large, .. }) = self.packed.take() {
             let taken = control.files().take_in(large).await;
             taken.context(TransientError::new("the data files of the scenario cannot be kept"))?;
@@ -131,12 +164,26 @@ impl RunMode {
         signals: &mut Signals,
         earlier_run: Option<RunId>,
     ) -> anyhow::Result<Exit> {
+        let (hosting, file) = (self.hosting.clone(), self.own_file());
+        tokio::select! {
+            never = host_requested_runs(hosting.as_ref(), &file, control, self.own.is_some()) => match never {},
+            exit = self.follow_runs(control, signals, earlier_run) => exit,
+        }
+    }
+
+    async fn follow_runs(
+        &mut self,
+        control: &Arc<Control>,
+        signals: &mut Signals,
+        earlier_run: Option<RunId>,
+    ) -> anyhow::Result<Exit> {
+        let (hosting, options) = (self.hosting.as_ref(), &self.options);
         if let Some(of_others) = &mut self.of_others {
-            return of_others.follow(control, signals, &self.options, earlier_run).await;
+            return of_others.follow(control, signals, options, earlier_run, hosting).await;
         }
         let Some(own) = &mut self.own else {
             signals.next().await;
-            return Ok(Exit::Passed);
+            return Ok(Exit::Passed.and_by_locustfile(master_side::quit(hosting, control).await.unwrap_or(0)));
         };
         let _intent = Intent::keep(own.wish.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
@@ -144,29 +191,47 @@ impl RunMode {
             begun = await_start(&own.wish, control) => begun,
             () = signals.next() => return Ok(left_early()),
         };
-        let (exit, quits_after) = match begun {
+        // As in Locust, the file's process lasts as long as the web UI. Other masters need its exit code at once.
+        let outlives_run = self.is_alone && options.mode == StartMode::Autostart { autoquit: None };
+        let (mut exit, quits_after, result) = match begun {
             StartOutcome::GivenUp(reason) => {
                 print_to_stderr(&format!("akrida: the run was not started: {reason}\n"));
-                (Exit::Failed { code: 1 }, None)
+                (Exit::Failed { code: 1 }, None, None)
             }
             StartOutcome::Run(run) => {
-                let followed = own.followed(run, control, signals, &self.options, self.is_alone).await?;
+                let followed = own.followed(run, control, signals, (options, hosting), self.is_alone).await?;
                 let Some((view, is_stopped_from_here)) = followed else { return Ok(Exit::Failed { code: 1 }) };
-                if self.options.mode == StartMode::Headless {
+                if options.mode == StartMode::Headless {
                     ordered_shutdown::dismiss(control).await;
                 }
-                let bundle = own.wish.spec.bundle.as_ref();
-                let judgement = self.judgement.as_ref();
-                let said = locustfile::verdict::of_sent(judgement, bundle, &self.options, &view).await;
-                let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, &self.options)?;
-                (exit, autoquit(self.options.mode))
+                let said = match hosting {
+                    Some(hosting) if outlives_run => hosting.host.finish(Ending::Stay).await,
+                    _ => judge(hosting, &view).await,
+                };
+                let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, options)?;
+                (exit, autoquit(options.mode), Some((view, is_stopped_from_here)))
             }
         };
-        let is_told = self.options.mode != StartMode::Headless && stays(quits_after, signals).await;
+        let is_told = options.mode != StartMode::Headless && stays(quits_after, signals).await;
+        if let Some((view, is_stopped_from_here)) = result.filter(|_| outlives_run)
+            && let Some(said) = master_side::quit(hosting, control).await
+        {
+            exit = outcome::of(&view, Some(said), is_stopped_from_here, options).0;
+        }
         if !is_told {
             ordered_shutdown::farewell(control).await;
         }
         Ok(exit)
+    }
+}
+
+/// What a master does with its locustfile.
+#[must_use]
+pub fn purpose(role: &MasterRole) -> Purpose {
+    match (role.runs_users, role.config.is_alone()) {
+        (true, _) => Purpose::RunHere,
+        (false, true) => Purpose::Host,
+        (false, false) => Purpose::Standby,
     }
 }
 
@@ -197,18 +262,18 @@ fn autoquit(mode: StartMode) -> Option<Duration> {
 }
 
 impl AutostartRun {
-    fn of(role: &MasterRole, packed: &Packed, has_one_process: bool) -> anyhow::Result<Self> {
-        let (config, options) = (&role.config, &role.options);
+    fn of(config: &MasterConfig, options: &RunOptions, packed: &Packed, is_hosted: bool) -> anyhow::Result<Self> {
         let scenario = Arc::clone(&packed.scenario);
         let bundle = Arc::clone(&packed.bundle);
-        let spec = run_spec::for_cluster(&scenario, &options.params, bundle, distribution(config))?;
+        let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
+        let spec = run_spec::for_cluster(&scenario, &options.params, bundle, policy)?;
         let wish = AutostartRequest {
             command: fingerprint(&spec),
             spec,
             expect_workers: config.workers.expect_workers,
             max_wait: config.workers.expect_wait,
         };
-        let mut warnings = locustfile::advice::of_sent(&packed.bundle, &scenario, has_one_process)?;
+        let mut warnings = locustfile::advice::of_sent(&packed.bundle, &scenario)?;
         warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&packed.bundle)));
         Ok(Self { scenario, wish, outputs: Outputs::open(options)?, warnings })
     }
@@ -222,10 +287,13 @@ impl AutostartRun {
         run: RunId,
         control: &Arc<Control>,
         signals: &mut Signals,
-        options: &RunOptions,
+        (options, hosting): (&RunOptions, Option<&Hosting>),
         is_alone: bool,
     ) -> anyhow::Result<Option<(Arc<RunView>, bool)>> {
         let group = Followed::of(run, control);
+        if let Some(hosting) = hosting {
+            hosting.attach_own(&group, run).await;
+        }
         let shape = self.wish.spec.bundle.as_deref().and_then(locustfile::shapes::followed);
         let display = display(options, group.views(), shape)?;
         let is_live = matches!(display, Display::Live { .. });

@@ -10,6 +10,7 @@ use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_run::follow::{Display, follow};
 use akrida_run::local_run::conclude;
+use akrida_run::locustfile::hosting::Hosting;
 use akrida_run::options::RunOptions;
 use akrida_run::outputs::Outputs;
 use akrida_run::runnable::bundled;
@@ -20,7 +21,7 @@ use anyhow::Context;
 
 use super::control::Control;
 use super::followed::Followed;
-use super::large_files;
+use super::{large_files, master_side};
 
 /// What is written of runs that others start.
 pub(super) struct BrowserRuns {
@@ -43,6 +44,7 @@ impl BrowserRuns {
         signals: &mut Signals,
         options: &RunOptions,
         earlier: Option<RunId>,
+        hosting: Option<&Hosting>,
     ) -> anyhow::Result<Exit> {
         self.scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
         let mut views = control.views();
@@ -68,9 +70,10 @@ impl BrowserRuns {
         if options.outputs.html.is_some() {
             self.take_over(bundle.as_deref(), control);
         }
+        let said = master_side::quit(hosting, control).await;
         match last {
-            Some(view) => conclude(&view, &self.scenario, None, true, &mut self.outputs, options),
-            None => Ok(Exit::Passed),
+            Some(view) => conclude(&view, &self.scenario, said, true, &mut self.outputs, options),
+            None => Ok(Exit::Passed.and_by_locustfile(said.unwrap_or(0))),
         }
     }
 

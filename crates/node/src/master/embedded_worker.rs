@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix::Addr;
 use akrida_actors::worker::{AwaitEnd, Connect, Retire, WorkerActor};
 use akrida_cluster::limits;
-use akrida_locust::python::judgement::Judgement;
+use akrida_locust::host::Host;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::shutdown::Signals;
 use akrida_run::options::RunOptions;
@@ -44,7 +44,7 @@ impl EmbeddedWorker {
     pub(super) async fn start(
         origin: &Origin,
         options: &RunOptions,
-        judgement: Option<Judgement>,
+        local: Option<Host>,
         master: &Master,
     ) -> anyhow::Result<Self> {
         let control = &master.control;
@@ -53,7 +53,7 @@ impl EmbeddedWorker {
         let name = NAMES.into_iter().find(is_free).unwrap_or(NAMES[0]);
         let (id, incarnation) = (WorkerId(name.into()), Incarnation(fastrand::u64(1..)));
         let read_large = large_files(control);
-        let worker = within_master::start(id.clone(), incarnation, origin, options, judgement, read_large);
+        let worker = within_master::start(id.clone(), incarnation, origin, options, local, read_large);
         let Attachments { attach, uplink, .. } = &master.attachments;
         let attached = Attach { worker: id.clone(), incarnation, downlink: worker.clone().recipient() };
         attach.send(attached).await.context("the coordinator has ended")?;

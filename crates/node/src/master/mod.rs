@@ -22,6 +22,7 @@ mod host_router;
 mod huge_pages;
 mod intent;
 mod links;
+mod master_side;
 mod members;
 mod offer;
 mod ordered_shutdown;
@@ -57,10 +58,11 @@ use akrida_transport::peers::{PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::{LinkServer, ServerOptions};
 use akrida_transport::session::Attachments;
-use akrida_web::{ClusterHandle, Https, WebServer, WebSetup};
+use akrida_web::{BuildSpec, ClusterHandle, Https, WebServer, WebSetup};
 use anyhow::{Context, bail};
 
 use self::autostart_run::RunMode;
+pub use self::autostart_run::purpose;
 use self::control::{Control, PeerStatus};
 use self::embedded_worker::EmbeddedWorker;
 use self::files::Files;
@@ -86,6 +88,7 @@ pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
         let mut signals = Signals::listen()?;
         let https = link_security::https(&home.config)?;
         hangup::listen(https.clone())?;
+        part.start_host(&role.config.node.name);
         let master = Master::start(&home, https, &part).await?;
         let exit = tokio::select! {
             exit = work(origin, role, &mut part, &master, &mut signals) => exit,
@@ -118,12 +121,12 @@ async fn work(
     master: &Master,
     signals: &mut Signals,
 ) -> anyhow::Result<Exit> {
-    part.bring(&master.control).await?;
+    part.bring(&master.control, build_spec(&role.config, &master.control, part)).await?;
     if !role.runs_users {
         return part.play(&master.control, signals, None).await;
     }
     let worker = tokio::select! {
-        worker = EmbeddedWorker::start(origin, &role.options, part.judgement().cloned(), master) => worker?,
+        worker = EmbeddedWorker::start(origin, &role.options, part.local_host(), master) => worker?,
         () = signals.next() => return Ok(part.left()),
     };
     print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));
@@ -322,14 +325,14 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
     WebSetup {
         name: config.node.name.as_str().into(),
         cluster: ClusterHandle::from(Arc::clone(control)),
-        build_spec: web_parts::build_spec_of(distribution(config), large_files(control), part.own_file()),
+        build_spec: build_spec(config, control, part),
         renderers: web_parts::renderers(),
         make_document: web_parts::make_document_of(large_files(control)),
-        outline_scenario: web_parts::outline_of(large_files(control), part.judgement().is_some()),
+        outline_scenario: web_parts::outline_of(large_files(control)),
         load: part.load(),
         has_class_picker: config.web.class_picker,
         front_end: config.web.build_path.clone(),
-        custom_routes: None,
+        custom_routes: part.custom_routes(),
         recent_log: akrida_telemetry::logging::recent_lines,
         metrics: web_parts::metrics_of(watched),
         users: config.web.users.clone(),
@@ -340,6 +343,10 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
         end_wait: limits::WEB_END_WAIT,
         ready_grace: WebSetup::ready_grace_for(config.election.timeout),
     }
+}
+
+fn build_spec(config: &MasterConfig, control: &Arc<Control>, part: &RunMode) -> BuildSpec {
+    web_parts::build_spec_of(distribution(config), large_files(control), part.own_file())
 }
 
 /// Reads large files of scenarios from this master's disk.

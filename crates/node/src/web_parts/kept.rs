@@ -71,7 +71,7 @@ mod tests {
             counted.fetch_add(1, Ordering::Relaxed);
             Ok(ROWS.to_vec())
         });
-        let (outline, document) = (outline_of(Arc::clone(&read_large), false), make_document_of(read_large));
+        let (outline, document) = (outline_of(Arc::clone(&read_large)), make_document_of(read_large));
         let told = |name: &str| {
             let bundle = with_task(name);
             let outline = outline(&bundle);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use akrida_api::ClusterStatus;
 use akrida_report::compare::Comparison;
 use akrida_report::{latencies, live_run, stats_requests, summary};
-use akrida_run::locustfile::shapes::LocalLocustfile;
+use akrida_run::locustfile::own_file::OwnFile;
 use akrida_run::run_spec;
 use akrida_run::runnable::{ReadLarge, no_large_files};
 use akrida_state::command::WorkerPolicy;
@@ -25,11 +25,11 @@ pub(crate) use self::scenario_outline::outline_of;
 /// Makes specifications of runs from what clients ask for; `defaults` is how the masters are configured to use workers.
 #[must_use]
 pub fn build_spec(defaults: WorkerPolicy) -> BuildSpec {
-    build_spec_of(defaults, no_large_files(), LocalLocustfile::default())
+    build_spec_of(defaults, no_large_files(), OwnFile::default())
 }
 
 /// The same on a master that has large data files, or was given a locustfile.
-pub(crate) fn build_spec_of(defaults: WorkerPolicy, read_large: ReadLarge, own_file: LocalLocustfile) -> BuildSpec {
+pub(crate) fn build_spec_of(defaults: WorkerPolicy, read_large: ReadLarge, own_file: OwnFile) -> BuildSpec {
     Arc::new(move |start| {
         let spec = run_spec::of_start(start, &defaults, &read_large, &own_file);
         spec.map_err(|error| format!("{error:#}"))
@@ -54,7 +54,7 @@ pub(crate) fn metrics_of(watched: &Arc<dyn Watched>) -> ReadMetrics {
 /// Makes outlines of scenarios.
 #[must_use]
 pub fn outline_scenario() -> OutlineScenario {
-    outline_of(no_large_files(), false)
+    outline_of(no_large_files())
 }
 
 /// Makes the documents of the web port.

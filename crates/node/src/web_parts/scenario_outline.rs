@@ -16,14 +16,14 @@ use serde_json::{Value, json};
 
 use super::kept::Kept;
 
-/// Makes outlines on a master that has large data files. `has_one_process` tells whether all users of a locustfile are in one.
-pub(crate) fn outline_of(read_large: ReadLarge, has_one_process: bool) -> OutlineScenario {
+/// Makes outlines on a master that has large data files.
+pub(crate) fn outline_of(read_large: ReadLarge) -> OutlineScenario {
     let kept = Kept::default();
     Arc::new(move |bundle: &Bundle| {
         if let Some(known) = kept.of(bundle) {
             return known;
         }
-        let outline = outline(bundle, &read_large, has_one_process);
+        let outline = outline(bundle, &read_large);
         // What cannot be read now may be there the next time.
         if outline["problem"].is_null() {
             kept.keep(bundle, &outline);
@@ -32,7 +32,7 @@ pub(crate) fn outline_of(read_large: ReadLarge, has_one_process: bool) -> Outlin
     })
 }
 
-fn outline(bundle: &Bundle, read_large: &ReadLarge, has_one_process: bool) -> Value {
+fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
     let read = bundled(bundle, read_large);
     let scenario = read.as_deref().ok();
     let default_host = scenario.and_then(|scenario| scenario.host.as_deref());
@@ -58,7 +58,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge, has_one_process: bool) -> Va
         "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| scenario.load.model != LoadModel::CommandLine),
         "shapes": shapes,
         "thresholds": thresholds.iter().map(|threshold| &*threshold.text).collect::<Vec<_>>(),
-        "warnings": scenario.map(|scenario| warnings(bundle, scenario, has_one_process)).unwrap_or_default(),
+        "warnings": scenario.map(|scenario| warnings(bundle, scenario)).unwrap_or_default(),
         "problem": read.as_ref().err().map(|error| format!("{error:#}")),
         "problems": read.as_ref().err().map(|error| problems(error, &bundle.name)).unwrap_or_default(),
     })
@@ -75,9 +75,9 @@ fn user_class(class: &UserClass, default_host: Option<&str>) -> Value {
     })
 }
 
-fn warnings(bundle: &Bundle, scenario: &Scenario, has_one_process: bool) -> Vec<String> {
+fn warnings(bundle: &Bundle, scenario: &Scenario) -> Vec<String> {
     // Users without a host may get one with the run.
-    let mut warnings = advice::of_bundle(bundle, scenario, has_one_process).unwrap_or_default();
+    let mut warnings = advice::of_bundle(bundle, scenario).unwrap_or_default();
     warnings.extend(unknown_names(&scenario.thresholds, scenario).iter().map(ToString::to_string));
     warnings
 }
@@ -111,7 +111,7 @@ mod tests {
     }
 
     fn outlined(text: &str) -> Value {
-        outline(&sent(text), &no_large_files(), false)
+        outline(&sent(text), &no_large_files())
     }
 
     #[test]
@@ -154,7 +154,7 @@ mod tests {
     fn a_problem_of_an_included_file_is_told_with_its_name() {
         let mut bundle = Bundle::clone(&sent("include: more.yml\nusers: { A: { tasks: { t: / } } }"));
         bundle.files.insert("more.yml".into(), FileContent(b"\nhosts: http://a".as_slice().into()));
-        let problem = &outline(&bundle, &no_large_files(), false)["problems"][0];
+        let problem = &outline(&bundle, &no_large_files())["problems"][0];
         assert_eq!((&problem["file"], &problem["line"]), (&json!("more.yml"), &json!(2)), "{problem}");
     }
 

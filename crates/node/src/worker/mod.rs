@@ -17,7 +17,6 @@ use akrida_config::WorkerConfig;
 use akrida_config::worker::Performance;
 use akrida_http::{HttpOptions, KeptMax};
 use akrida_locust::bridge::Bridge;
-use akrida_locust::python::judgement::Judgement;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_os::shutdown::Signals;
@@ -151,7 +150,7 @@ fn engine(
         arbiters,
         seed: incarnation.0,
         compile: Some(Compile(Arc::new(move |bundle| {
-            let external_runner = external_runner(&origin, bundle, bridge.as_ref(), &compile_options, None);
+            let external_runner = external_runner(&origin, bundle, bridge.as_ref(), &compile_options);
             let read_large = files.reader();
             let prepared = external_runner.and_then(|external_runner| {
                 compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)
@@ -173,13 +172,12 @@ fn kept(performance: Performance) -> KeptMax {
 }
 
 /// Who runs the users of a run, if we do not. A worker runs either locustfiles or what we can run ourselves, so that
-/// nobody mixes the two without knowing, unless it was told to run whatever is sent. `alone` is for the only process of a run.
+/// nobody mixes the two without knowing, unless it was told to run whatever is sent.
 fn external_runner(
     origin: &Origin,
     bundle: &Bundle,
     bridge: Option<&Addr<Bridge>>,
     options: &RunOptions,
-    alone: Option<Judgement>,
 ) -> anyhow::Result<Option<Arc<dyn ExternalRunner>>> {
     let (name, file) = (&bundle.name, &options.scenario);
     // The name of a program may be that of a folder.
@@ -194,7 +192,7 @@ fn external_runner(
     let (outline, selection) = (locustfile::outline_in(bundle)?, &bundle.selection);
     match bridge {
         Some(bridge) => Ok(Some(locustfile::guests_of(bridge, &outline, selection))),
-        None if is_ours => locustfile::external_runner(options, &outline, selection, None, alone).map(Some),
+        None if is_ours => locustfile::external_runner(options, &outline, selection, None).map(Some),
         None if locustfile::is_sent(file) => locustfile::guests_of_sent(options, bundle, &outline).map(Some),
         None => bail!("the users of {name} run in Locust, and this worker was not started with -f {name} or -f -"),
     }

@@ -7,9 +7,10 @@ use actix::{Actor, Addr, Arbiter};
 use akrida_actors::engine::{Compile, EngineOptions, RowOrigin};
 use akrida_actors::worker::WorkerActor;
 use akrida_http::{HttpOptions, KeptMax};
-use akrida_locust::python::judgement::Judgement;
+use akrida_locust::host::Host;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_run::locustfile;
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_state::worker::WorkerProfile;
@@ -18,18 +19,21 @@ use akrida_telemetry::monitoring::container;
 use super::{compiled, external_runner};
 
 /// Starts it on an arbiter of its own. Every run brings its scenario, and data files are read where the master has them.
-/// `judgement` hears what the only process of a locustfile says of a run.
+/// `local` is the host of a locustfile whose `LocalRunner` has all users.
 pub(crate) fn start(
     id: WorkerId,
     incarnation: Incarnation,
     origin: &Origin,
     options: &RunOptions,
-    judgement: Option<Judgement>,
+    local: Option<Host>,
     read_large: ReadLarge,
 ) -> Addr<WorkerActor> {
     let (natives, origin, compile_options) = (origin.natives(), origin.clone(), options.clone());
     let compile = move |bundle: &Bundle| {
-        let external_runner = external_runner(&origin, bundle, None, &compile_options, judgement.clone());
+        let external_runner = match local.clone().filter(|_| locustfile::is_in(bundle)) {
+            Some(host) => Ok(Some(Arc::new(host) as _)),
+            None => external_runner(&origin, bundle, None, &compile_options),
+        };
         let kept = KeptMax::default();
         let prepared = external_runner.and_then(|external_runner| {
             compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)

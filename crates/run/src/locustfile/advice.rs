@@ -3,33 +3,31 @@
 use akrida_locust::python::outline::{Class, Outline};
 use akrida_model::bundle::Bundle;
 use akrida_scenario::model::Scenario;
-use anyhow::{Context, bail};
+use anyhow::bail;
 
-use super::{is_in, outline_in, shapes};
+use super::{is_in, outline_in};
 use crate::run_spec;
-
-/// What Locust has only where it serves its pages.
-const WEB_UI: &str = "web_ui";
 
 /// How Locust's settings of the percentiles in its reports begin.
 const PERCENTILES: &str = "PERCENTILES_TO_";
 
-/// Warnings of a run of this scenario; none without an outline, for it is no locustfile then. `has_one_process` tells whether
-/// all users are in one Locust process: its code sees a Locust without workers, and all figures.
+/// Warnings of a run of this scenario; none without an outline, for it is no locustfile then.
 ///
 /// # Errors
-/// If a user class that runs needs a host, and has none, or the load shape cannot be followed.
-pub fn of(outline: Option<&Outline>, scenario: &Scenario, has_one_process: bool) -> anyhow::Result<Vec<String>> {
+/// If a user class that runs needs a host, and has none, or the load shape fails at its first tick.
+pub fn of(outline: Option<&Outline>, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
     let Some(outline) = outline else { return Ok(Vec::new()) };
     let name = &scenario.name;
-    shapes::load(outline).with_context(|| name.to_string())?;
+    if let Some(problem) = outline.broken_shape() {
+        bail!("{name}: {problem}");
+    }
     let has_no_host = |class: &str| {
         scenario.host.is_none() && scenario.classes.iter().any(|known| *known.name == *class && known.host.is_none())
     };
     if let Some(class) = outline.classes.iter().find(|class| class.needs_host && has_no_host(&class.name)) {
         bail!("{name}: the user class {} has no host; -H names one", class.name);
     }
-    Ok(of_cut_shape(outline, name).into_iter().chain(of_used(outline, name, has_one_process)).collect())
+    Ok(of_cut_shape(outline, name).into_iter().chain(of_report_settings(outline, name)).collect())
 }
 
 /// Locust follows a load shape to its end, whatever the run time.
@@ -41,64 +39,35 @@ fn of_cut_shape(outline: &Outline, name: &str) -> Option<String> {
     ))
 }
 
-/// What becomes of code that needs Locust's master.
-fn of_used(outline: &Outline, name: &str, has_one_process: bool) -> Vec<String> {
-    let used = outline.used_of_masters.iter().map(String::as_str).filter(|used| *used != WEB_UI);
-    let (of_reports, of_masters): (Vec<_>, Vec<_>) = used.partition(|used| used.starts_with(PERCENTILES));
-    let when = if outline.listens_to_end { "only once the run is over" } else { "never" };
-    let of_masters = (!of_masters.is_empty() && !has_one_process).then(|| {
-        format!(
-            "{name} uses {}: its users run in Locust workers, and what it does in any other runner happens {when}. So \
-             that cannot prepare or end the run, and hears no message or report of workers. Use --threshold 'fail_ratio \
-             < 20%' to fail a run, or call runner.quit() in workers to end it",
-            of_masters.join(", ")
-        )
-    });
-    let of_reports = (!of_reports.is_empty()).then(|| {
-        format!("{name} uses {}: that changes no report here, nor the columns of CSV files", of_reports.join(", "))
-    });
-    of_masters.into_iter().chain(of_reports).collect()
+fn of_report_settings(outline: &Outline, name: &str) -> Option<String> {
+    let used = outline.used_of_masters.iter().map(String::as_str).filter(|used| used.starts_with(PERCENTILES));
+    let used = used.collect::<Vec<_>>().join(", ");
+    (!used.is_empty()).then(|| format!("{name} uses {used}: that changes no report here, nor the columns of CSV files"))
 }
 
 /// The same for a scenario that is sent to others.
 ///
 /// # Errors
 /// As [`of`].
-pub fn of_sent(bundle: &Bundle, scenario: &Scenario, has_one_process: bool) -> anyhow::Result<Vec<String>> {
+pub fn of_sent(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
     let Some(outline) = is_in(bundle).then(|| outline_in(bundle)).transpose()? else { return Ok(Vec::new()) };
     let chosen = &bundle.selection.classes;
     let is_idle = |class: &&Class| class.tasks.is_empty() && (chosen.is_empty() || chosen.contains(&class.name));
     let of_idle = outline.classes.iter().filter(is_idle).map(|class| run_spec::of_idle_class(&class.name));
-    Ok(of_idle.chain(of(Some(&outline), scenario, has_one_process)?).collect())
+    Ok(of_idle.chain(of(Some(&outline), scenario)?).collect())
 }
 
-/// The same for a bundle whose runs are started from a page: nobody has the locustfile judge them, and a form may choose
-/// another load shape or other options for it.
+/// The same for a bundle whose runs are started from a page: a form may choose another load shape, or other options for it.
 ///
 /// # Errors
 /// If a user class that runs needs a host, and has none.
-pub fn of_bundle(bundle: &Bundle, scenario: &Scenario, has_one_process: bool) -> anyhow::Result<Vec<String>> {
+pub fn of_bundle(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
     let Some(outline) = is_in(bundle).then(|| outline_in(bundle)).transpose()? else { return Ok(Vec::new()) };
     let name = &scenario.name;
-    let of_shape = shapes::load(&outline).err();
-    let of_shape =
-        of_shape.map(|error| format!("{name}: {error}; runs start without it, or with options that suit it"));
-    let of_end = (outline.listens_to_end && !has_one_process).then(|| {
-        format!("{name} listens to the end of a test: of a run that is started from a page, it gets no figures there")
-    });
-    let of_pages = outline.used_of_masters.iter().any(|used| used == WEB_UI).then(|| {
-        format!(
-            "{name} uses web_ui, which is None in the Locust workers that run its users: what it adds to Locust's pages is \
-             missing here"
-        )
-    });
-    let outline = Outline { listens_to_end: false, shapes: Vec::new(), ..outline };
-    Ok(of_shape
-        .into_iter()
-        .chain(of_end)
-        .chain(of_pages)
-        .chain(of(Some(&outline), scenario, has_one_process)?)
-        .collect())
+    let of_shape = outline
+        .broken_shape()
+        .map(|problem| format!("{name}: {problem}; runs start without it, or with options that suit it"));
+    Ok(of_shape.into_iter().chain(of(Some(&Outline { shapes: Vec::new(), ..outline }), scenario)?).collect())
 }
 
 #[cfg(test)]
@@ -129,19 +98,9 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_judges_its_runs_is_warned_of_only_where_it_cannot() {
-        let bundle = bundle_of(Outline { listens_to_end: true, ..Outline::default() });
-        let scenario = bundled(&bundle).expect("a scenario");
-        assert!(of_sent(&bundle, &scenario, false).expect("it can run").is_empty());
-        let warnings = of_bundle(&bundle, &scenario, false).expect("it can run");
-        assert!(warnings.len() == 1 && warnings[0].contains("started from a page"), "{warnings:?}");
-    }
-
-    #[test]
     fn a_class_whose_tasks_somebody_forgot_is_told_of_unless_others_are_chosen() {
         let mut bundle = bundle_of(Outline { classes: vec![class("Idle", Vec::new())], ..Outline::default() });
-        let warnings =
-            |bundle: &Bundle| of_sent(bundle, &bundled(bundle).expect("a scenario"), false).expect("it can run");
+        let warnings = |bundle: &Bundle| of_sent(bundle, &bundled(bundle).expect("a scenario")).expect("it can run");
         let all = warnings(&bundle);
         assert!(all.len() == 1 && all[0].contains("the user class Idle has no tasks"), "{all:?}");
         bundle.selection.classes = vec!["A".to_owned()];
@@ -154,7 +113,7 @@ mod tests {
         let warnings = |is_cut| {
             let shape = Shape { name: "Steps".to_owned(), stages: stages.clone(), is_cut, ..Shape::default() };
             let bundle = bundle_of(Outline { shapes: vec![shape], ..Outline::default() });
-            of_sent(&bundle, &bundled(&bundle).expect("a scenario"), false).expect("it can run")
+            of_sent(&bundle, &bundled(&bundle).expect("a scenario")).expect("it can run")
         };
         assert_eq!(warnings(false), Vec::<String>::new());
         let cut = warnings(true);
@@ -162,39 +121,26 @@ mod tests {
     }
 
     #[test]
-    fn code_for_a_runner_that_there_is_not_is_told_what_else_ends_or_fails_a_run() {
-        let used_of_masters = vec!["LocalRunner".to_owned()];
+    fn changed_percentiles_are_warned_of_and_what_an_outline_of_the_first_release_lists_is_not() {
+        let used_of_masters = vec!["MasterRunner".to_owned(), "PERCENTILES_TO_REPORT".to_owned()];
         let bundle = bundle_of(Outline { used_of_masters, ..Outline::default() });
-        let scenario = bundled(&bundle).expect("a scenario");
-        let warnings = of_sent(&bundle, &scenario, false).expect("it can run");
-        let says = |text: &str| warnings.iter().any(|warning| warning.contains(text));
-        assert!(
-            says("uses LocalRunner") && says("cannot prepare or end the run") && says("--threshold"),
-            "{warnings:?}"
-        );
-        let in_one_process = of_sent(&bundle, &scenario, true).expect("it can run");
-        assert!(in_one_process.is_empty(), "there is such a runner: {in_one_process:?}");
-    }
-
-    #[test]
-    fn code_for_pages_and_reports_of_locust_is_told_that_there_are_none() {
-        let used_of_masters = vec!["web_ui".to_owned(), "PERCENTILES_TO_REPORT".to_owned()];
-        let bundle = bundle_of(Outline { used_of_masters, ..Outline::default() });
-        let scenario = bundled(&bundle).expect("a scenario");
-        let warnings = of_sent(&bundle, &scenario, false).expect("it can run");
+        let warnings = of_sent(&bundle, &bundled(&bundle).expect("a scenario")).expect("it can run");
         assert!(warnings.len() == 1 && warnings[0].starts_with("l.py uses PERCENTILES_TO_REPORT:"), "{warnings:?}");
-        let with_pages = of_bundle(&bundle, &scenario, false).expect("it can run");
-        assert!(with_pages.len() == 2 && with_pages[0].starts_with("l.py uses web_ui"), "{with_pages:?}");
     }
 
     #[test]
     fn a_load_shape_that_cannot_be_followed_ends_no_program_that_opens_pages() {
-        let shape = Shape { name: "Broken".to_owned(), problem: Some("no luck".to_owned()), ..Shape::default() };
+        let shape = Shape {
+            name: "Broken".to_owned(),
+            problem: Some("no luck".to_owned()),
+            is_broken: true,
+            ..Shape::default()
+        };
         let bundle = bundle_of(Outline { shapes: vec![shape], ..Outline::default() });
         let scenario = bundled(&bundle).expect("a scenario");
-        let refused = of_sent(&bundle, &scenario, false).expect_err("it would run now");
+        let refused = of_sent(&bundle, &scenario).expect_err("it would run now");
         assert_eq!(format!("{refused:#}"), "l.py: the load shape Broken cannot be followed: no luck");
-        let warnings = of_bundle(&bundle, &scenario, false).expect("others may run");
+        let warnings = of_bundle(&bundle, &scenario).expect("others may run");
         assert!(warnings.len() == 1 && warnings[0].contains("cannot be followed: no luck"), "{warnings:?}");
     }
 }

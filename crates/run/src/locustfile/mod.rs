@@ -4,13 +4,16 @@ pub mod advice;
 mod classes;
 pub mod custom_options;
 mod files;
+pub mod hosting;
+pub mod loading;
+pub mod own_file;
 mod questions;
+mod settings;
 pub mod shapes;
 mod task_sets;
-pub mod verdict;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,9 +24,8 @@ use akrida_api::RunParams;
 use akrida_locust::bridge::Bridge;
 use akrida_locust::external_runner::{self, LocustRunner, Processes};
 use akrida_locust::python::interpreter::SearchPaths;
-use akrida_locust::python::judgement::Judgement;
-use akrida_locust::python::outline::{self, Class, Outline, OutlineRequest};
-use akrida_locust::python::process::Launch;
+use akrida_locust::python::outline::{Class, Outline};
+use akrida_locust::python::worker::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_os::transient_error::TransientError;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
@@ -32,8 +34,8 @@ use akrida_scenario::select::{Selected, select};
 use anyhow::{Context, anyhow, bail, ensure};
 use tempfile::TempDir;
 
+pub use self::loading::read;
 use crate::limits;
-use crate::option_problem::Problem;
 use crate::options::RunOptions;
 use crate::runnable::selection;
 
@@ -52,44 +54,13 @@ pub fn is_one(file: &Path) -> bool {
     is_locustfile(file, Path::new(""))
 }
 
-/// Has Locust read the file that the options name.
-pub fn read(options: &RunOptions) -> anyhow::Result<Outline> {
-    if let Some(outline) = &options.outline {
-        return Ok(Outline::clone(outline));
-    }
-    let request = OutlineRequest {
-        arguments: Some(options.of_locustfile.clone()),
-        contested: options.contested.clone(),
-        ..questions::of(&options.params, &selection(options))
-    };
-    let read = outline_of(&options.scenario, options.python.clone(), &request);
-    read.map_err(|error| with_places(&error, &options.unknown_keys))
-}
-
-/// Locust names an option that nobody knows, but not the line of the file that sets it.
-fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
-    let text = format!("{error:#}");
-    let (_, refused) = text.split_once("unrecognized arguments: ").unwrap_or_default();
-    let is_refused = |key: &str| {
-        let mut names = refused.split_whitespace().filter_map(|word| word.strip_prefix("--")?.split('=').next());
-        names.any(|name| name == key)
-    };
-    let places = of_files.iter().filter(|problem| is_refused(&problem.key));
-    let lines: String = places.map(|problem| format!("\n{problem}")).collect();
-    anyhow!("{text}{lines}")
-}
-
-fn outline_of(file: &Path, python: Option<PathBuf>, request: &OutlineRequest) -> anyhow::Result<Outline> {
-    let outline = outline::read(SearchPaths::of_process(python).python(), file, request)?;
-    ensure!(!outline.classes.is_empty(), "{} has no user class", file.display());
-    Ok(outline)
-}
-
 /// What `akrida check` says of a good locustfile, after Locust has loaded it.
 pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
     let request = questions::of(&RunParams::default(), &BundleSelection::default());
-    let outline = outline_of(file, python.map(Path::to_path_buf), &request)?;
-    shapes::load(&outline).with_context(|| file.display().to_string())?;
+    let outline = loading::inspect(file, python, request)?;
+    if let Some(problem) = outline.broken_shape() {
+        bail!("{}: {problem}", file.display());
+    }
     let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;
     let names: Vec<_> = selected.scenario.classes.iter().map(|class| &*class.name).collect();
     Ok(format!("good, user classes {}, by Locust {}", names.join(", "), outline.version))
@@ -160,6 +131,7 @@ pub fn guests_of(bridge: &Addr<Bridge>, outline: &Outline, selection: &BundleSel
         options,
         settings: classes::settings(outline, selection),
         shape: outline.shapes.first().cloned(),
+        has_master_side: outline.has_master_side,
     })
 }
 
@@ -197,17 +169,15 @@ pub fn guests_of_sent(
         paths.push(path.display().to_string());
     }
     let options = RunOptions { scenario: paths.join(",").into(), ..options.clone() };
-    external_runner(&options, outline, &bundle.selection, Some(Arc::new(folder)), None)
+    external_runner(&options, outline, &bundle.selection, Some(Arc::new(folder)))
 }
 
-/// Runs the users of the locustfile that the options name, as far as they are selected. `alone` hears what it says of the run,
-/// if there is one process for all of them.
+/// Runs the users of the locustfile that the options name, as far as they are selected.
 pub fn external_runner(
     options: &RunOptions,
     outline: &Outline,
     selection: &BundleSelection,
     folder: Option<Arc<TempDir>>,
-    alone: Option<Judgement>,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     let python = SearchPaths::of_process(options.python.clone()).python().context("there is no Python here")?;
     let mut arguments = Vec::new();
@@ -222,24 +192,21 @@ pub fn external_runner(
     }
     arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
     arguments.extend(options.otel.then(|| "--otel".into()));
-    let sent = outline.arguments.clone();
     let launch = Launch {
-        python,
-        file: options.scenario.clone(),
-        arguments,
-        sent,
-        first: 0,
-        alone,
+        stock_arguments: arguments,
+        // Of an option that is given twice the last one counts, so `init` sees this worker's own.
+        arguments: [&outline.arguments[..], &options.of_locustfile].concat(),
+        contested: options.contested.clone(),
         folder,
-        directory: None,
-        variables: Vec::new(),
+        ..Launch::new(python, options.scenario.clone(), loading::console(options))
     };
-    let processes = Processes::Own { launch, count: options.locust_processes.get() };
+    let processes = Processes::Own { launch: Box::new(launch), count: options.locust_processes.get() };
     Ok(Arc::new(LocustRunner {
         processes,
         options: outline.options.clone(),
         settings: classes::settings(outline, selection),
         shape: outline.shapes.first().cloned(),
+        has_master_side: outline.has_master_side,
     }))
 }
 
@@ -247,7 +214,7 @@ fn selected_by(outline: &Outline, name: &str, selection: &BundleSelection) -> an
     let (with_tasks, without): (Vec<_>, Vec<_>) = outline.classes.iter().partition(|class| !class.tasks.is_empty());
     let classes: Vec<_> = with_tasks.iter().copied().map(native_class).collect();
     ensure!(!classes.is_empty(), "{name}: no task is left to run");
-    // A shape that cannot be followed refuses a start, and nothing else.
+    // A shape that needs a live master side has no load in advance.
     let load = shapes::load(outline).unwrap_or_default();
     let all = native::scenario(name, Settings { load, ..Settings::default() }, &classes, functions::register);
     let mut all = all.map_err(|problems| anyhow!("{name}: {}", problems.join("\n")))?;

@@ -35,15 +35,10 @@ pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> OutlineRequ
         ("exclude_tags", tags(&selection.exclude_tags)),
     ];
     OutlineRequest {
-        tags: selection.tags.clone(),
-        exclude_tags: selection.exclude_tags.clone(),
         arguments: None,
         contested: Vec::new(),
-        shape: None,
         options: options.map(|(name, value)| (name.to_owned(), value)).into(),
-        run_time,
-        seconds_max: run_time.unwrap_or(SHAPE_LOOKED_AT.as_secs()),
+        seconds_max: SHAPE_LOOKED_AT.as_secs(),
         stages_max: limits::LOAD_STAGES_MAX,
-        patience: None,
     }
 }

@@ -1,13 +1,11 @@
 //! The load shape of a run: which one it is, and what it says to the options of this run.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::StartRun;
-use akrida_api::limits::WEB_START_WAIT;
 use akrida_locust::python::load_shape::{NO_SHAPE, Shape, ShapeStage};
-use akrida_locust::python::outline::{Outline, OutlineRequest};
+use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
@@ -16,22 +14,7 @@ use anyhow::{Context, bail, ensure};
 use serde_json::{Value, json};
 
 use super::questions::{self, RUN_TIME};
-use super::{is_in, known_outline, outline_in, outline_of};
-use crate::options::RunOptions;
-
-/// The locustfile that a master was given, if it was given one: the only code about which it may ask Locust again.
-#[derive(Clone, Debug, Default)]
-pub struct LocalLocustfile(Option<Arc<LocustfileSource>>);
-
-#[derive(Debug)]
-struct LocustfileSource {
-    file: PathBuf,
-    python: Option<PathBuf>,
-    /// The run time that the options name, in seconds.
-    run_time: Option<u64>,
-    /// The same file as it travels.
-    bundle: Arc<Bundle>,
-}
+use super::{is_in, known_outline, outline_in};
 
 /// The load shapes of a bundle, the one first that runs unless another is chosen; none if it holds no locustfile.
 pub fn of(bundle: &Bundle) -> Vec<Value> {
@@ -49,14 +32,14 @@ pub fn heeds_load(bundle: &Bundle) -> bool {
     known_outline(bundle).is_some_and(|outline| outline.heeds_load())
 }
 
-/// The load that the shape of a locustfile says; the one that is asked for if it has none.
+/// The load of the shape of a locustfile, as it was evaluated in advance; the one that is asked for if it has no shape.
 ///
 /// # Errors
-/// If it cannot be followed.
+/// If the shape needs a live master side.
 pub(super) fn load(outline: &Outline) -> anyhow::Result<Load> {
     let Some(Shape { name, stages, problem, .. }) = outline.shapes.first() else { return Ok(Load::default()) };
     if let Some(problem) = problem {
-        bail!("the load shape {name} cannot be followed: {problem}");
+        bail!("the load shape {name} cannot be evaluated in advance: {problem}");
     }
     let stage = |stage: &ShapeStage| {
         let users = Some(stage.users).filter(|users| *users <= limits::USERS_MAX)?;
@@ -69,89 +52,40 @@ pub(super) fn load(outline: &Outline) -> anyhow::Result<Load> {
     Ok(Load { model: LoadModel::Users(stages), ..Load::default() })
 }
 
-impl LocalLocustfile {
-    /// The one that the options name, which is in this bundle.
-    pub fn of(options: &RunOptions, bundle: Option<&Arc<Bundle>>) -> Self {
-        let source = bundle.filter(|bundle| is_in(bundle)).map(|bundle| LocustfileSource {
-            file: options.scenario.clone(),
-            python: options.python.clone(),
-            run_time: questions::seconds(options.params.run_time),
-            bundle: Arc::clone(bundle),
-        });
-        Self(source.map(Arc::new))
+/// The bundle of a requested run: with its parameters, and only the load shape that it follows. `is_hosted` if a process will
+/// call that shape live.
+///
+/// # Errors
+/// If there is no such shape, it fails at its first tick, or it would need a host and has none.
+pub fn for_request(bundle: Arc<Bundle>, start: &StartRun, is_hosted: bool) -> anyhow::Result<Arc<Bundle>> {
+    let (name, chosen) = (Arc::clone(&bundle.name), start.shape.as_deref());
+    if !is_in(&bundle) {
+        let wants_none = chosen.is_none_or(|shape| shape == NO_SHAPE);
+        ensure!(wants_none, "{name} has no load shape {:?}: only locustfiles have some", chosen.unwrap_or_default());
+        return Ok(bundle);
     }
-
-    /// The bundle of a run with the load shape that it follows. The shape is asked again, which takes seconds, if it looked at
-    /// something that is otherwise in this run.
-    ///
-    /// # Errors
-    /// If there is no such shape, it cannot be followed, or it would have to be asked and cannot be.
-    pub fn shaped(&self, bundle: Arc<Bundle>, start: &StartRun) -> anyhow::Result<Arc<Bundle>> {
-        let (name, chosen) = (Arc::clone(&bundle.name), start.shape.as_deref());
-        if !is_in(&bundle) {
-            let wants_none = chosen.is_none_or(|shape| shape == NO_SHAPE);
-            ensure!(
-                wants_none,
-                "{name} has no load shape {:?}: only locustfiles have some",
-                chosen.unwrap_or_default()
-            );
-            return Ok(bundle);
-        }
-        let mut outline = outline_in(&bundle)?;
-        outline.choose_shape(chosen).with_context(|| name.to_string())?;
-        if let Some(shape) = outline.shapes.first() {
-            let request = question(&outline, shape, &bundle, start);
-            if !shape.holds_for(&request.options, request.run_time) {
-                outline.shapes = vec![self.ask(&bundle, shape, request)?];
-            }
-        }
-        load(&outline).with_context(|| name.to_string())?;
-        let text = serde_json::to_string(&outline)?.into();
-        Ok(Arc::new(Bundle { text, ..Arc::unwrap_or_clone(bundle) }))
-    }
-
-    /// What a shape of this bundle says now.
-    fn ask(&self, bundle: &Bundle, known: &Shape, mut request: OutlineRequest) -> anyhow::Result<Shape> {
-        let (name, shape) = (&bundle.name, &known.name);
-        let Some(source) = self.0.as_ref().filter(|source| source.has(bundle)) else {
-            ensure!(
-                known.problem.is_some(),
-                "{name}: what the load shape {shape} says depends on options that are others in this run, and this master \
-                 cannot ask it again: start masters with -f {name}"
-            );
-            return Ok(known.clone());
-        };
-        request.options.entry(RUN_TIME.to_owned()).or_insert_with(|| json!(source.run_time));
-        let outline = outline_of(&source.file, source.python.clone(), &request)?;
-        let said = outline.shapes.into_iter().next();
-        said.with_context(|| format!("{name} has changed since this master was started, and has no load shape {shape}"))
-    }
-}
-
-impl LocustfileSource {
-    /// Whether a bundle holds this file. Nobody can have a master run other code.
-    fn has(&self, bundle: &Bundle) -> bool {
-        // What is too large to travel is known by its name alone.
-        let is_named_so = !bundle.files.is_empty() || bundle.name == self.bundle.name;
-        is_named_so && bundle.files == self.bundle.files
-    }
-}
-
-/// What Locust would be asked about a shape for this run.
-fn question(outline: &Outline, shape: &Shape, bundle: &Bundle, start: &StartRun) -> OutlineRequest {
-    let mut request = questions::of(&start.params, &bundle.selection);
+    let mut outline = outline_in(&bundle)?;
+    outline.choose_shape(chosen).with_context(|| name.to_string())?;
+    let mut options = questions::of(&start.params, &bundle.selection).options;
     if start.params.run_time.is_none() {
-        // As in Locust, the shape of a run without one sees that of the options.
-        request.options.remove(RUN_TIME);
+        // As in Locust, the shape of a run without one sees that of the command line.
+        options.remove(RUN_TIME);
     }
-    request.options.extend(outline.options.clone());
-    OutlineRequest {
-        arguments: Some(outline.arguments.clone()),
-        shape: Some(shape.name.clone()),
-        // Nobody waits for the start any longer.
-        patience: Some(WEB_START_WAIT.as_secs()),
-        ..request
+    options.extend(outline.options.clone());
+    let run_time = questions::seconds(start.params.run_time);
+    if let Some(shape) = outline.shapes.first_mut().filter(|shape| !shape.holds_for(&options, run_time)) {
+        (shape.stages, shape.is_broken) = (Vec::new(), false);
+        shape.problem = Some("it depends on options that differ in this run".to_owned());
     }
+    if let Some(problem) = outline.broken_shape() {
+        bail!("{name}: {problem}");
+    }
+    if let Err(error) = load(&outline) {
+        ensure!(is_hosted, "{name}: {error}; use 'akrida run', or start masters with -f {name}");
+    }
+    outline.run_params = Some(json!(start.params));
+    let text = serde_json::to_string(&outline)?.into();
+    Ok(Arc::new(Bundle { text, ..Arc::unwrap_or_clone(bundle) }))
 }
 
 #[cfg(test)]
@@ -190,7 +124,7 @@ mod tests {
     fn shapes(users: u64, shape: Option<&str>) -> Result<Vec<String>, String> {
         let params = RunParams { users, ..RunParams::default() };
         let start = StartRun { params, shape: shape.map(str::to_owned), ..StartRun::default() };
-        let shaped = LocalLocustfile::default().shaped(bundle("a"), &start).map_err(|error| format!("{error:#}"))?;
+        let shaped = for_request(bundle("a"), &start, false).map_err(|error| format!("{error:#}"))?;
         Ok(outline_in(&shaped).expect("an outline").shapes.into_iter().map(|shape| shape.name).collect())
     }
 
@@ -209,28 +143,27 @@ mod tests {
         let holds = |run_time_ms: Option<u64>| {
             let params = RunParams { run_time: run_time_ms.map(Duration::from_millis), ..RunParams::default() };
             let start = StartRun { params, ..StartRun::default() };
-            LocalLocustfile::default().shaped(Arc::clone(&bundle), &start).is_ok()
+            for_request(Arc::clone(&bundle), &start, false).is_ok()
         };
         assert_eq!([None, Some(60_000), Some(61_000)].map(holds), [true, true, false]);
     }
 
     #[test]
     fn a_shape_that_cannot_be_followed_refuses_a_start_unless_another_is_chosen() {
-        let broken = Shape { problem: Some("no luck".to_owned()), ..shape("Broken", []) };
+        let broken = Shape { problem: Some("no luck".to_owned()), is_broken: true, ..shape("Broken", []) };
         let bundle = bundle_of("a", vec![broken, shape("Held", [])]);
         let refused = |shape: Option<&str>| {
             let start = StartRun { shape: shape.map(str::to_owned), ..StartRun::default() };
-            LocalLocustfile::default().shaped(Arc::clone(&bundle), &start).err().map(|error| format!("{error:#}"))
+            for_request(Arc::clone(&bundle), &start, false).err().map(|error| format!("{error:#}"))
         };
         assert_eq!(refused(None).as_deref(), Some("l.py: the load shape Broken cannot be followed: no luck"));
         assert_eq!((refused(Some("Held")), refused(Some("Default"))), (None, None));
     }
 
     #[test]
-    fn a_master_asks_about_the_code_that_it_was_given_alone() {
-        let source = LocustfileSource { file: "l.py".into(), python: None, run_time: None, bundle: bundle("a") };
-        assert!(source.has(&bundle("a")) && !source.has(&bundle("b")));
-        let nameless = Bundle { name: "other.py".into(), files: BTreeMap::new(), ..Bundle::clone(&bundle("a")) };
-        assert!(!source.has(&nameless));
+    fn a_hosted_run_needs_no_evaluation_in_advance_and_keeps_none_that_is_outdated() {
+        let start = StartRun { params: RunParams { users: 6, ..RunParams::default() }, ..StartRun::default() };
+        let outline = outline_in(&for_request(bundle("a"), &start, true).expect("a host")).expect("an outline");
+        assert!(outline.shape().as_deref() == Some("Scaled") && load(&outline).is_err(), "{outline:?}");
     }
 }

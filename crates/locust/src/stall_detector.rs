@@ -2,16 +2,22 @@
 
 use akrida_model::stats::measurements::Measurements;
 
-use super::peer::Peer;
 use crate::limits;
 use crate::message::from_worker::Report;
 
 /// What the report of a run calls requests that were not sent for that reason.
 const STOOD_STILL: &str = "a Locust process stood still";
 
-impl Peer {
+/// Watches the reports of one process.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct StallDetector {
+    /// What it sent in a second, by its last report that came in time.
+    pace_per_s: u64,
+}
+
+impl StallDetector {
     /// Adds to what a report of a run tells what the process would have sent while it stood still, at its last pace.
-    pub(super) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
+    pub(crate) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
         let pause_s = report.seconds_since_report.unwrap_or(0.0).min(limits::SILENCE_MAX.as_secs_f64());
         if pause_s < limits::STANDSTILL_MIN.as_secs_f64() {
             self.pace_per_s = (measured.http_exchanges as f64 / pause_s.max(1.0)).round() as u64;

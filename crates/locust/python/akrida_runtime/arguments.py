@@ -1,0 +1,145 @@
+"""Locust's command line. Akrida has read its own options already; Locust parses those of the file and of plugins."""
+
+from __future__ import annotations
+
+import functools
+import os
+import sys
+from typing import Any, Callable, NoReturn
+
+from locust import argument_parser
+
+from .patching import is_json, wrap
+
+# Akrida has parsed these by its own rules. They stay in the environment, where a locustfile may read them.
+LOAD_VARIABLES = ("LOCUST_HOST", "LOCUST_RUN_TIME", "LOCUST_SPAWN_RATE", "LOCUST_USERS")
+
+# Locust's own options that workers get from the run.
+RUN_OPTIONS = ("num_users", "spawn_rate", "run_time", "host", "expect_workers")
+
+FLAG_VALUES = {"true": 1, "yes": 1, "1": 1, "false": 0, "no": 0, "0": 0}
+
+
+class UsageError(Exception):
+    """The arguments are not valid for the locustfile."""
+
+
+@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
+def stock_parser() -> Any:
+    """A parser of Locust's own options alone."""
+    parser = argument_parser.get_empty_argument_parser(default_config_files=[])
+    argument_parser.setup_parser_arguments(parser)
+    return parser
+
+
+def stock_names() -> set[str]:
+    return {action.dest for action in stock_parser()._actions}
+
+
+def stock_options() -> set[str]:
+    return {name for action in stock_parser()._actions for name in action.option_strings}
+
+
+def option_name(word: str) -> str:
+    return word.partition("=")[0] if word.startswith("--") else word[:2]
+
+
+def refuse_stock_options(arguments: list[str]) -> None:
+    """Arguments come with a run, so they must not choose the file or the role of a process."""
+    stock = stock_options()
+    for argument in arguments:
+        name = argument.partition("=")[0]
+        # A value may follow a short option directly. --config is matched by any prefix, "--" among them.
+        if name.startswith("-") and (name in stock or name[:2] in stock or "--config".startswith(name)):
+            raise UsageError(f"error: {name} is an option of Locust, and none that the locustfile adds")
+
+
+def without_flag_values(parser: Any, arguments: list[str]) -> list[str]:
+    """Configuration files give flags a value, which argparse refuses."""
+    flags = {name for action in parser._actions if action.nargs == 0 for name in action.option_strings}
+    converted = []
+    for argument in arguments:
+        name, _, value = argument.partition("=")
+        count = FLAG_VALUES.get(value.lower())
+        converted += [name] * count if name in flags and count is not None else [argument]
+    return converted
+
+
+def fits_a_field(value: object) -> bool:
+    values = value if isinstance(value, (list, tuple)) else [value]
+    return not any(isinstance(one, (dict, list, tuple)) for one in values)
+
+
+class CommandLine:
+    """Sets `sys.argv`, and hooks into the parser that `locust.main` builds once the file is loaded."""
+
+    def __init__(self, arguments: list[str] | None, contested: list[list[str]], stock: list[str]) -> None:
+        """`arguments` is None if only the file is examined; then no option is required."""
+        self.is_lenient = arguments is None
+        self.arguments = arguments or []
+        self.contested = contested
+        self.stock = stock
+        self.claimed: list[str] = []
+        self.user_classes: list[str] = []
+        self.parser: Any = None
+        refuse_stock_options(self.arguments)
+        sys.argv = ["locust", *self.arguments, *stock]
+        argument_parser.get_parser.__defaults__ = ([],)
+        argument_parser.get_empty_argument_parser.__defaults__ = (True, [])
+        wrap(argument_parser.LocustArgumentParser, "parse_known_args", self.parse_known)
+        wrap(argument_parser.LocustArgumentParser, "parse_args", self.parse)
+        wrap(argument_parser.LocustArgumentParser, "error", self.refuse)
+
+    def parse_known(self, original: Callable[..., Any], parser: Any, *arguments: Any, **keywords: Any) -> Any:
+        # A mistyped option must not pass as an abbreviation of one of Locust's.
+        parser.allow_abbrev = False
+        keywords["env_vars"] = {name: value for name, value in os.environ.items() if name not in LOAD_VARIABLES}
+        return original(parser, *arguments, **keywords)
+
+    def parse(self, original: Callable[..., Any], parser: Any, args: Any = None, **keywords: Any) -> Any:
+        if args is not None:
+            return original(parser, args, **keywords)
+        if self.is_lenient:
+            for item in parser._actions + parser._mutually_exclusive_groups:
+                item.required = False
+        known = {name for action in parser._actions for name in action.option_strings}
+        added = known - stock_options()
+        claimed = [words for words in self.contested if option_name(words[0]) in added]
+        self.claimed += [option_name(words[0]) for words in claimed]
+        self.arguments = [*(word for words in claimed for word in words), *self.arguments]
+        self.contested = []
+        self.parser, self.arguments = parser, without_flag_values(parser, self.arguments)
+        options = original(parser, [*self.arguments, *self.stock], **keywords)
+        # The process keeps all classes: each run chooses among them.
+        self.user_classes, options.user_classes = options.user_classes or [], []
+        return options
+
+    def refuse(self, original: Callable[..., Any], parser: Any, message: str) -> NoReturn:
+        raise UsageError(f"error: {message}")
+
+    def describe(self, parsed_options: Any) -> dict[str, Any]:
+        """The options that the file and plugins add, with their values."""
+        stock = stock_names()
+        values = {name: value for name, value in vars(parsed_options).items() if name not in stock and is_json(value)}
+        actions = {action.dest: action for action in self.parser._actions if action.dest in values}
+        return {
+            "arguments": self.arguments,
+            "claimed": self.claimed,
+            "user_classes": self.user_classes,
+            "options": {name: value for name, value in values.items() if name in actions},
+            "own_options": [describe_option(action, values[name]) for name, action in actions.items()],
+        }
+
+
+def describe_option(action: Any, value: object) -> dict[str, Any]:
+    has_choices = isinstance(action.choices, (list, tuple)) and is_json(action.choices)
+    return {
+        "name": action.dest,
+        "help": action.help,
+        "number": action.type.__name__ if action.type in (int, float) else None,
+        "choices": action.choices if has_choices else [],
+        "is_secret": bool(getattr(action, "is_secret", False)),
+        "is_required": bool(getattr(action, "is_required", False)),
+        "is_multiple": bool(getattr(action, "is_multiple", False)),
+        "is_shown": bool(getattr(action, "include_in_web_ui", False)) and fits_a_field(value),
+    }

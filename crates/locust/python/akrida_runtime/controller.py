@@ -1,0 +1,229 @@
+"""Connects a `LocalRunner` or a `MasterRunner` with Akrida's runs.
+
+Commands of the parent call the runner's own methods. Calls by the locustfile's code become events for the parent.
+`host/protocol.rs` lists both.
+"""
+
+from __future__ import annotations
+
+import logging
+from abc import ABC, abstractmethod
+from typing import Any, Callable, NoReturn
+
+import gevent
+from gevent.event import Event
+from locust import log, stats
+
+from . import listeners
+from .channel import CONTROL, Channel, parse_command
+from .patching import wrap
+from .recorder import Recorder
+from .routes import Routes
+from .settings import Settings
+from .users import exit_if_user
+
+logger = logging.getLogger("akrida")
+
+# The rate of a stop. The parent caps it.
+AT_ONCE_PER_S = 1e9
+
+
+class Controller(ABC):
+    def __init__(self, channel: Channel, environment: Any) -> None:
+        self.channel, self.environment, self.runner = channel, environment, environment.runner
+        self.settings = Settings(environment)
+        self.recorder = Recorder(environment, self.on_reset)
+        self.routes = Routes(environment.web_ui)
+        self.is_headless = environment.web_ui is None
+        self.init_error: str | None = None
+        self.has_run = self.is_resetting = False
+        self.is_started = Event()
+        # Stops the run; None before its stop.
+        self.stopper: Any = None
+        self.starter: Any = None
+        self.stock_stop, self.stock_quit = self.runner.stop, self.runner.quit
+        wrap(self.runner, "start", self.on_start_call)
+        wrap(self.runner, "stop", self.on_stop_call)
+        wrap(self.runner, "quit", self.on_quit_call)
+        listeners.on_listener_error(self.on_listener_error)
+        listeners.on_slow_listener(self.warn)
+
+    @abstractmethod
+    def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
+        """Calls the runner's own `start`, and tells the parent of the new load."""
+
+    @abstractmethod
+    def stop_test(self) -> None:
+        """Calls the runner's own `stop` at the end of a run."""
+
+    @abstractmethod
+    def report_listener_error(self, event: str, error: BaseException) -> None: ...
+
+    def receive(self, position: int, body: bytes) -> None:  # noqa: B027
+        """Takes a message of a worker. Only masters get any."""
+
+    def serve(self, init: Callable[[], None]) -> NoReturn:
+        try:
+            init()
+            gevent.spawn(stats.stats_history, self.runner)
+            for address, body in self.channel.receive():
+                if address == CONTROL:
+                    name, argument = parse_command(body)
+                    getattr(self, f"command_{name}")(argument)
+                else:
+                    self.receive(address, body)
+        except SystemExit as error:
+            # gevent raises it here, whichever greenlet called sys.exit.
+            self.exit(error)
+        raise AssertionError("the channel ends by an exception")
+
+    def exit(self, error: SystemExit) -> NoReturn:
+        code = error.code or 0
+        has_chosen = not isinstance(error, UsualExit)
+        self.channel.emit("exit", (code % 256 if isinstance(code, int) else 1) if has_chosen else None)
+        self.channel.flush()
+        raise error
+
+    def warn(self, text: str) -> None:
+        self.channel.emit("warning", text)
+
+    def on_listener_error(self, event: str | None, error: BaseException) -> None:
+        if event == "init":
+            self.init_error = f"a listener of init raised {listeners.summarize(error)}"
+        elif event is None:
+            self.warn(f"a message handler raised {listeners.summarize(error)}")
+        else:
+            self.report_listener_error(event, error)
+
+    # Commands of the parent. They run in the main greenlet, and must not block.
+
+    def command_begin(self, run: dict[str, Any]) -> None:
+        self.settings.apply_to_run(run["settings"])
+        self.has_run = True
+        if self.stopper is not None:
+            # The code has quit before the run.
+            self.channel.emit("stop", "quit")
+
+    def command_start(self, _: None) -> None:
+        if self.stopper is None:
+            self.starter = gevent.spawn(self.start_test)
+            self.starter.link_exception(log.greenlet_exception_logger(logger))
+
+    def command_edit(self, load: dict[str, Any]) -> None:
+        if self.is_started.is_set() and self.stopper is None:
+            self.starter.kill(block=False)
+            self.starter = gevent.spawn(self.runner.start, load["users"], load["rate_per_s"])
+
+    def command_reset(self, _: None) -> None:
+        self.is_resetting = True
+        self.environment.stats.reset_all()
+        self.is_resetting = False
+
+    def command_stop(self, _: None) -> None:
+        if self.has_run:
+            self.begin_stop(None)
+
+    def command_end(self, result: dict[str, Any]) -> None:
+        gevent.spawn(self.end_run, result)
+
+    def command_quit(self, _: None) -> None:
+        gevent.spawn(self.shut_down)
+
+    def command_route(self, request: dict[str, Any]) -> None:
+        gevent.spawn(lambda: self.channel.emit("response", self.routes.answer(request)))
+
+    # The life of a run.
+
+    def start_test(self) -> None:
+        options = self.environment.parsed_options
+        options.num_users = 1 if options.num_users is None else options.num_users
+        options.spawn_rate = 1 if options.spawn_rate is None else options.spawn_rate
+        self.is_started.set()
+        if self.environment.shape_class:
+            self.runner.start_shape()
+            self.runner.shape_greenlet.link_exception(lambda _: self.begin_stop("quit"))
+        else:
+            self.runner.start(options.num_users, options.spawn_rate)
+
+    def begin_stop(self, reason: str | None) -> None:
+        """`reason` is None if the run stops already."""
+        if self.stopper is None:
+            if reason and self.has_run:
+                self.channel.emit("stop", reason)
+            self.stopper = gevent.spawn(self.stop_test)
+            self.stopper.link_exception(log.greenlet_exception_logger(logger))
+
+    def end_run(self, result: dict[str, Any]) -> None:
+        self.begin_stop(None)
+        self.stopper.join()
+        self.has_run = False
+        self.is_started.clear()
+        if not self.is_headless:
+            self.stopper = None
+        self.channel.emit("ended", None)
+
+    def shut_down(self) -> NoReturn:
+        """What Locust's `main` does at its end, but for the reports."""
+        environment, runner = self.environment, self.runner
+        self.stopper = self.stopper or gevent.getcurrent()
+        environment.events.quitting.fire(environment=environment, reverse=True)
+        has_errors = bool(runner.errors or runner.exceptions)
+        usual = environment.parsed_options.exit_code_on_error if has_errors else 0
+        code = environment.process_exit_code
+        is_usual = code is None and (has_errors or not log.unhandled_greenlet_exception)
+        if code is None:
+            code = usual if is_usual else 2
+        runner.greenlet.kill(block=True)
+        environment.events.quit.fire(exit_code=code)
+        raise UsualExit(code) if is_usual else SystemExit(code)
+
+    # Calls by the locustfile's code, and by Locust itself.
+
+    def on_reset(self) -> None:
+        if self.has_run and not self.is_resetting:
+            self.channel.emit("reset", None)
+
+    def on_start_call(
+        self, start: Callable[..., Any], user_count: int, spawn_rate: float, wait: bool = False, **keywords: Any
+    ) -> None:
+        if not self.has_run and not self.is_headless:
+            self.channel.emit("start_run", load_of(user_count, spawn_rate))
+            return
+        if not self.is_started.is_set() and gevent.getcurrent().parent is None:
+            # Called by init. In Locust, the start that follows replaces this one, too.
+            return
+        self.is_started.wait()
+        if self.stopper is None:
+            self.start_users(start, user_count, spawn_rate, wait=wait, **keywords)
+
+    def on_stop_call(self, stop: Callable[..., Any], *arguments: Any, **keywords: Any) -> None:
+        if not self.is_headless:
+            self.on_quit_call(stop)
+        elif self.stopper is None and self.is_started.is_set():
+            # Headless Locust keeps running without users, and the code may start them again.
+            self.channel.emit("load", load_of(0, AT_ONCE_PER_S))
+            self.wait_for(gevent.spawn(self.stop_users, stop))
+
+    def stop_users(self, stop: Callable[..., Any]) -> None:
+        stop()
+
+    def on_quit_call(self, _: Callable[..., Any]) -> None:
+        if self.has_run or self.is_headless:
+            is_first = self.stopper is None
+            self.begin_stop("run_time" if gevent.getcurrent() is self.runner.shape_greenlet else "quit")
+            # A later call may come from a listener that the stop is waiting for.
+            self.wait_for(self.stopper if is_first else None)
+
+    def wait_for(self, stopper: Any) -> None:
+        """Stops run in greenlets of their own, because they kill the greenlets that ask for them."""
+        exit_if_user(self.runner)
+        if stopper is not None:
+            stopper.join()
+
+
+class UsualExit(SystemExit):
+    """An exit code that Locust derives from failures. Akrida has rules of its own for those."""
+
+
+def load_of(users: int, rate_per_s: float) -> dict[str, Any]:
+    return {"users": max(int(users), 0), "rate_per_s": float(rate_per_s)}

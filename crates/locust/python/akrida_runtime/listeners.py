@@ -1,0 +1,85 @@
+"""Makes failures of the locustfile's code visible that Locust only logs, or not even that."""
+
+from __future__ import annotations
+
+import logging
+import sys
+import traceback
+from typing import Any, Callable
+
+import gevent
+import locust
+from locust.event import EventHook
+
+from .patching import frames, wrap
+
+# Ends the traceback of an exception that a listener raised. `verdict::OF_LISTENER` in Rust is the same.
+OF_LISTENER = "raised by a listener of the locustfile"
+
+SLOW_LISTENER_S = 15
+LIFECYCLE_EVENTS = ("init", "test_start", "test_stopping", "test_stop", "quitting", "quit")
+
+
+def exception_message(error: BaseException, suffix: str = "") -> dict[str, str]:
+    """The data of Locust's message `exception`."""
+    return {"msg": str(error), "traceback": "".join(traceback.format_tb(error.__traceback__)) + suffix}
+
+
+def summarize(error: BaseException) -> str:
+    place = traceback.extract_tb(error.__traceback__)[-1]
+    return f"{type(error).__name__}: {error} ({place.filename}, line {place.lineno})"
+
+
+def on_listener_error(callback: Callable[[str | None, BaseException], None]) -> None:
+    """Calls back with the event and the exception of a listener. For a message handler, the event is None."""
+
+    def notice(record: logging.LogRecord) -> bool:
+        error = sys.exc_info()[1]
+        caught_in = error.__traceback__.tb_frame if error and error.__traceback__ else None
+        if error and caught_in and caught_in.f_code is EventHook.fire.__code__:
+            hook = caught_in.f_locals["self"]
+            callback(next((name for name, one in vars(locust.events).items() if one is hook), "an event"), error)
+        elif error and str(record.msg).startswith("Uncaught exception in handler for"):
+            callback(None, error)
+        return True
+
+    logging.getLogger().addFilter(notice)
+
+
+def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> None:
+    """A user that cannot be created would leave the run without load, and without a word."""
+
+    def spawn_users(original: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
+        try:
+            return original(*arguments, **keywords)
+        except Exception as error:
+            callback(error)
+            raise
+
+    wrap(runner, "spawn_users", spawn_users)
+
+
+def on_slow_listener(callback: Callable[[str], None]) -> None:
+    """Calls back with a text that names a listener which holds up the start or the end of a run."""
+
+    def describe(event: str, firing: Any) -> None:
+        stack = list(frames(firing.gr_frame))
+        fire = [place for place, frame in enumerate(stack) if frame.f_code is EventHook.fire.__code__]
+        if fire and fire[-1] > 0:
+            listener = stack[fire[-1] - 1]
+            if not str(listener.f_globals.get("__name__")).startswith(__package__):
+                place = f"{listener.f_code.co_name} ({listener.f_code.co_filename}, line {listener.f_lineno})"
+                callback(f"the {event} listener {place} has not returned after {SLOW_LISTENER_S} s")
+
+    def watching(event: str) -> Callable[..., None]:
+        def fire(original: Callable[..., None], **keywords: Any) -> None:
+            watchdog = gevent.spawn_later(SLOW_LISTENER_S, describe, event, gevent.getcurrent())
+            try:
+                original(**keywords)
+            finally:
+                watchdog.kill(block=False)
+
+        return fire
+
+    for event in LIFECYCLE_EVENTS:
+        wrap(getattr(locust.events, event), "fire", watching(event))

@@ -1,0 +1,120 @@
+"""Loads a locustfile by Locust's own `main`, describes it, and takes over where `main` would fire `init`."""
+
+from __future__ import annotations
+
+import logging
+import os
+import signal
+import traceback
+from typing import Any, Callable, NoReturn
+
+import locust
+from locust import log, main
+
+from . import outline, shapes
+from .arguments import CommandLine, UsageError
+from .channel import Channel, parse_command
+from .controller import Controller
+from .local import LocalController
+from .local_modules import local_modules
+from .master import MasterController, replace_transport
+from .patching import wrap
+from .settings import available_classes
+
+
+def run(parent: int, configuration: dict[str, Any]) -> None:
+    # A service manager signals all processes. This one exits with its parent, which first needs its results.
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    Loader(Channel(parent), configuration).run()
+
+
+class Loader:
+    def __init__(self, channel: Channel, configuration: dict[str, Any]) -> None:
+        self.channel, self.configuration = channel, configuration
+        self.request = configuration["request"]
+        self.is_loaded = self.lacks_classes = False
+
+    def run(self) -> None:
+        configuration = self.configuration
+        stock = configuration["stock_arguments"]
+        if configuration["role"] == "master":
+            replace_transport()
+        logging.getLogger("locust.main").addFilter(self.filter_log)
+        wrap(locust.events.init, "fire", self.take_over)
+        try:
+            self.command_line = CommandLine(self.request["arguments"], self.request["contested"], stock)
+            main.main()
+        except BaseException as error:
+            if self.is_loaded:
+                raise
+            if self.lacks_classes:
+                self.channel.emit("outline", {"version": locust.__version__, "classes": []})
+            else:
+                self.channel.emit("error", str(error) if isinstance(error, UsageError) else self.describe_error(error))
+            self.channel.flush()
+            os._exit(1)
+
+    def filter_log(self, record: logging.LogRecord) -> bool:
+        self.lacks_classes |= "No User class found" in record.getMessage()
+        return not self.lacks_classes
+
+    def describe_error(self, error: BaseException) -> str:
+        """The traceback from the first frame that is neither Locust's nor ours."""
+        hidden = (os.path.dirname(locust.__file__) + os.sep, "<")
+        stack = list(traceback.extract_tb(error.__traceback__))
+        while stack and stack[0].filename.startswith(hidden):
+            del stack[0]
+        return "".join(traceback.format_list(stack) + traceback.format_exception_only(type(error), error)).rstrip()
+
+    def take_over(self, fire_init: Callable[..., None], environment: Any, **arguments: Any) -> NoReturn:
+        self.channel.emit("outline", self.describe(environment, is_initialized=False))
+        self.is_loaded = True
+        # The parent sends nothing before `init`, and closes the socket if it wants only the outline.
+        _, settings = parse_command(next(self.channel.receive())[1])
+        is_master = self.configuration["role"] == "master"
+        controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
+
+        def init() -> None:
+            controller.settings.apply_before_init(settings)
+            given = load_of(environment)
+            fire_init(environment=environment, **arguments)
+            if log.unhandled_greenlet_exception:
+                self.channel.emit("error", controller.init_error or "a greenlet of the locustfile has failed")
+                raise SystemExit(1)
+            controller.settings.keep_changes_of_init()
+            changes = {name: value for name, value in load_of(environment).items() if value != given[name]}
+            self.channel.emit("outline", {**self.describe(environment, is_initialized=True), "init_changes": changes})
+
+        controller.serve(init)
+
+    def describe(self, environment: Any, is_initialized: bool) -> dict[str, Any]:
+        options = dict(vars(environment.parsed_options))
+        options.update({name: value for name, value in self.request["options"].items() if options.get(name) is None})
+        options["users"] = options["num_users"]
+        available = [environment.shape_class, *(environment.available_shape_classes or {}).values()]
+        distinct = {type(shape).__name__: shape for shape in available if shape}
+        wanted = distinct.values() if is_initialized or not self.configuration["inits_at_once"] else ()
+        lacks_init = not is_initialized and outline.listens("init")
+        files = getattr(environment, "parsed_locustfiles", None) or self.configuration["file"].split(",")
+        return {
+            **outline.describe(environment, options),
+            **self.command_line.describe(environment.parsed_options),
+            "shapes": [shapes.evaluate(shape, options, self.request, lacks_init) for shape in wanted],
+            "local_modules": local_modules(files),
+        }
+
+
+def load_of(environment: Any) -> dict[str, Any]:
+    """What Locust reads after `init` to start a run, and Akrida to plan it."""
+    options = environment.parsed_options
+    chosen = [name for name, one in available_classes(environment).items() if one in environment.user_classes]
+    return {
+        "users": options.num_users and int(options.num_users),
+        "spawn_rate_per_s": options.spawn_rate,
+        "run_time_s": options.run_time or 0,
+        "stop_timeout_s": environment.stop_timeout or 0,
+        "host": environment.host,
+        "classes": chosen,
+        "tags": list(environment.tags or options.tags or ()),
+        "exclude_tags": list(environment.exclude_tags or options.exclude_tags or ()),
+    }

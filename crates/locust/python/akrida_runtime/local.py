@@ -1,0 +1,77 @@
+"""One process: Locust's `LocalRunner` starts and stops the users itself, and Akrida observes it."""
+
+from __future__ import annotations
+
+import time
+from typing import Any, Callable, NoReturn
+
+import gevent
+import psutil
+from locust.rpc import Message
+
+from . import listeners
+from .channel import OWN_REPORT, Channel
+from .controller import Controller, load_of
+from .users import let_requests_finish
+
+# Just before the end of each second of the run, where Akrida seals its statistics.
+FIRST_REPORT_S = 0.9
+REPORT_INTERVAL_S = 1.0
+
+
+class LocalController(Controller):
+    def __init__(self, channel: Channel, environment: Any) -> None:
+        super().__init__(channel, environment)
+        self.process = psutil.Process()
+        self.reporter: Any = None
+        let_requests_finish()
+        environment.events.user_error.add_listener(lambda exception, **_: self.report_exception(exception))
+        listeners.on_spawn_error(self.runner, self.report_exception)
+
+    def command_start(self, _: None) -> None:
+        self.reporter = gevent.spawn(self.report_forever)
+        super().command_start(None)
+
+    def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
+        self.channel.emit("load", load_of(users, rate))
+        start(users, rate, **keywords)
+
+    def stop_test(self) -> None:
+        try:
+            if self.is_started.is_set():
+                self.stock_stop()
+        finally:
+            if self.reporter is not None:
+                self.reporter.kill()
+                self.report()
+            self.channel.emit("stopped", None)
+        if self.is_headless:
+            self.runner.greenlet.kill(block=False)
+
+    def exit(self, error: SystemExit) -> NoReturn:
+        if self.reporter:
+            self.report()
+        super().exit(error)
+
+    def report_forever(self) -> None:
+        self.recorder.reported_at = time.monotonic()
+        self.process.cpu_percent()
+        due = time.monotonic() + FIRST_REPORT_S
+        while True:
+            gevent.sleep(due - time.monotonic())
+            self.report()
+            due += REPORT_INTERVAL_S * (1 + max(time.monotonic() - due, 0) // REPORT_INTERVAL_S)
+
+    def report(self) -> None:
+        memory_bytes = self.process.memory_info().rss
+        self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
+        self.send("stats", {**self.recorder.take_report(), "user_classes_count": self.runner.user_classes_count})
+
+    def report_exception(self, error: BaseException, suffix: str = "") -> None:
+        self.send("exception", listeners.exception_message(error, suffix))
+
+    def report_listener_error(self, event: str, error: BaseException) -> None:
+        self.report_exception(error, listeners.OF_LISTENER)
+
+    def send(self, kind: str, data: dict[str, Any]) -> None:
+        self.channel.send(OWN_REPORT, Message(kind, data, "local").serialize())

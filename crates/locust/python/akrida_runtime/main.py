@@ -1,0 +1,32 @@
+"""Runs Locust's `main`, in the role that the parent process asks for."""
+
+from __future__ import annotations
+
+import json
+import os
+import struct
+import sys
+import traceback
+from typing import Any
+
+
+def main(parent: int, configuration: dict[str, Any]) -> None:
+    try:
+        # First, because it patches the standard library.
+        import locust  # noqa: F401
+    except Exception as error:
+        if configuration["role"] == "worker":
+            raise
+        is_missing = isinstance(error, ModuleNotFoundError) and error.name == "locust"
+        answer = {"no_locust": sys.version.split()[0]} if is_missing else {"error": traceback.format_exc()}
+        body = json.dumps(answer).encode()
+        os.write(parent, struct.pack(">II", len(body), 0xFFFFFFFF) + body)
+        return
+    if configuration["role"] == "worker":
+        from . import worker
+
+        worker.run(configuration)
+    else:
+        from . import loading
+
+        loading.run(parent, configuration)

@@ -1,0 +1,268 @@
+"""The master side: Locust's `MasterRunner`, whose server and dispatcher are Akrida.
+
+Workers take their users from Akrida's plan, so the load never waits for this process once the run is launched.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Iterator
+from typing import Any, Callable
+
+import gevent
+from gevent.event import Event
+from locust import dispatch, runners
+
+from . import listeners
+from .arguments import RUN_OPTIONS, stock_names
+from .channel import Channel
+from .controller import Controller, load_of
+from .patching import is_json, module_of
+from .server import Server
+
+# How long after the planned end of a ramp the workers' user counts are awaited.
+RAMP_SLACK_S = 2.0
+# How long a worker that has prepared the run may take to send its processes.
+WORKER_WAIT_S = 10.0
+# As in Locust, in addition to the stop timeout.
+STOP_WAIT_S = 60.0
+POLL_S = 0.02
+
+
+def replace_transport() -> None:
+    # Only Akrida's leader decides that a worker is lost.
+    vars(runners).update(HEARTBEAT_LIVENESS=math.inf)
+    vars(runners.rpc).update(Server=Server)
+
+
+def wait_until(condition: Callable[[], bool], timeout_s: float) -> bool:
+    deadline = time.monotonic() + timeout_s
+    while not condition() and time.monotonic() < deadline:
+        gevent.sleep(POLL_S)
+    return condition()
+
+
+class PlanDispatcher:
+    """Replaces Locust's dispatcher: a dispatch changes the plan, and ends when the workers have followed it."""
+
+    # Otherwise the runner would dispatch again whenever a worker comes or goes.
+    dispatch_in_progress = True
+
+    def __init__(self, controller: MasterController) -> None:
+        self.controller = controller
+        self.classes: list[Any] | None = None
+
+    def add_worker(self, worker_node: object) -> None:
+        pass
+
+    def remove_worker(self, worker_node: object) -> None:
+        pass
+
+    def new_dispatch(self, target_user_count: int, spawn_rate: float, user_classes: list[Any] | None = None) -> None:
+        self.users, self.rate_per_s = target_user_count, spawn_rate
+        self.classes = user_classes or self.classes
+
+    def __iter__(self) -> Iterator[dict[str, dict[str, int]]]:
+        runner, users = self.controller.runner, self.users
+        classes = self.classes or runner.user_classes
+        self.controller.change_load(users, self.rate_per_s, classes)
+        ramp_s = abs(users - runner.user_count) / self.rate_per_s
+        wait_until(lambda: runner.user_count == users or self.controller.stopper is not None, ramp_s + RAMP_SLACK_S)
+        if self.controller.stopper is not None:
+            raise gevent.GreenletExit
+        counts = {**{one.__name__: 0 for one in runner.user_classes}, **runner.reported_user_classes_count}
+        # Users may have ended by themselves. The runner sums these counts to announce the target.
+        counts[classes[0].__name__] += users - sum(counts.values())
+        yield {"": counts}
+
+
+class MasterController(Controller):
+    def __init__(self, channel: Channel, environment: Any) -> None:
+        super().__init__(channel, environment)
+        self.server: Server = self.runner.server
+        self.server.attach(self)
+        self.is_launched = Event()
+        # Between test_start and test_stop.
+        self.is_in_test = False
+        self.workers: list[dict[str, Any]] = []
+        gevent.spawn(self.forward_own_requests)
+
+    def receive(self, position: int, body: bytes) -> None:
+        self.server.receive(position, body)
+
+    def command_begin(self, run: dict[str, Any]) -> None:
+        super().command_begin(run)
+        if getattr(self.environment, "dispatcher_class", dispatch.UsersDispatcher) is not dispatch.UsersDispatcher:
+            self.warn("environment.dispatcher_class has no effect with workers: Akrida assigns the users")
+
+    def command_workers(self, workers: list[dict[str, Any]]) -> None:
+        self.workers = workers
+        self.server.keep_only({worker["position"]: worker["name"] for worker in workers})
+
+    def command_launched(self, _: None) -> None:
+        self.is_launched.set()
+
+    def command_resume(self, run: dict[str, Any]) -> None:
+        self.is_launched.set()
+        self.is_in_test = True
+        self.load_figures(run["figures"])
+        self.starter = gevent.spawn(self.resume_test, run)
+
+    def start_test(self) -> None:
+        self.wait_for_workers()
+        super().start_test()
+
+    def resume_test(self, run: dict[str, Any]) -> None:
+        """Continues a run whose host was lost, without firing test_start."""
+        runner, shape = self.runner, self.environment.shape_class
+        began = time.perf_counter() - run["elapsed_s"]
+        self.wait_for_workers()
+        self.is_started.set()
+        runner.target_user_count, runner.spawn_rate = run["load"]["users"], run["load"]["rate_per_s"]
+        runner.update_state(runners.STATE_RUNNING)
+        runner.spawning_completed = True
+        if shape:
+            shape.start_time = began
+            runner.shape_greenlet = runner.greenlet.spawn(runner.shape_worker)
+
+    def wait_for_workers(self) -> None:
+        def silent() -> list[dict[str, Any]]:
+            return [worker for worker in self.workers if worker["position"] not in self.server.ready_positions]
+
+        wait_until(lambda: not any(worker["exchanges_messages"] for worker in silent()), WORKER_WAIT_S)
+        for worker in silent():
+            self.warn(
+                f"worker {worker['name']} exchanges no messages with the master-side code; is it an older Akrida?"
+            )
+        if not self.runner.clients:
+            self.add_placeholder()
+
+    def add_placeholder(self) -> None:
+        """The runner starts no test without a worker."""
+        self.runner.clients["akrida"] = runners.WorkerNode("akrida", heartbeat_liveness=runners.HEARTBEAT_LIVENESS)
+
+    def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
+        if self.server.is_listener():
+            # It would block the very messages that end the ramp.
+            gevent.spawn(self.start_users, start, users, rate, **keywords)
+            return
+        if not isinstance(self.runner._users_dispatcher, PlanDispatcher):
+            self.runner._users_dispatcher = PlanDispatcher(self)
+        self.is_in_test = True
+        try:
+            start(users, rate, **keywords)
+        except Exception:
+            # Nothing else would ever launch or end the run.
+            if not self.is_launched.is_set():
+                self.begin_stop("quit")
+            raise
+
+    def change_load(self, users: int, rate_per_s: float, classes: list[Any]) -> None:
+        if self.stopper is not None:
+            raise gevent.GreenletExit
+        self.server.send_job(self.job(classes))
+        if self.is_launched.is_set():
+            self.channel.emit("load", load_of(users, rate_per_s))
+            return
+        run_time_s = self.environment.parsed_options.run_time or None
+        self.channel.emit("launch", {"load": load_of(users, rate_per_s), "run_time_s": run_time_s})
+        self.is_launched.wait()
+        if self.environment.shape_class:
+            self.environment.shape_class.reset_time()
+
+    def job(self, classes: list[Any]) -> dict[str, Any]:
+        """What Locust's message `spawn` holds, apart from the user counts."""
+        stock = stock_names() - {*RUN_OPTIONS, "tags", "exclude_tags"} | {"expect_workers"}
+        options = vars(self.environment.parsed_options).items()
+        return {
+            "host": self.environment.host,
+            "options": {
+                name: value
+                for name, value in options
+                if name not in stock and is_json(value) and (value or name not in ("tags", "exclude_tags"))
+            },
+            "classes": {
+                one.__name__: {"weight": float(one.weight), "fixed_count": int(one.fixed_count or 0)} for one in classes
+            },
+        }
+
+    def stop_users(self, stop: Callable[..., Any]) -> None:
+        if self.starter is not None:
+            self.starter.kill()
+        self.server.is_paused = True
+        stop()
+        self.is_in_test = False
+
+    def wait_for(self, stopper: Any) -> None:
+        super().wait_for(None if self.server.is_listener() else stopper)
+
+    def stop_test(self) -> None:
+        def wait_for_users(**_: Any) -> None:
+            if self.is_launched.is_set():
+                wait_until(self.server.have_users_stopped, (self.environment.stop_timeout or 0) + STOP_WAIT_S)
+
+        if self.starter is not None:
+            self.starter.kill()
+        test_stop = self.environment.events.test_stop
+        # Teardown code must not pull anything from under running users.
+        test_stop._handlers.insert(0, wait_for_users)
+        try:
+            if self.is_in_test:
+                if self.runner.state not in (runners.STATE_SPAWNING, runners.STATE_RUNNING):
+                    self.runner.update_state(runners.STATE_RUNNING)
+                self.stock_stop(send_stop_to_client=False)
+        finally:
+            test_stop.remove_listener(wait_for_users)
+            self.is_in_test = False
+            self.server.release_workers()
+
+    def end_run(self, result: dict[str, Any]) -> None:
+        self.server.drain()
+        if result["is_unhosted"]:
+            self.replay_start()
+        self.load_figures(result["figures"])
+        self.begin_stop(None)
+        self.stopper.join()
+        self.runner.update_state(runners.STATE_STOPPED)
+        self.server.forget_run()
+        self.is_launched.clear()
+        super().end_run(result)
+
+    def replay_start(self) -> None:
+        """The cluster ran without this process. Its listeners of the end still judge the result."""
+        events, options = self.environment.events, self.environment.parsed_options
+        self.runner.target_user_count, self.runner.spawn_rate = options.num_users, options.spawn_rate
+        events.test_start.fire(environment=self.environment)
+        events.spawning_complete.fire(user_count=options.num_users)
+        self.is_in_test = True
+
+    def load_figures(self, figures: dict[str, Any] | None) -> None:
+        """Replaces the statistics by those of the run, if reports were missed or a reset fell between two of them."""
+        statistics = self.environment.stats
+        if figures is None or figures["report"]["stats_total"]["num_requests"] == statistics.total.num_requests:
+            return
+        report = figures["report"]
+        for entry in (*report["stats"], report["stats_total"]):
+            for name in ("response_times", "num_reqs_per_sec", "num_fail_per_sec"):
+                # Keys in JSON are text.
+                entry[name] = {int(key) if key.isdecimal() else float(key): count for key, count in entry[name].items()}
+        self.is_resetting = True
+        history = statistics.history
+        statistics.clear_all()
+        statistics.history, self.is_resetting = history, False
+        for handler in self.environment.events.worker_report._handlers:
+            if module_of(handler) == "locust.stats":
+                handler(client_id="akrida", data=report)
+        exceptions = enumerate(figures["exceptions"])
+        self.runner.exceptions = {key: {**one, "nodes": set(one["nodes"].split(", "))} for key, one in exceptions}
+
+    def forward_own_requests(self) -> None:
+        """Requests that master-side code logs count in the run, as in Locust. A worker reports them."""
+        while True:
+            gevent.sleep(1)
+            if self.recorder.samples and self.is_launched.is_set():
+                self.server.send_to_bridge("stats", self.recorder.take_report())
+
+    def report_listener_error(self, event: str, error: BaseException) -> None:
+        self.warn(f"a listener of {event} raised {listeners.summarize(error)}")

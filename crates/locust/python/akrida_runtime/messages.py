@@ -1,0 +1,23 @@
+"""Messages that Akrida adds to Locust's protocol. `message/relayed.rs` describes them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+CONNECT = "akrida_connect"
+DISCONNECT = "akrida_disconnect"
+INDEX = "akrida_index"
+READY = "akrida_ready"
+SYNCED = "akrida_synced"
+JOB = "akrida_job"
+USERS_STOPPED = "akrida_users_stopped"
+MASTER_STOPPED = "akrida_master_stopped"
+WARNING = "akrida_warning"
+
+# `limits::RELAYED_MESSAGE_BYTES_MAX` in Rust is the same.
+MESSAGE_BYTES_MAX = 8 * 1024 * 1024
+
+
+class MessageTooLarge(ValueError):
+    def __init__(self, message: Any, size: int) -> None:
+        super().__init__(f"the message {message.type!r} has {size} bytes; the limit is {MESSAGE_BYTES_MAX}")

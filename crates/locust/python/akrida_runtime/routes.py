@@ -1,0 +1,48 @@
+"""Serves the routes that a locustfile adds to `web_ui.app`. Akrida's web port is their only way in."""
+
+from __future__ import annotations
+
+import base64
+from typing import Any
+from urllib.parse import unquote
+
+from werkzeug.exceptions import HTTPException, NotFound
+
+# Pages that extend Locust's own need its files.
+ASSET_PREFIXES = ("/assets/", "/static/")
+
+
+class Routes:
+    def __init__(self, web_ui: Any) -> None:
+        """Call this before `init`, while the application has only Locust's routes."""
+        self.app = web_ui.app if web_ui else None
+        self.stock_endpoints = set(self.app.view_functions) if self.app else set()
+        if web_ui:
+            # There is no server to stop.
+            web_ui.stop = lambda: None
+
+    def serves(self, method: str, path: str) -> bool:
+        if self.app is None or self.stock_endpoints == set(self.app.view_functions):
+            return False
+        try:
+            endpoint, _ = self.app.url_map.bind("").match(unquote(path), method)
+        except HTTPException as error:
+            # Flask answers with a redirect, or refuses the method.
+            return not isinstance(error, NotFound)
+        return endpoint not in self.stock_endpoints or path.startswith(ASSET_PREFIXES)
+
+    def answer(self, request: dict[str, Any]) -> dict[str, Any]:
+        if self.app is None or not self.serves(request["method"], request["path"]):
+            return {"id": request["id"], "response": None}
+        response = self.app.test_client(use_cookies=False).open(
+            request["path"],
+            method=request["method"],
+            query_string=request["query"],
+            headers=[tuple(header) for header in request["headers"]],
+            data=base64.b64decode(request["body"]),
+        )
+        body = base64.b64encode(response.get_data()).decode()
+        return {
+            "id": request["id"],
+            "response": {"status": response.status_code, "headers": list(response.headers), "body": body},
+        }

@@ -1,0 +1,47 @@
+"""How users stop, so that every request that reaches the target is counted."""
+
+from __future__ import annotations
+
+import inspect
+from typing import Any, Callable
+
+import gevent
+from locust import User
+from locust.event import EventHook
+from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING
+
+from .patching import frames, module_of, wrap
+
+# How long a task may go on where Locust would kill it at once. `STOP_GRACE` in Rust is the same.
+STOP_GRACE_S = 1.0
+
+
+def let_requests_finish() -> None:
+    """Without a stop timeout Locust kills tasks in mid-request. As in Locust, `on_stop` has no time limit."""
+
+    def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
+        task = user._greenlet
+        if not force or task is gevent.getcurrent() or user._state not in (LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING):
+            return original(user, force=force)
+        user._state = LOCUST_STATE_STOPPING
+        task.join(timeout=STOP_GRACE_S)
+        if any(frame.f_code.co_name == "on_stop" for frame in frames(task.gr_frame)):
+            task.join()
+        return True if task.dead else original(user, force=True)
+
+    wrap(User, "stop", stop)
+
+
+def exit_if_user(runner: Any) -> None:
+    """Ends the current greenlet if it is a user's. In Locust, too, a user gets no further than its `runner.quit()`."""
+    if gevent.getcurrent() not in runner.user_greenlets:
+        return
+    request = runner.environment.events.request
+    for frame in frames(inspect.currentframe()):
+        if frame.f_code is EventHook.fire.__code__ and frame.f_locals["self"] is request:
+            # The caller is a request listener. The one that counts the request may come after it.
+            later = request._handlers[request._handlers.index(frame.f_locals["handler"]) + 1 :]
+            for handler in later:
+                if module_of(handler) == "locust.runners":
+                    handler(**frame.f_locals["kwargs"])
+    raise gevent.GreenletExit

@@ -1,0 +1,213 @@
+"""A process with users: Locust's `WorkerRunner`, connected to the bridge in its parent process."""
+
+from __future__ import annotations
+
+import logging
+import math
+import signal
+import sys
+from collections import deque
+from typing import Any, Callable
+
+import gevent
+import locust
+from gevent.event import Event
+from locust import argument_parser, env, log, main, runners
+from locust.rpc import Message
+
+from . import listeners, messages
+from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
+from .patching import module_of, wrap
+from .recorder import Recorder
+from .settings import protect_task_lists
+from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
+
+# How long test_stop waits for the master's. A lost master side must not hold up the end.
+MASTER_STOP_WAIT_S = 5.0
+# Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
+SECONDS_KEPT = 20
+ERRORS_KEPT = 1_000
+# Messages that arrive during init, before their handlers are registered.
+EARLY_MESSAGES_MAX = 10_000
+
+STOCK_KINDS = ("ack", "spawn", "stop", "reconnect", "heartbeat", "update_user_class", "spawning_complete")
+# The master's listeners decide the exit code at the end of a run.
+END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
+
+
+def run(configuration: dict[str, Any]) -> None:
+    try:
+        Worker(configuration)
+        main.main()
+    except UsageError as error:
+        sys.exit(str(error))
+
+
+class Worker:
+    def __init__(self, configuration: dict[str, Any]) -> None:
+        self.configuration = configuration
+        self.runner: Any = None
+        self.stopper: Any = None
+        self.is_initialized, self.has_master_stopped = Event(), Event()
+        self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
+        self.warnings: set[str] = set()
+        CommandLine(configuration["arguments"], configuration["contested"], configuration["stock_arguments"])
+        # Locust calls this for each option of each spawn message, and builds its whole parser each time.
+        stock = dict.fromkeys(stock_names() - set(RUN_OPTIONS))
+        vars(argument_parser).update(default_args_dict=lambda: stock)
+        # The master's timeout is measured by the wall clock, which may jump. This process exits with its parent.
+        vars(runners).update(WORKER_REPORT_INTERVAL=1.0, CPU_MONITOR_INTERVAL=1.0, MASTER_HEARTBEAT_TIMEOUT=math.inf)
+        # Older versions complain of newer messages. Custom messages without a handler get a warning of their own.
+        runners.logger.addFilter(lambda record: "Unknown message type received" not in record.getMessage())
+        wrap(gevent, "signal_handler", ignore_sigterm)
+        wrap(runners.rpc.Client, "send", self.send)
+        wrap(runners.rpc.Client, "recv", self.receive)
+        wrap(runners.WorkerRunner, "stats_reporter", self.report_once_initialized)
+        protect_task_lists()
+        if hasattr(env.Environment, "update_user_class"):
+            wrap(env.Environment, "update_user_class", update_user_class)
+        wrap(locust.events.init, "fire", self.init)
+        listeners.on_listener_error(self.on_listener_error)
+        listeners.on_slow_listener(self.warn)
+        let_requests_finish()
+
+    def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
+        self.runner = runner = environment.runner
+        # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
+        self.recorder = Recorder(environment, on_reset=lambda: None)
+        handlers = environment.events.report_to_master._handlers
+        handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
+        listeners.on_spawn_error(runner, self.report_exception)
+        wrap(runner, "start_worker", self.start_unless_stopping)
+        self.stock_quit = runner.quit
+        wrap(runner, "quit", self.quit)
+        fire(environment=environment, **arguments)
+        # Older versions would go on.
+        if log.unhandled_greenlet_exception:
+            sys.exit(1)
+        self.is_initialized.set()
+
+    def report_once_initialized(self, report_forever: Callable[[Any], None], runner: Any) -> None:
+        """The first report tells the bridge that this process is ready for users."""
+        self.is_initialized.wait()
+        report_forever(runner)
+
+    def fill_report(self, data: dict[str, Any], **_: Any) -> None:
+        data.update(self.recorder.take_report())
+        statistics = self.runner.stats
+        keep_last(ERRORS_KEPT, statistics.errors)
+        for entry in (statistics.total, *statistics.entries.values()):
+            keep_last(SECONDS_KEPT, entry.num_reqs_per_sec)
+            keep_last(SECONDS_KEPT, entry.num_fail_per_sec)
+
+    # The transport.
+
+    def send(self, send: Callable[[Any, Any], None], client: Any, message: Any) -> None:
+        if message.type == "client_ready":
+            send(client, Message(messages.INDEX, self.configuration["index"], message.node_id))
+        body = message.serialize()
+        if len(body) > messages.MESSAGE_BYTES_MAX and message.type != "stats":
+            error = messages.MessageTooLarge(message, len(body))
+            self.warn(str(error))
+            raise error
+        message.serialize = lambda: body
+        send(client, message)
+
+    def receive(self, receive: Callable[[Any], Any], client: Any) -> Any:
+        while True:
+            is_early = not self.is_initialized.is_set()
+            message = receive(client) if is_early or not self.early_messages else self.early_messages.popleft()
+            kind = message.type
+            if kind == "spawn" and message.data["stop_timeout"] <= STOP_GRACE_S:
+                # The bridge never asks for less than the grace period, which these users have anyway.
+                message.data["stop_timeout"] = min(self.configuration["stop_timeout_s"], STOP_GRACE_S)
+            if kind == "ack":
+                # The bridge numbers only its own processes.
+                message.data = {"index": self.configuration["index"]}
+            if kind == "quit":
+                self.stopper = self.stopper or gevent.spawn(self.end_run)
+            elif kind == messages.MASTER_STOPPED:
+                self.has_master_stopped.set()
+            elif kind in STOCK_KINDS or (self.runner and kind in self.runner.custom_messages):
+                if self.early_messages and self.is_initialized.is_set() and is_early:
+                    self.early_messages.append(message)
+                else:
+                    return message
+            elif is_early:
+                self.early_messages.append(message)
+            else:
+                self.warn(f"the master sent the message {kind!r}, for which this worker has no handler")
+
+    def notify(self, kind: str, data: object) -> None:
+        try:
+            self.runner.client.send(Message(kind, data, self.runner.client_id))
+        except Exception:
+            logging.exception("the bridge cannot be reached")
+
+    def warn(self, text: str) -> None:
+        if text not in self.warnings and len(self.warnings) < ERRORS_KEPT:
+            self.warnings.add(text)
+            self.notify(messages.WARNING, text)
+
+    def report_exception(self, error: BaseException, suffix: str = "") -> None:
+        self.notify("exception", listeners.exception_message(error, suffix))
+
+    def on_listener_error(self, event: str | None, error: BaseException) -> None:
+        if event is None:
+            self.warn(f"a message handler raised {listeners.summarize(error)}")
+        elif event in END_EVENTS:
+            self.warn(f"a listener of {event} raised {listeners.summarize(error)}")
+        elif event != "init":
+            self.report_exception(error, listeners.OF_LISTENER)
+
+    # The end.
+
+    def start_unless_stopping(self, start: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
+        """Users that start during the stop would be killed in mid-request."""
+        if self.stopper is None:
+            start(*arguments, **keywords)
+
+    def end_run(self) -> None:
+        def wait_for_master(**_: Any) -> None:
+            self.runner._send_stats()
+            self.notify(messages.USERS_STOPPED, None)
+            self.has_master_stopped.wait(MASTER_STOP_WAIT_S)
+
+        self.is_initialized.wait()
+        if self.configuration["is_hosted"]:
+            self.runner.environment.events.test_stop._handlers.insert(0, wait_for_master)
+        self.report_and_quit()
+
+    def report_and_quit(self) -> None:
+        try:
+            # Users that have just ended are still in the group.
+            gevent.sleep(0)
+            self.runner.stop()
+            self.runner._send_stats()
+        finally:
+            self.stock_quit()
+
+    def quit(self, _: Callable[[], None]) -> None:
+        """Locust's own would lose what was measured since the last report."""
+        is_first = self.stopper is None
+        self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+        exit_if_user(self.runner)
+        # A later call may come from a listener that the stop is waiting for.
+        if is_first:
+            self.stopper.join()
+
+
+def ignore_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:
+    """A service manager signals all processes. This one exits with its parent, which first needs its last report."""
+    return signal.signal(number, lambda *_: None) if number == signal.SIGTERM else install(number, *handler, **keywords)
+
+
+def update_user_class(update: Callable[[Any, Any], None], environment: Any, settings: Any) -> None:
+    update(environment, settings)
+    if environment.parsed_options.equal_weights:
+        environment.assign_equal_weights()
+
+
+def keep_last(count: int, entries: dict[Any, Any]) -> None:
+    while len(entries) > count:
+        del entries[next(iter(entries))]

@@ -1,0 +1,74 @@
+"""The program that Python is started with. It receives the package `akrida_runtime` and its configuration, and runs it.
+
+Standard input is a Unix socket to the parent process. Nothing that gevent patches may be imported here.
+"""
+
+import sys
+
+# With -c, Python searches the working directory first, where a directory named `locust` may hide the package.
+if sys.path[0] == "":
+    del sys.path[0]
+
+import _thread
+import importlib
+import importlib.machinery
+import json
+import os
+import select
+import struct
+import types
+from typing import Optional
+
+PACKAGE = "akrida_runtime"
+
+
+class Importer:
+    """Imports the modules of the package from memory."""
+
+    def __init__(self, sources: "dict[str, str]") -> None:
+        self.sources = {PACKAGE: "", **{f"{PACKAGE}.{name}": source for name, source in sources.items()}}
+
+    def find_spec(
+        self, name: str, path: object = None, target: object = None
+    ) -> Optional[importlib.machinery.ModuleSpec]:
+        if name not in self.sources:
+            return None
+        return importlib.machinery.ModuleSpec(name, self, is_package=name == PACKAGE)  # type: ignore[arg-type]
+
+    def create_module(self, spec: object) -> None:
+        return None
+
+    def exec_module(self, module: types.ModuleType) -> None:
+        exec(compile(self.sources[module.__name__], f"<{module.__name__}>", "exec"), vars(module))
+
+
+def read_exactly(descriptor: int, length: int) -> bytes:
+    data = b""
+    while len(data) < length:
+        data += os.read(descriptor, length - len(data)) or os._exit(1)
+    return data
+
+
+def exit_with_parent(descriptor: int) -> None:
+    """Uses a native thread, so that it works while the locustfile blocks the event loop."""
+    hangup = select.poll()
+    hangup.register(descriptor, select.POLLHUP)
+
+    def wait() -> None:
+        hangup.poll()
+        os._exit(1)
+
+    _thread.start_new_thread(wait, ())
+
+
+def main() -> None:
+    parent = os.dup(0)
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    exit_with_parent(parent)
+    length, _ = struct.unpack(">II", read_exactly(parent, 8))
+    received = json.loads(read_exactly(parent, length))
+    sys.meta_path.append(Importer(received["sources"]))
+    importlib.import_module(f"{PACKAGE}.main").main(parent, received["configuration"])
+
+
+main()

@@ -1,0 +1,234 @@
+//! One run from a host's point of view: turns its status into commands for the controller, and the controller's events into
+//! actions. No clock, no socket.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_cluster::master_side::host::{HostEvent, HostSession};
+use akrida_cluster::wire::master_side::{HostStatus, HostedWorker, ToHost};
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::command::StopReason;
+use akrida_state::master_side::HostAction;
+use akrida_state::run::RunPhase;
+
+use super::protocol::{Command, Load, Settings, StopCause, Worker};
+use crate::python::controller::Role;
+
+/// The version of workers that have no stream with master-side code.
+const WITHOUT_STREAMS: &str = "0.1.0";
+
+/// What a run is to its controller.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RunSetup {
+    /// The environment of the locustfile.
+    pub settings: Settings,
+    /// The run time that was asked for.
+    pub run_time: Option<Duration>,
+    /// Whether the run follows a load shape.
+    pub follows_shape: bool,
+    /// Whether its plan is that shape, evaluated in advance.
+    pub has_fallback: bool,
+}
+
+/// What the host has to do.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Step {
+    Command(Command),
+    /// Pass on a message of the worker at this position.
+    Message(usize, Vec<u8>),
+    /// A reset by the controller has taken effect: measurements from now on belong to this segment.
+    ResetApplied(u32),
+}
+
+/// Where a host stands with a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standing {
+    /// It waits to claim the run.
+    Standby,
+    Owner,
+    /// Another host has taken over.
+    Deposed,
+}
+
+/// What the controller has been told of the run.
+#[derive(Debug, Default)]
+struct Told {
+    workers: Vec<Worker>,
+    operator_edits: u64,
+    segment: u32,
+    is_launched: bool,
+    is_stopping: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct HostedRun {
+    pub(super) session: HostSession,
+    pub(super) standing: Standing,
+    /// Whether the leader has said that it has no such hosted run.
+    pub(super) is_unknown: bool,
+    role: Role,
+    setup: RunSetup,
+    told: Told,
+    has_begun_setup: bool,
+    /// Waits until workers have the messages of `test_start`.
+    launch: Option<HostAction>,
+    /// The load of the plan, as far as this host knows.
+    load: Option<(u64, SpawnRate)>,
+}
+
+impl HostedRun {
+    pub(super) fn new(session: HostSession, role: Role, setup: RunSetup) -> Self {
+        let (standing, told) = (Standing::Standby, Told::default());
+        Self {
+            session,
+            standing,
+            is_unknown: false,
+            role,
+            setup,
+            told,
+            has_begun_setup: false,
+            launch: None,
+            load: None,
+        }
+    }
+
+    pub(super) fn settings(&self) -> &Settings {
+        &self.setup.settings
+    }
+
+    /// Takes in a message of the leader.
+    pub(super) fn receive(&mut self, message: ToHost, now: Duration) -> Vec<Step> {
+        let is_status = matches!(message, ToHost::Status(_));
+        let mut steps = Vec::new();
+        for event in self.session.receive(message, now) {
+            self.take_event(event, &mut steps);
+        }
+        if is_status && self.standing == Standing::Owner {
+            steps.extend(self.follow_status().into_iter().map(Step::Command));
+        }
+        self.launch_if_flushed();
+        steps
+    }
+
+    fn take_event(&mut self, event: HostEvent, steps: &mut Vec<Step>) {
+        match event {
+            HostEvent::Acquired => steps.extend(self.acquire().into_iter().map(Step::Command)),
+            HostEvent::Deposed => self.standing = Standing::Deposed,
+            HostEvent::NoSuchRun => self.is_unknown = true,
+            HostEvent::Message(position, message) => steps.push(Step::Message(position, message)),
+            // The users of a `LocalRunner` start with the run's clock.
+            HostEvent::Applied(HostAction::BeginSetup) if self.role == Role::Master => {
+                steps.push(Step::Command(Command::Start));
+            }
+            HostEvent::Applied(HostAction::Reset) => {
+                self.told.segment = self.session.status().map_or(0, |status| status.segment);
+                steps.push(Step::ResetApplied(self.told.segment));
+            }
+            HostEvent::Applied(_) => {}
+        }
+    }
+
+    fn acquire(&mut self) -> Vec<Command> {
+        let Some(status) = self.session.status().cloned() else { return Vec::new() };
+        self.standing = Standing::Owner;
+        self.has_begun_setup = status.has_begun_setup;
+        (self.told.operator_edits, self.told.segment) = (status.operator_edits, status.segment);
+        let mut commands = vec![Command::Begin { settings: self.setup.settings.clone() }];
+        if self.role == Role::Local {
+            let users = if self.setup.follows_shape { 0 } else { status.users };
+            self.has_begun_setup = true;
+            self.session.act(HostAction::BeginSetup);
+            self.launch = Some(self.launch_of((users, status.rate), self.setup.run_time));
+        } else if status.has_begun_setup {
+            let elapsed_s = status.plan_us.unwrap_or(0).max(0) as f64 / 1e6;
+            commands.extend(self.follow_workers(&status));
+            commands.push(Command::Resume { load: load_of(&status), elapsed_s, figures: None });
+        }
+        commands
+    }
+
+    fn follow_status(&mut self) -> Vec<Command> {
+        let Some(status) = self.session.status().cloned() else { return Vec::new() };
+        let mut commands: Vec<_> = self.follow_workers(&status).into_iter().collect();
+        let are_ready = !status.workers.is_empty() && status.workers.iter().all(|worker| worker.is_ready);
+        if status.phase == RunPhase::Preparing && are_ready && !std::mem::replace(&mut self.has_begun_setup, true) {
+            self.session.act(HostAction::BeginSetup);
+        }
+        let told = &mut self.told;
+        if self.role == Role::Master && status.plan_us.is_some() && !std::mem::replace(&mut told.is_launched, true) {
+            commands.push(Command::Launched);
+        }
+        if std::mem::replace(&mut told.operator_edits, status.operator_edits) != status.operator_edits {
+            self.load = Some((status.users, status.rate));
+            commands.push(Command::Edit(load_of(&status)));
+        }
+        if std::mem::replace(&mut told.segment, status.segment) != status.segment {
+            commands.push(Command::Reset);
+        }
+        let is_stopping = matches!(status.phase, RunPhase::Stopping | RunPhase::Ended);
+        if is_stopping && !std::mem::replace(&mut told.is_stopping, true) {
+            commands.push(Command::Stop);
+        }
+        commands
+    }
+
+    fn follow_workers(&mut self, status: &HostStatus) -> Option<Command> {
+        let worker = |worker: &HostedWorker| Worker {
+            position: worker.position,
+            name: Arc::clone(&worker.name.0),
+            exchanges_messages: *worker.version != *WITHOUT_STREAMS,
+        };
+        let workers: Vec<_> = status.workers.iter().map(worker).collect();
+        (self.role == Role::Master && workers != self.told.workers).then(|| {
+            self.told.workers.clone_from(&workers);
+            Command::Workers(workers)
+        })
+    }
+
+    /// The master side has fired `test_start`.
+    pub(super) fn launch(&mut self, load: Load, run_time_s: Option<f64>) {
+        // Locust has whole seconds; where the code has not changed them, our own run time is more precise.
+        let is_ours = self.setup.run_time.map(|time| time.as_secs_f64().ceil()) == run_time_s;
+        let theirs = run_time_s.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+        self.launch = Some(self.launch_of(load.planned(), if is_ours { self.setup.run_time } else { theirs }));
+        self.launch_if_flushed();
+    }
+
+    fn launch_of(&mut self, (users, rate): (u64, SpawnRate), run_time: Option<Duration>) -> HostAction {
+        self.load = Some((users, rate));
+        let run_time_ms = run_time.map(|time| time.as_millis() as u64);
+        HostAction::Launch { users, rate, run_time_ms, has_fallback: self.setup.has_fallback }
+    }
+
+    fn launch_if_flushed(&mut self) {
+        if self.session.is_flushed()
+            && let Some(launch) = self.launch.take()
+        {
+            self.session.act(launch);
+        }
+    }
+
+    /// The code has changed the load, or has followed a change of the plan.
+    pub(super) fn edit(&mut self, load: Load) {
+        let (users, rate) = load.planned();
+        if self.load.replace((users, rate)) != Some((users, rate)) {
+            self.session.act(HostAction::Edit { users, rate });
+        }
+    }
+
+    /// The code ends the run.
+    pub(super) fn stop(&mut self, cause: StopCause) {
+        self.launch = None;
+        self.session.act(HostAction::Stop(match cause {
+            StopCause::Quit => StopReason::Quit,
+            StopCause::RunTime => StopReason::RunTime,
+        }));
+    }
+}
+
+fn load_of(status: &HostStatus) -> Load {
+    Load { users: status.users, rate_per_s: status.rate.as_per_second() }
+}
+
+#[cfg(test)]
+mod tests;

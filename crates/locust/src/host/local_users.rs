@@ -1,0 +1,201 @@
+//! The users of a `LocalRunner`, as a worker sees them. The runner starts and stops them by itself, and the plan follows it.
+
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_actors::clock::PlanClock;
+use akrida_actors::engine::RunLinks;
+use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::user::context::{StopMode, UserSpec};
+use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::Sealed;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::measurements::Measurements;
+use akrida_scenario::model::Scenario;
+use futures_util::future::LocalBoxFuture;
+use tokio::sync::watch;
+use tokio::time::{sleep_until, timeout};
+
+use super::{Host, Request};
+use crate::message::from_worker::{FromWorker, Vitals};
+use crate::session::LOST;
+use crate::stall_detector::StallDetector;
+use crate::{limits, report};
+
+/// What the process has reported of the current run. The host writes it, and the worker drains it.
+#[derive(Debug, Default)]
+pub(super) struct LocalReports {
+    classes: Vec<Arc<str>>,
+    /// `None` before the launch.
+    clock: Option<PlanClock>,
+    users: Vec<u64>,
+    vitals: Vitals,
+    stalls: StallDetector,
+    measured: Measurements,
+    /// Resets by the code that the run has not applied yet.
+    pending_resets: u32,
+    /// The statistics segment that `measured` belongs to, at least.
+    segment: u32,
+    has_stopped: bool,
+}
+
+impl LocalReports {
+    pub(super) fn add(&mut self, message: FromWorker) {
+        match message {
+            FromWorker::Heartbeat(vitals) => self.vitals = vitals,
+            FromWorker::Exception(exception) => self.measured.merge(&report::exception(&exception)),
+            FromWorker::Stats(report) => {
+                let mut measured = report::measurements(&report, self.clock.map_or(0, |clock| clock.now_us()));
+                self.stalls.add_unsent("0", &report, &mut measured);
+                self.measured.merge(&measured);
+                self.users = report::in_order(&self.classes, &report.user_classes_count.unwrap_or_default());
+            }
+            _ => {}
+        }
+    }
+
+    /// The code has reset its statistics. What follows is held back until the run has done so, too, and would not drop it.
+    pub(super) fn begin_reset(&mut self) {
+        self.measured = Measurements::default();
+        self.pending_resets += 1;
+    }
+
+    pub(super) fn complete_reset(&mut self, segment: u32) {
+        (self.pending_resets, self.segment) = (self.pending_resets.saturating_sub(1), segment);
+    }
+
+    /// No user is left. `is_complete` unless the process has died with unreported requests.
+    pub(super) fn mark_stopped(&mut self, is_complete: bool) {
+        if !is_complete && !self.has_stopped && self.clock.is_some() {
+            self.measured.generator_errors.insert(LOST.into(), self.users.iter().sum::<u64>().max(1));
+        }
+        self.users.fill(0);
+        self.has_stopped = true;
+    }
+
+    pub(super) fn has_stopped(&self) -> bool {
+        self.has_stopped
+    }
+
+    fn drain(&mut self, segment: u32) -> Sealed {
+        let is_held = self.pending_resets > 0 || segment < self.segment;
+        Sealed {
+            users: self.users.clone(),
+            cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
+            measurements: if is_held { Measurements::default() } else { std::mem::take(&mut self.measured) },
+        }
+    }
+}
+
+#[derive(Debug)]
+struct LocalUsers {
+    host: Host,
+    stop_timeout: Duration,
+}
+
+impl ExternalRunner for Host {
+    fn prepare(
+        &self,
+        scenario: &Scenario,
+        assignment: &Assignment,
+        _: &RunLinks,
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
+        let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
+        self.reports.send_replace(LocalReports { users: vec![0; classes.len()], classes, ..LocalReports::default() });
+        let users = LocalUsers { host: self.clone(), stop_timeout: Duration::from_millis(assignment.stop_timeout_ms) };
+        Box::pin(ready(Ok(Box::new(users) as Box<dyn UserPool>)))
+    }
+}
+
+fn done() -> Taken {
+    Box::pin(ready(()))
+}
+
+impl UserPool for LocalUsers {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+        self.host.reports.send_modify(|reports| reports.clock = Some(clock));
+        let host = self.host.clone();
+        actix::spawn(async move {
+            sleep_until(clock.instant_of(0).into()).await;
+            host.send(Request::StartUsers).await;
+        });
+        done()
+    }
+
+    fn start(&self, _: Vec<UserSpec>) -> Taken {
+        done()
+    }
+
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+        done()
+    }
+
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+        done()
+    }
+
+    /// A lease keeps a user from running on two workers, and this run has one.
+    fn suspend(&self, _: StopMode) -> Taken {
+        done()
+    }
+
+    fn resume(&self, _: u64) -> Taken {
+        done()
+    }
+
+    fn stop_all(&self, _: StopMode) -> Taken {
+        let (host, wait) = (self.host.clone(), self.stop_timeout + limits::STOP_WAIT);
+        Box::pin(async move {
+            host.send(Request::StopUsers).await;
+            if timeout(wait, stopped(host.reports.subscribe())).await.is_err() {
+                tracing::error!("on_stop or a listener of test_stop has not returned after {} s", wait.as_secs());
+                host.reports.send_modify(|reports| reports.mark_stopped(false));
+            }
+        })
+    }
+
+    fn give_rows(&self, _: u32, _: &[RowRange]) {}
+
+    fn memory_bytes(&self) -> u64 {
+        self.host.reports.borrow().vitals.current_memory_usage
+    }
+
+    fn drain(&self, segment: u32) -> LocalBoxFuture<'static, Sealed> {
+        let mut sealed = Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() };
+        self.host.reports.send_modify(|reports| sealed = reports.drain(segment));
+        Box::pin(ready(sealed))
+    }
+}
+
+async fn stopped(mut reports: watch::Receiver<LocalReports>) {
+    let is_done =
+        |reports: &LocalReports| reports.clock.is_none() || (reports.has_stopped && reports.pending_resets == 0);
+    // The host holds the sender.
+    let _ = reports.wait_for(is_done).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::message::from_worker::{Entry, Report};
+
+    fn requests(count: u64) -> FromWorker {
+        let entry = Entry { num_requests: count, response_times: vec![(1.0, count)], ..Entry::default() };
+        FromWorker::Stats(Box::new(Report { stats: vec![entry], ..Report::default() }))
+    }
+
+    #[test]
+    fn a_reset_drops_exactly_the_requests_before_it() {
+        let mut reports = LocalReports::default();
+        reports.add(requests(3));
+        reports.begin_reset();
+        reports.add(requests(5));
+        assert_eq!(reports.drain(0).measurements.http_exchanges, 0);
+        reports.complete_reset(1);
+        assert_eq!(reports.drain(0).measurements.http_exchanges, 0, "the run drops this segment");
+        assert_eq!(reports.drain(1).measurements.http_exchanges, 5);
+    }
+}

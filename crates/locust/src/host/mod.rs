@@ -1,0 +1,143 @@
+//! The host: connects a [controller](crate::python::controller) with runs, on one machine as on a cluster.
+//!
+//! - [`protocol`]: commands for the process, and its events
+//! - `hosted_run`: the decisions for one run
+//! - `task`: the loop that carries them out; `connection`: its socket to the process
+//! - `local_users`: the users of a `LocalRunner`, for the worker in the same process
+
+mod connection;
+mod hosted_run;
+mod local_users;
+pub mod protocol;
+mod task;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_actors::master_side::HostLink;
+use akrida_model::ids::RunId;
+use akrida_state::master_side::HostKind;
+use serde_json::Value;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use crate::limits;
+use crate::python::controller::Controller;
+pub use hosted_run::RunSetup;
+use local_users::LocalReports;
+use protocol::{Load, RouteRequest, RouteResponse, Settings};
+
+/// The exit code of a run that its locustfile should have judged and did not: nobody may take it for a good one.
+pub const NOT_JUDGED: u8 = 2;
+
+/// The merged figures of a run so far: `report` as a Locust worker sends it, and `exceptions` as Locust's page has them.
+pub type ReadFigures = Box<dyn Fn() -> Option<Value> + Send>;
+
+/// A handle to a host. The process is killed when the last handle is dropped.
+#[derive(Clone, Debug)]
+pub struct Host {
+    requests: mpsc::Sender<Request>,
+    reports: watch::Sender<LocalReports>,
+}
+
+/// Who a host is.
+#[derive(Clone, Debug)]
+pub struct HostOptions {
+    /// Its kind.
+    pub kind: HostKind,
+    /// Its name.
+    pub name: Arc<str>,
+    /// What `init` sees, whenever it fires.
+    pub settings: Settings,
+    /// Takes the requests of code that calls `runner.start` while there is no run.
+    pub start_requests: Option<mpsc::Sender<Load>>,
+}
+
+/// A run that a host is to claim whenever it has no host.
+pub struct Attachment {
+    /// The run.
+    pub run: RunId,
+    /// The way to its leader.
+    pub link: HostLink,
+    /// What it is to the controller.
+    pub setup: RunSetup,
+    /// How long a host that has not fired `init` leaves the run to others.
+    pub standby_delay: Duration,
+    /// Its figures.
+    pub figures: ReadFigures,
+}
+
+/// What a host does once its run has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// The process stays for further runs.
+    Stay,
+    /// The process quits, and its exit code judges the run. If another host has the run, its exit code is awaited.
+    Quit,
+    /// The same for a run that no host with this file had: its listeners are fired after the fact.
+    Replay,
+}
+
+#[derive(Debug)]
+enum Request {
+    Attach(Box<Attachment>),
+    Finish(Ending, oneshot::Sender<Option<u8>>),
+    Init,
+    Quit(oneshot::Sender<Option<u8>>),
+    StartUsers,
+    StopUsers,
+    Route(RouteRequest, oneshot::Sender<RouteResponse>),
+}
+
+impl Host {
+    /// Takes a controller over. Needs a running actix system.
+    #[must_use]
+    pub fn start(controller: Controller, options: HostOptions) -> Self {
+        let ((requests, received), reports) = (mpsc::channel(limits::MAILBOX), watch::Sender::default());
+        actix::spawn(task::run(controller, options, received, reports.clone()));
+        Self { requests, reports }
+    }
+
+    /// Offers to host a run, until [`Self::finish`].
+    pub async fn attach(&self, attachment: Attachment) {
+        self.send(Request::Attach(Box::new(attachment))).await;
+    }
+
+    /// The attached run has ended. Returns the exit code that its code has chosen, if any.
+    pub async fn finish(&self, ending: Ending) -> Option<u8> {
+        let (answer, answered) = oneshot::channel();
+        self.send(Request::Finish(ending, answer)).await;
+        answered.await.unwrap_or(Some(NOT_JUDGED))
+    }
+
+    /// Fires `init` now, unless that has happened.
+    pub async fn init(&self) {
+        self.send(Request::Init).await;
+    }
+
+    /// Fires `quitting` and `quit` if `init` was fired. Returns the exit code that the code has chosen, if any.
+    pub async fn quit(&self) -> Option<u8> {
+        let (answer, answered) = oneshot::channel();
+        self.send(Request::Quit(answer)).await;
+        answered.await.unwrap_or(Some(NOT_JUDGED))
+    }
+
+    /// The response of a route that the locustfile has added; `None` if it has no such route.
+    pub async fn route(&self, request: RouteRequest) -> Option<RouteResponse> {
+        let (answer, answered) = oneshot::channel();
+        self.send(Request::Route(request, answer)).await;
+        answered.await.ok()
+    }
+
+    async fn send(&self, request: Request) {
+        if self.requests.send(request).await.is_err() {
+            tracing::debug!("the host has ended");
+        }
+    }
+}
+
+impl fmt::Debug for Attachment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Attachment").field("run", &self.run).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,174 @@
+//! The control frames between a host and its controller process. `controller.py` is the other end.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_model::limits::{SPAWN_RATE_MAX_PER_S, USERS_MAX};
+use akrida_model::plan::rate::SpawnRate;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::python::outline::Outline;
+
+/// The slowest rate that a plan can have.
+const SPAWN_RATE_MIN_PER_S: f64 = 1e-6;
+
+/// What a controller is told.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Command {
+    /// Fire `init`. The first command.
+    Init(Settings),
+    /// This process controls a run from now on.
+    Begin { settings: Settings },
+    /// The workers of the run have changed.
+    Workers(Vec<Worker>),
+    /// Start the test, which fires `test_start`.
+    Start,
+    /// Go on with a test that a lost host has started.
+    Resume { load: Load, elapsed_s: f64, figures: Option<Value> },
+    /// Workers start their users.
+    Launched,
+    /// An operator has changed the load.
+    Edit(Load),
+    /// The statistics were reset, and not by this process.
+    Reset,
+    /// The run stops.
+    Stop,
+    /// The run has ended with these figures. `is_unhosted` if this process had no part in it. Answered by `Ended`.
+    End { figures: Option<Value>, is_unhosted: bool },
+    /// Fire `quitting` and `quit`. Answered by `Exit`.
+    Quit,
+    /// Answer a request by the file's own routes.
+    Route {
+        id: u64,
+        #[serde(flatten)]
+        request: RouteRequest,
+    },
+}
+
+/// What a controller says.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Event {
+    /// What is in the file: once it is loaded, and again after `init`.
+    Outline(Box<Outline>),
+    /// This version of Python has no Locust.
+    NoLocust(String),
+    /// The file cannot be loaded, or `init` has failed.
+    Error(String),
+    /// Something for the log and the report of the run.
+    Warning(String),
+    /// The code asks for a run while there is none.
+    StartRun(Load),
+    /// `test_start` is done on the master side.
+    Launch { load: Load, run_time_s: Option<f64> },
+    /// The code has changed the load.
+    Load(Load),
+    /// The code has reset the statistics.
+    Reset,
+    /// The code stops the run.
+    Stop(StopCause),
+    /// The users of a `LocalRunner` have stopped, and their last report is sent.
+    Stopped,
+    /// The code is done with the run.
+    Ended,
+    /// The process exits, with the code that the file has chosen, if any.
+    Exit(Option<u8>),
+    /// The answer to a `Route`; `None` if the file has no such route.
+    Response { id: u64, response: Option<RouteResponse> },
+}
+
+/// Why the code stops a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum StopCause {
+    /// It called `runner.quit()`.
+    Quit,
+    /// Its load shape is over.
+    RunTime,
+}
+
+/// How a run has the environment of a locustfile. `settings.py` applies it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Settings {
+    /// Values for `parsed_options`.
+    pub options: BTreeMap<String, Value>,
+    /// The base URL of the target, if there is one for all classes.
+    pub host: Option<Arc<str>>,
+    /// The user classes that run.
+    pub classes: Vec<Arc<str>>,
+    /// Attributes to set, by class. `tasks` has the names of the tasks to keep.
+    pub attributes: BTreeMap<String, BTreeMap<String, Value>>,
+    /// The load shape, or [`NO_SHAPE`](crate::python::load_shape::NO_SHAPE); as Locust has chosen it if `None`.
+    pub shape: Option<String>,
+}
+
+/// A target, and the rate to get there.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Load {
+    /// The number of users.
+    pub users: u64,
+    /// Users started or stopped each second.
+    pub rate_per_s: f64,
+}
+
+impl Load {
+    /// The nearest load that a plan can have.
+    #[must_use]
+    pub fn planned(self) -> (u64, SpawnRate) {
+        let rate = SpawnRate::per_second(self.rate_per_s.clamp(SPAWN_RATE_MIN_PER_S, SPAWN_RATE_MAX_PER_S));
+        (self.users.min(USERS_MAX), rate.unwrap_or(SpawnRate::ONE_PER_SECOND))
+    }
+}
+
+/// A worker of the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Worker {
+    pub(crate) position: usize,
+    pub(crate) name: Arc<str>,
+    /// False for a version that has no stream with master-side code.
+    pub(crate) exchanges_messages: bool,
+}
+
+/// An HTTP request for a route that a locustfile may have added.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct RouteRequest {
+    /// The method.
+    pub method: String,
+    /// The path.
+    pub path: String,
+    /// The query, without the `?`.
+    pub query: String,
+    /// The headers.
+    pub headers: Vec<(String, String)>,
+    /// The body.
+    #[serde(with = "base64_body")]
+    pub body: Vec<u8>,
+}
+
+/// The response of such a route.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct RouteResponse {
+    /// The status code.
+    pub status: u16,
+    /// The headers.
+    pub headers: Vec<(String, String)>,
+    /// The body.
+    #[serde(with = "base64_body")]
+    pub body: Vec<u8>,
+}
+
+mod base64_body {
+    use base64::Engine;
+    use base64::engine::general_purpose::STANDARD;
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    pub(super) fn serialize<S: Serializer>(body: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&STANDARD.encode(body))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
+        STANDARD.decode(String::deserialize(deserializer)?).map_err(de::Error::custom)
+    }
+}

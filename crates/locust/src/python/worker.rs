@@ -1,0 +1,96 @@
+//! Starts a process with Locust's `WorkerRunner`.
+
+use std::ffi::OsString;
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::Arc;
+
+use serde_json::json;
+use tempfile::TempDir;
+
+use super::process::{Console, Exited, Process};
+
+/// What the processes of a run are started with.
+#[derive(Clone, Debug)]
+pub struct Launch {
+    /// The Python that has Locust.
+    pub python: PathBuf,
+    /// The locustfile.
+    pub file: PathBuf,
+    /// Where their output goes.
+    pub console: Console,
+    /// Further options of Locust's own.
+    pub stock_arguments: Vec<String>,
+    /// Values of options that the locustfile adds, and user classes. Any option of Locust's own among them ends the
+    /// process before it loads the file.
+    pub arguments: Vec<String>,
+    /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
+    pub contested: Vec<Vec<String>>,
+    /// The number of the first of these processes among those of all workers.
+    pub first: usize,
+    /// Whether the master-side code of the run has a host.
+    pub is_hosted: bool,
+    /// The stop timeout of the run.
+    pub stop_timeout_s: f64,
+    /// The folder of the locustfile, if it is deleted when nobody needs it any more.
+    pub folder: Option<Arc<TempDir>>,
+    /// The working directory of the processes; ours if `None`.
+    pub directory: Option<PathBuf>,
+    /// Environment variables that the processes get in addition to ours.
+    pub variables: Vec<(OsString, OsString)>,
+}
+
+impl Launch {
+    /// A locustfile without any arguments.
+    #[must_use]
+    pub fn new(python: PathBuf, file: PathBuf, console: Console) -> Self {
+        Self {
+            python,
+            file,
+            console,
+            stock_arguments: Vec::new(),
+            arguments: Vec::new(),
+            contested: Vec::new(),
+            first: 0,
+            is_hosted: false,
+            stop_timeout_s: 0.0,
+            folder: None,
+            directory: None,
+            variables: Vec::new(),
+        }
+    }
+
+    /// Starts a worker for a bridge at this address. `on_exit` is called once, from another thread.
+    ///
+    /// # Errors
+    /// If it cannot be started.
+    pub fn start(
+        &self,
+        number: usize,
+        bridge: SocketAddr,
+        on_exit: impl FnOnce(Exited) + Send + 'static,
+    ) -> io::Result<Process> {
+        let mut python = Command::new(&self.python);
+        if let Some(directory) = &self.directory {
+            python.current_dir(directory);
+        }
+        python.envs(self.variables.iter().cloned());
+        let (host, port, file) = (bridge.ip().to_string(), bridge.port().to_string(), self.file.to_string_lossy());
+        let level = self.console.log_level;
+        let ours = ["--worker", "--master-host", &host, "--master-port", &port, "--loglevel", level, "-f", &file];
+        let configuration = json!({
+            "role": "worker",
+            "arguments": self.arguments,
+            "contested": self.contested,
+            "stock_arguments": self.stock_arguments.iter().map(String::as_str).chain(ours).collect::<Vec<_>>(),
+            "index": self.first + number,
+            "is_hosted": self.is_hosted,
+            "stop_timeout_s": self.stop_timeout_s,
+        });
+        let process = Process::start(python, &number.to_string(), self.console, &configuration, on_exit)?;
+        process.release_output();
+        Ok(process)
+    }
+}
