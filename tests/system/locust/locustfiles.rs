@@ -132,8 +132,8 @@ fn an_unmodified_locustfile_runs_by_one_command_and_counts_what_the_target_got()
     let ended = run(&akrida, &[&load[..], &["--title", "of the shop"]].concat());
     let log = nginx.log_lines();
     assert_eq!(ended.code, Some(1), "{}", ended.stderr);
-    assert!(ended.stderr.contains("printed by the file"), "{}", ended.stderr);
-    assert!(ended.stderr.contains("all 12 are here"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("printed by the file"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("all 12 are here"), "{}", ended.stderr);
     assert_eq!(ended.total("requests"), log.len() as u64, "{}", ended.stderr);
 
     let logged = |line: &str| log.iter().filter(|logged| *logged == line).count() as u64;
@@ -234,7 +234,7 @@ class Visitor(FastHttpUser):
 }
 
 #[test]
-fn a_load_shape_is_the_plan_of_the_run() {
+fn a_load_shape_decides_the_users_and_their_classes() {
     let mut nginx = Nginx::start();
     let shape = "
 from locust import LoadTestShape
@@ -312,8 +312,8 @@ class Visitor(User):
     command.current_dir(akrida.folder()).env("LOCUST_HOST", "http://shop.test").env("LOCUST_USERS", "2");
     command.args(["-f", "locust/shop.py", "--headless", "--only-summary", "-t", "2s", "--python"]).arg(environment());
     let output = command.output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && said.contains("at http://shop.test with 2"), "{said}");
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && said.contains("at http://shop.test with 2"), "{output:?}");
 }
 
 #[test]
@@ -371,7 +371,7 @@ class Buyer(FastHttpUser):
     assert_eq!(ended.code, Some(1), "{}", ended.stderr);
     assert_eq!(ended.total("requests"), nginx.log_lines().len() as u64, "{}", ended.stderr);
     assert_eq!(endpoint(&ended, "/missing")["failures"], endpoint(&ended, "/missing")["requests"]);
-    assert!(ended.total("rounded_latencies") > 0, "it tells two digits");
+    assert_eq!(ended.total("rounded_latencies"), 0, "we record three digits in every version");
 }
 
 #[test]
@@ -405,7 +405,7 @@ fn what_is_wrong_is_said_before_anything_starts() {
     assert_eq!((empty.code, empty.stderr.as_str()), (Some(2), "akrida: locustfile.py has no user class\n"));
 
     let shape = "from locust import LoadTestShape\nclass Steps(LoadTestShape):\n    def tick(self):\n        \
-                 return (self.runner.stats.total.num_requests, 1)\n";
+                 return (self.users, 1)\n";
     let shaped = run(&with_locustfile(&format!("{LOCUSTFILE}\n{shape}")), &[]);
     assert_eq!(shaped.code, Some(2), "{}", shaped.stderr);
     assert!(shaped.stderr.contains("load shape Steps cannot be followed: AttributeError"), "{}", shaped.stderr);

@@ -13,6 +13,7 @@ from typing import Any, Callable
 import gevent
 from gevent.event import Event
 from locust import dispatch, runners
+from locust.rpc import zmqrpc
 
 from . import listeners
 from .arguments import RUN_OPTIONS, stock_names
@@ -33,7 +34,7 @@ POLL_S = 0.02
 def replace_transport() -> None:
     # Only Akrida's leader decides that a worker is lost.
     vars(runners).update(HEARTBEAT_LIVENESS=math.inf)
-    vars(runners.rpc).update(Server=Server)
+    vars(zmqrpc).update(Server=Server)
 
 
 def wait_until(condition: Callable[[], bool], timeout_s: float) -> bool:

@@ -46,7 +46,8 @@ def evaluate(shape: Any, options: dict[str, Any], request: dict[str, Any], lacks
             Evaluation(shape, options, writing).run(request, lacks_init)
         finally:
             os._exit(1)
-    os.close(writing)
+    # gevent's own waits for its event loop.
+    monkey.get_original("os", "close")(writing)
     with open(reading, "rb") as pipe:
         answer = pipe.read()
     try:  # noqa: SIM105

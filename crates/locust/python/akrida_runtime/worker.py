@@ -13,7 +13,7 @@ import gevent
 import locust
 from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
-from locust.rpc import Message
+from locust.rpc import Message, zmqrpc
 
 from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
@@ -60,8 +60,8 @@ class Worker:
         # Older versions complain of newer messages. Custom messages without a handler get a warning of their own.
         runners.logger.addFilter(lambda record: "Unknown message type received" not in record.getMessage())
         wrap(gevent, "signal_handler", ignore_sigterm)
-        wrap(runners.rpc.Client, "send", self.send)
-        wrap(runners.rpc.Client, "recv", self.receive)
+        wrap(zmqrpc.Client, "send", self.send)
+        wrap(zmqrpc.Client, "recv", self.receive)
         wrap(runners.WorkerRunner, "stats_reporter", self.report_once_initialized)
         protect_task_lists()
         if hasattr(env.Environment, "update_user_class"):

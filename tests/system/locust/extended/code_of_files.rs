@@ -43,19 +43,17 @@ class Retired(Visitor):
     let load = ["-u", "2", "-r", "2", "-t", "3s", "--region", "north"];
     let chosen = run(&akrida, &[&load[..], &["--processes", "2", "--quick", "Checkout"]].concat());
     assert_eq!(chosen.code, Some(0), "{}", chosen.stderr);
-    assert!(chosen.stderr.contains("begun in north"), "{}", chosen.stderr);
-    let advice = "locustfile.py uses MasterRunner, register_message: its users run in Locust workers";
-    assert!(chosen.stderr.contains(advice), "{}", chosen.stderr);
-    assert!(chosen.stderr.contains("Checkout with True None at None"), "{}", chosen.stderr);
-    assert!(!chosen.stderr.contains("Visitor with"), "{}", chosen.stderr);
+    assert!(chosen.stdout.contains("begun in north"), "{}", chosen.stderr);
+    assert!(chosen.stdout.contains("Checkout with True None at None"), "{}", chosen.stderr);
+    assert!(!chosen.stdout.contains("Visitor with"), "{}", chosen.stderr);
 
     let all = run(&akrida, &[&load[..], &["--ids", "1", "2", "3", "-H", "grpc.test:50051"]].concat());
     assert_eq!(all.code, Some(0), "{}", all.stderr);
     for class in ["Visitor", "Checkout"] {
         let said = format!("{class} with False [1, 2, 3] at grpc.test:50051");
-        assert!(all.stderr.contains(&said), "{said}: {}", all.stderr);
+        assert!(all.stdout.contains(&said), "{said}: {}", all.stderr);
     }
-    assert!(!all.stderr.contains("Retired with"), "{}", all.stderr);
+    assert!(!all.stdout.contains("Retired with"), "{}", all.stderr);
 
     let (file, python) = (akrida.folder().join("locustfile.py"), environment());
     let checked = program().arg("check").arg(file).arg("--python").arg(python).output().unwrap();
@@ -142,8 +140,8 @@ class Visitor(User):
     let config = r#"{"user_class_name": "Visitor", "plan": ["big", 7]}"#;
     let ended = run(&akrida, &["-t", "60s", "--otel", "--config-users", config]);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    assert!(ended.stderr.contains("otel is True"), "{}", ended.stderr);
-    assert!(ended.stderr.contains("plan is ['big', 7]") && !ended.stderr.contains("plan is small"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("otel is True"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("plan is ['big', 7]") && !ended.stdout.contains("plan is small"), "{}", ended.stderr);
 }
 
 #[test]
@@ -203,7 +201,7 @@ class Visitor(User):
 }
 
 #[test]
-fn a_test_begins_and_ends_once_in_each_process_also_without_users_and_then_on_the_master() {
+fn a_test_begins_and_ends_once_in_each_process_also_without_users_and_on_the_master() {
     let akrida = with_locustfile(
         "
 from locust import User, constant, events, task
@@ -225,7 +223,7 @@ class Visitor(User):
 ",
     );
     let ended = run(&akrida, &["--processes", "3", "-u", "1", "-t", "3s"]);
-    let times = |text: &str| ended.stderr.matches(text).count();
+    let times = |text: &str| ended.stdout.matches(text).count();
     assert_eq!([times("the test begins"), times("the test ends")], [4, 4], "{}", ended.stderr);
 }
 
@@ -252,7 +250,7 @@ def share(environment, **_):
     let akrida = with_locustfile(&format!("{IDLE}{listener}"));
     let ended = run(&akrida, &["-u", "2", "-r", "2", "-t", "2s", "-H", "http://shop.test"]);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    assert!(ended.stderr.contains("told 2 2.0 2 http://shop.test each gets 500"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("told 2 2.0 2 http://shop.test each gets 500"), "{}", ended.stderr);
 }
 
 #[test]
@@ -272,7 +270,7 @@ def begin(**_):
         assert_eq!(ended.code, Some(0), "{}", ended.stderr);
         let shown = ["seeds are sown", "peas"].map(|text| ended.stderr.contains(text));
         assert_eq!(shown, are_shown, "{level}: {}", ended.stderr);
-        assert!(ended.stderr.contains("sown by hand"), "{level}: {}", ended.stderr);
+        assert!(ended.stdout.contains("sown by hand"), "{level}: {}", ended.stderr);
     }
 }
 
@@ -315,7 +313,7 @@ class Buyer(User):
     let ended = run(&with_locustfile(&format!("{IDLE}{buyer}")), &["-t", "60s", "Buyer"]);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(ended.summary["exceptions"], Value::Array(Vec::new()));
-    assert!(ended.stderr.contains("pays in gold"), "{}", ended.stderr);
+    assert!(ended.stdout.contains("pays in gold"), "{}", ended.stderr);
 }
 
 #[test]
@@ -365,32 +363,18 @@ class Visitor(User):
         self.environment.runner.quit()
 ",
     );
-    let ended = run(&akrida, &["-t", "60s"]);
+    let ended = run(&akrida, &["-t", "5s", "--processes", "2"]);
     let mut endpoints = ended.summary["endpoints"].as_array().unwrap().iter();
     assert!(endpoints.any(|endpoint| endpoint["name"] == "second"), "{}", ended.stderr);
 }
 
 #[test]
-fn code_for_a_locust_without_workers_is_warned_of() {
-    let listener = "
-from locust import stats
-from locust.runners import LocalRunner
-
-@events.init.add_listener
-def watch(environment, **_):
-    if isinstance(environment.runner, LocalRunner):
-        print('watched')
-
-stats.PERCENTILES_TO_REPORT = [0.5, 0.97]
-";
-    let akrida = with_locustfile(&format!("{IDLE}{listener}"));
-    for (processes, is_without_workers) in [("1", true), ("2", false)] {
-        let ended = run(&akrida, &["-t", "2s", "--processes", processes]);
-        assert!(ended.stderr.contains("locustfile.py uses PERCENTILES_TO_REPORT: "), "{}", ended.stderr);
-        let says = |text: &str| ended.stderr.contains(text);
-        let seen = [says(" watched"), !says("locustfile.py uses LocalRunner: ")];
-        assert_eq!(seen, [is_without_workers; 2], "{}", ended.stderr);
-    }
+fn percentiles_that_an_imported_module_sets_are_warned_of() {
+    let akrida = with_locustfile(&format!("import settings\n{IDLE}"));
+    let settings = "from locust import stats\nstats.PERCENTILES_TO_REPORT = [0.5, 0.97]\n";
+    std::fs::write(akrida.folder().join("settings.py"), settings).unwrap();
+    let ended = run(&akrida, &["-t", "1s"]);
+    assert!(ended.stderr.contains("locustfile.py uses PERCENTILES_TO_REPORT: "), "{}", ended.stderr);
 }
 
 #[test]

@@ -242,8 +242,7 @@ def look(environment, **_):
     for (end, code) in [("environment.process_exit_code = 4", 4), ("raise ValueError('no verdict')", 2)] {
         let akrida = with_locustfile(&format!("{}{}", gate.replace("END", end), visitors(1_000)));
         let ended = run(&akrida, &["-u", "3", "-r", "3", "-t", "59400ms", "--processes", "2"]);
-        assert!(ended.stderr.contains("judged 3 60 True []"), "{}", ended.stderr);
+        assert!(ended.stdout.contains("judged 3 60 True []"), "{}", ended.stderr);
         assert_eq!(ended.code, Some(code), "{}", ended.stderr);
-        assert!(!ended.stderr.contains("uses MasterRunner"), "{}", ended.stderr);
     }
 }

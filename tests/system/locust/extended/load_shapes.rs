@@ -139,7 +139,7 @@ fn a_shape_that_fails_refuses_a_start_and_not_the_program_that_opens_pages() {
     let akrida =
         WithPages::start(program(), ("locustfile.py", &locustfile), &["-f", "locustfile.py", "--python", &python]);
     let form = [("content-type", "application/x-www-form-urlencoded")];
-    let refused = raw_http::send(akrida.url(), "POST", "/swarm", &form, b"user_count=2&spawn_rate=50").unwrap();
+    let refused = raw_http::send(akrida.url(), "POST", "/swarm", &form, b"user_count=1&spawn_rate=1").unwrap();
     assert!(refused.json()["success"] == false && refused.text().contains(why), "{}", refused.text());
     akrida.swarm("user_count=2&spawn_rate=50&factor=2");
     assert!(eventually(|| akrida.get("/stats/requests")["user_count"] == 4), "{}", akrida.log());

@@ -1,5 +1,7 @@
 //! Locustfiles beyond their main paths. Only `scripts/test.sh --full` runs these.
 
+mod bad_code;
 mod code_of_files;
 mod end_of_runs;
 mod load_shapes;
+mod master_side;
