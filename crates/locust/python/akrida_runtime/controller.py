@@ -37,6 +37,9 @@ class Controller(ABC):
         self.is_headless = environment.web_ui is None
         self.init_error: str | None = None
         self.has_run = self.is_resetting = False
+        # From test_start on. Locust clears the statistics just before it, which is no reset of the run.
+        self.is_measuring = False
+        environment.events.test_start.add_listener(self.on_test_start)
         self.is_started = Event()
         # Stops the run; None before its stop.
         self.stopper: Any = None
@@ -111,7 +114,7 @@ class Controller(ABC):
 
     def command_edit(self, load: dict[str, Any]) -> None:
         if self.is_started.is_set() and self.stopper is None:
-            self.starter.kill(block=False)
+            self.kill_starter()
             self.starter = gevent.spawn(self.runner.start, load["users"], load["rate_per_s"])
 
     def command_reset(self, _: None) -> None:
@@ -141,9 +144,14 @@ class Controller(ABC):
         self.is_started.set()
         if self.environment.shape_class:
             self.runner.start_shape()
-            self.runner.shape_greenlet.link_exception(lambda _: self.begin_stop("quit"))
+            # As in Locust, the run ends with its shape, also if that fails or the code stops it.
+            self.runner.shape_greenlet.link(lambda _: self.begin_stop("quit"))
         else:
             self.runner.start(options.num_users, options.spawn_rate)
+
+    def kill_starter(self) -> None:
+        if self.starter is not None:
+            self.starter.kill(block=False)
 
     def begin_stop(self, reason: str | None) -> None:
         """`reason` is None if the run stops already."""
@@ -156,7 +164,7 @@ class Controller(ABC):
     def end_run(self, result: dict[str, Any]) -> None:
         self.begin_stop(None)
         self.stopper.join()
-        self.has_run = False
+        self.has_run = self.is_measuring = False
         self.is_started.clear()
         if not self.is_headless:
             self.stopper = None
@@ -179,8 +187,11 @@ class Controller(ABC):
 
     # Calls by the locustfile's code, and by Locust itself.
 
+    def on_test_start(self, **_: Any) -> None:
+        self.is_measuring = self.has_run
+
     def on_reset(self) -> None:
-        if self.has_run and not self.is_resetting:
+        if self.is_measuring and not self.is_resetting:
             self.channel.emit("reset", None)
 
     def on_start_call(
@@ -217,6 +228,9 @@ class Controller(ABC):
     def wait_for(self, stopper: Any) -> None:
         """Stops run in greenlets of their own, because they kill the greenlets that ask for them."""
         exit_if_user(self.runner)
+        if gevent.getcurrent() is self.starter:
+            # A listener of the start has asked, and may have more to do.
+            self.starter = None
         if stopper is not None:
             stopper.join()
 

@@ -29,8 +29,14 @@ class LocalController(Controller):
         listeners.on_spawn_error(self.runner, self.report_exception)
 
     def command_start(self, _: None) -> None:
-        self.reporter = gevent.spawn(self.report_forever)
+        if self.stopper is None:
+            self.reporter = gevent.spawn(self.report_forever)
         super().command_start(None)
+
+    def command_stop(self, _: None) -> None:
+        super().command_stop(None)
+        if self.stopper is not None:
+            self.stopper.link(lambda _: self.channel.emit("stopped", None))
 
     def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
         self.channel.emit("load", load_of(users, rate))
@@ -41,10 +47,11 @@ class LocalController(Controller):
             if self.is_started.is_set():
                 self.stock_stop()
         finally:
-            if self.reporter is not None:
+            # The runner's stop does nothing while the test_start of a second test is still firing.
+            gevent.killall([one for one in (self.runner.shape_greenlet, self.runner.spawning_greenlet) if one])
+            if self.reporter:
                 self.reporter.kill()
                 self.report()
-            self.channel.emit("stopped", None)
         if self.is_headless:
             self.runner.greenlet.kill(block=False)
 

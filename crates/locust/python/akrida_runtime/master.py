@@ -106,7 +106,7 @@ class MasterController(Controller):
 
     def command_resume(self, run: dict[str, Any]) -> None:
         self.is_launched.set()
-        self.is_in_test = True
+        self.is_in_test = self.is_measuring = True
         self.load_figures(run["figures"])
         self.starter = gevent.spawn(self.resume_test, run)
 
@@ -189,8 +189,7 @@ class MasterController(Controller):
         }
 
     def stop_users(self, stop: Callable[..., Any]) -> None:
-        if self.starter is not None:
-            self.starter.kill()
+        self.kill_starter()
         self.server.is_paused = True
         stop()
         self.is_in_test = False
@@ -203,8 +202,7 @@ class MasterController(Controller):
             if self.is_launched.is_set():
                 wait_until(self.server.have_users_stopped, (self.environment.stop_timeout or 0) + STOP_WAIT_S)
 
-        if self.starter is not None:
-            self.starter.kill()
+        self.kill_starter()
         test_stop = self.environment.events.test_stop
         # Teardown code must not pull anything from under running users.
         test_stop._handlers.insert(0, wait_for_users)
