@@ -7,6 +7,7 @@ mod coordinator;
 mod engine;
 mod exchanges;
 mod feeders;
+mod master_side;
 mod native;
 mod support;
 mod tls;

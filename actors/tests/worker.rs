@@ -136,7 +136,7 @@ fn assignment(users: u64) -> Assignment {
     }
 }
 
-fn options(host: &str) -> EngineOptions {
+pub(super) fn options(host: &str) -> EngineOptions {
     let scenario = scenario_with_data(&SCENARIO.replace("HOST", host), functions::register, "");
     EngineOptions {
         scenario: Some(scenario),

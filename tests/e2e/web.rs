@@ -5,6 +5,7 @@ mod fake_master;
 
 mod client;
 mod cluster_run;
+mod custom_routes;
 mod documents;
 mod feed;
 mod forwarding;

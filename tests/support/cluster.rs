@@ -28,7 +28,7 @@ mod service;
 pub mod strangers;
 
 use node::Node;
-pub use options::Options;
+pub use options::{Options, SECRET};
 use options::{masters_file, worker_file};
 
 /// No test waits longer for a cluster to get somewhere.

@@ -5,4 +5,5 @@ mod stand_in;
 
 pub(crate) mod configuration;
 pub(crate) mod failover;
+mod hosting;
 mod repeating;

@@ -8,4 +8,5 @@ mod state_variants;
 mod wire_formats;
 mod wire_frames;
 mod wire_handshake;
+mod wire_hosts;
 mod wire_messages;

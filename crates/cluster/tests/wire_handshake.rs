@@ -103,8 +103,8 @@ fn who_belongs_here_gets_in() {
         let callers = secrets.cluster().map(|_| "s");
         for role in [worker(None), worker(Some(1)), a_peer("b")] {
             let (caller, master) = shake_with(hello(role.clone()), callers, policy(secrets.clone()));
-            assert_eq!(caller, Ok(Grant { protocol: 1, master: peer("a", Some(1)) }));
-            assert_eq!(master, Ok((role, 1)));
+            assert_eq!(caller, Ok(Grant { protocol: PROTOCOL.max, master: peer("a", Some(1)) }));
+            assert_eq!(master, Ok((role, PROTOCOL.max)));
         }
     }
 }

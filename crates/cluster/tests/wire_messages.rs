@@ -334,6 +334,13 @@ fn messages_of_an_earlier_build_are_understood() {
 }
 
 #[test]
+fn a_hosted_assignment_has_one_more_field_which_protocol_1_is_not_sent() {
+    let begin = |is_hosted| ToWorker::Begin(Box::new(Assignment { is_hosted, ..a_draw().assignment() }));
+    crate::golden::compare("to-worker-2", &[sample_of("Begin.hosted", &begin(true))]);
+    assert_eq!([1, 2].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
+}
+
+#[test]
 fn a_bundle_with_named_fields_keeps_them() {
     let mut bundle = a_draw().bundle();
     bundle.selection.changes.push(ClassChange {

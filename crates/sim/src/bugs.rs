@@ -47,11 +47,15 @@ pub enum Bug {
     AssumeChunk,
     /// A run is proposed without securing its chunks.
     SkipUpload,
+    /// The leader takes an action of an earlier epoch for the owner's next one.
+    StaleHost,
+    /// A host that takes over fires `test_start` again.
+    SecondSetup,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 20] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::EarlyRelease,
@@ -70,6 +74,8 @@ impl Bug {
         Self::EarlyVerdict,
         Self::AssumeChunk,
         Self::SkipUpload,
+        Self::StaleHost,
+        Self::SecondSetup,
     ];
 
     /// Its name on the command line.
@@ -94,13 +100,15 @@ impl Bug {
             Self::EarlyVerdict => "early-verdict",
             Self::AssumeChunk => "assume-chunk",
             Self::SkipUpload => "skip-upload",
+            Self::StaleHost => "stale-host",
+            Self::SecondSetup => "second-setup",
         }
     }
 
     /// The invariants that it may break.
     #[must_use]
     pub fn breaks(self) -> &'static [Invariant] {
-        use Invariant::{A, B, C, D, E, F, G, H, I, J, K, L, M, N};
+        use Invariant::{A, B, C, D, E, F, G, H, I, J, K, L, M, N, O};
         match self {
             Self::AckBeforeCommit => &[F],
             Self::PartialMerge => &[A, B],
@@ -116,6 +124,7 @@ impl Bug {
             Self::LoneAutostart => &[L],
             Self::EarlyVerdict => &[M],
             Self::AssumeChunk | Self::SkipUpload => &[N],
+            Self::StaleHost | Self::SecondSetup => &[O],
         }
     }
 }

@@ -2,9 +2,11 @@
 
 use akrida_cluster::master::Outcome;
 use akrida_cluster::wire::chunks::ChunkMessage;
+use akrida_cluster::wire::master_side::{FromHost, HostStatus};
 use akrida_cluster::worker::RunEvent;
 use akrida_model::ids::RunId;
 use akrida_replica::output::Send;
+use akrida_state::master_side::HostId;
 
 use crate::faults::Fault;
 use crate::links::ConnectionId;
@@ -57,6 +59,9 @@ pub(crate) enum Event {
         action: ActionId,
         outcome: Outcome,
     },
+    /// The timer of a host of master-side code goes off, or a status reaches it.
+    HostTick(usize),
+    HostStatus(HostId, Box<HostStatus>),
     /// The operator looks whether a change of members is done.
     Operator,
     /// The world looks whether it has healed.
@@ -88,6 +93,7 @@ pub(crate) enum MasterEvent {
     ChunkTimeout(u64),
     Arrived(ConnectionId),
     Order(ActionId),
+    FromHost(FromHost),
 }
 
 /// What happens to a worker.

@@ -1,4 +1,4 @@
-//! The optional features of a seed: autostart, and large data files.
+//! The optional features of a seed: autostart, large data files, and master-side code.
 
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ pub(crate) struct Features {
     pub(crate) autostart: Option<AutostartOptions>,
     /// The runs of clients have a large data file.
     pub(crate) has_files: bool,
+    /// Those of the closed model have master-side code.
+    pub(crate) has_hosts: bool,
 }
 
 /// What an autostarted run waits for.
@@ -29,6 +31,10 @@ impl Features {
         let mut random = Rng::with_seed(seed ^ SALT);
         let max_wait = random.bool().then(|| Duration::from_secs(random.u64(2..20)));
         let options = AutostartOptions { expect_workers: random.usize(1..=workers), max_wait };
-        Self { autostart: (random.u32(..4) == 0).then_some(options), has_files: random.u32(..4) == 0 }
+        Self {
+            autostart: (random.u32(..4) == 0).then_some(options),
+            has_files: random.u32(..4) == 0,
+            has_hosts: random.u32(..4) == 0,
+        }
     }
 }

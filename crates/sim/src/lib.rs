@@ -13,6 +13,7 @@
 //! - `workload`, `operator`, `faults`: clients, changes of members, and what goes wrong
 //! - `load_kind`: whether runs have a closed plan or arrivals, and whether users draw rows
 //! - `features`, `uploads`: whether masters autostart a run, and whether clients upload data files
+//! - `hosts`: the hosts of master-side code, where runs have some
 //! - `healing`: what must come to pass when faults have ended
 //! - `invariants`: what must always hold, and the ledger of everything that was measured
 //! - `bugs`: known bugs, which must be caught
@@ -24,6 +25,7 @@ mod event;
 mod faults;
 mod features;
 mod healing;
+mod hosts;
 mod invariants;
 mod links;
 mod load_kind;

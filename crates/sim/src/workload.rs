@@ -7,6 +7,7 @@ use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{LossPolicy, RunSpec, Strategy};
+use akrida_state::master_side::HostKind;
 use akrida_state::request::RequestKey;
 use akrida_state::run::RunPhase;
 
@@ -117,7 +118,11 @@ impl World {
             1 => Strategy::LeastLoaded,
             _ => Strategy::RoundRobin,
         };
-        OperatorRequest::Start(Box::new(self.load_kind.shape(spec)))
+        let mut spec = self.load_kind.shape(spec);
+        if self.features.has_hosts && spec.plan.arrivals().is_none() {
+            spec.distribution.master_side = Some(if self.random.bool() { HostKind::Client } else { HostKind::Master });
+        }
+        OperatorRequest::Start(Box::new(spec))
     }
 
     /// A client tries, with any master, and will try again; unless it has tried since this was planned.

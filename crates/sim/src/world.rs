@@ -18,6 +18,7 @@ use crate::event::{Event, Node};
 use crate::faults::Faults;
 use crate::features::Features;
 use crate::healing::Stage;
+use crate::hosts::Host;
 use crate::invariants::{Invariant, Oracle};
 use crate::links::Links;
 use crate::load_kind::LoadKind;
@@ -64,6 +65,7 @@ pub(crate) struct World {
     pub(crate) lost_disks: Vec<(RaftId, Disk)>,
     pub(crate) workers: Vec<Worker>,
     pub(crate) clients: Clients,
+    pub(crate) hosts: Vec<Host>,
     pub(crate) operator: Operator,
     pub(crate) faults: Faults,
     pub(crate) oracle: Oracle,
@@ -110,6 +112,7 @@ impl World {
             lost_disks: Vec::new(),
             workers,
             clients: Clients::default(),
+            hosts: Vec::new(),
             operator: Operator::default(),
             faults: Faults::some(&mut random),
             oracle: Oracle::default(),
@@ -138,6 +141,9 @@ impl World {
         }
         self.start_link_checks();
         self.start_operator();
+        if self.features.has_hosts {
+            self.start_hosts();
+        }
         self.clients.is_busy = true;
         self.schedule.after(2 * SECOND, Event::NextAction);
         self.schedule.after(4 * SECOND, Event::Fault);
@@ -173,6 +179,8 @@ impl World {
             Event::NextAction => self.next_action(),
             Event::Attempt(action, attempts) => self.attempt(action, attempts),
             Event::Answered { action, outcome } => self.hear_answer(action, outcome),
+            Event::HostTick(at) => self.tick_host(at),
+            Event::HostStatus(to, status) => self.receive_host_status(&to, *status),
             Event::Operator => self.operate(),
             Event::LookAtHealing => self.look_at_healing(),
         }

@@ -4,6 +4,7 @@
 mod access;
 mod balance;
 mod history;
+mod hosting;
 mod intended;
 mod judging;
 mod losses;

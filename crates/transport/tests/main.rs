@@ -5,6 +5,7 @@
 mod link_support;
 mod links_chunks;
 mod links_peers;
+mod links_protocols;
 mod links_strangers;
 mod links_tls;
 mod links_workers;

@@ -21,11 +21,13 @@ use akrida_scenario::Format;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::{Command, Refusal, RunSpec, StopReason, WorkerPolicy};
+use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::view::RunView;
 use akrida_state::view::line::RunLine;
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
+use akrida_web::CustomRoutes;
 use bytes::Bytes;
 use serde_json::json;
 use tokio::sync::watch;
@@ -47,6 +49,7 @@ pub(crate) struct Behind {
     pub(crate) outline_takes: Duration,
     remembered: HashMap<String, (u64, Reply)>,
     state: ClusterState,
+    host: Option<WebAddress>,
 }
 
 /// The stand-in.
@@ -167,6 +170,17 @@ impl FakeMaster {
         self.apply(Command::Access { change, author }).unwrap();
     }
 
+    /// Starts a run that the master with this name and web port hosts.
+    pub(crate) fn start_run_hosted_by(&self, name: &str, port: u16) {
+        let plan = akrida_model::plan::Plan::new(1, akrida_model::plan::rate::SpawnRate::ONE_PER_SECOND, None);
+        let (run, mut spec) = (RunId(1), Box::new(RunSpec::of_one_class("test", "A", plan)));
+        spec.distribution.master_side = Some(HostKind::Master);
+        self.apply(Command::StartRun { run, spec }).unwrap();
+        let host = HostId { kind: HostKind::Master, name: name.into(), incarnation: akrida_model::ids::Incarnation(1) };
+        self.apply(Command::ClaimHost { run, host, after_epoch: 0, at_us: 0 }).unwrap();
+        self.behind().host = Some(WebAddress { name: name.into(), host: "127.0.0.1".into(), port });
+    }
+
     /// Ends the active run.
     pub(crate) fn end_run(&self) {
         let run = self.behind().state.run().unwrap().id();
@@ -181,6 +195,10 @@ impl MasterControl for FakeMaster {
 
     fn health(&self) -> Health {
         self.behind().health
+    }
+
+    fn web_address_of(&self, master: &str) -> Option<WebAddress> {
+        self.behind().host.clone().filter(|host| *host.name == *master)
     }
 
     fn has_clock_jumped(&self) -> bool {
@@ -320,12 +338,17 @@ impl Master {
     }
 
     fn start_with(base_path: &str, name: &'static str, hold: Duration, users: &[WebUser]) -> Self {
-        Self::start_waiting(base_path, name, hold, Duration::ZERO, users)
+        Self::start_waiting(base_path, name, hold, Duration::ZERO, users, None)
+    }
+
+    /// A master without a leader that lets only these in, and has custom routes.
+    pub(crate) fn with_routes(name: &'static str, users: &[WebUser], routes: CustomRoutes) -> Self {
+        Self::start_waiting("", name, Duration::from_secs(5), Duration::ZERO, users, Some(routes))
     }
 
     /// A leader whose `/stop` waits for this long until somebody ends the run.
     pub(crate) fn awaiting_ends(end_wait: Duration) -> Self {
-        let master = Self::start_waiting("", "leader", Duration::from_secs(5), end_wait, &[]);
+        let master = Self::start_waiting("", "leader", Duration::from_secs(5), end_wait, &[], None);
         master.fake.leads();
         master
     }
@@ -336,6 +359,7 @@ impl Master {
         hold: Duration,
         end_wait: Duration,
         users: &[WebUser],
+        custom_routes: Option<CustomRoutes>,
     ) -> Self {
         let role = Role::Following { leader: None };
         let behind = Behind {
@@ -348,6 +372,7 @@ impl Master {
             outline_takes: Duration::ZERO,
             remembered: HashMap::new(),
             state: ClusterState::default(),
+            host: None,
         };
         let fake = FakeMaster {
             name,
@@ -364,7 +389,7 @@ impl Master {
         let setup = WebSetup {
             name: name.into(),
             cluster: ClusterHandle::new(fake.clone()),
-            custom_routes: None,
+            custom_routes,
             build_spec: akrida::compose::web_parts::build_spec(WorkerPolicy::default()),
             renderers: Renderers {
                 summary: |view| json!({"id": view.run.id.to_string()}),

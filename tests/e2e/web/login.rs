@@ -17,7 +17,7 @@ use crate::support::feed::Feed;
 use crate::support::raw_http::{Reply, send};
 
 /// One of each role.
-fn users() -> [WebUser; 2] {
+pub(super) fn users() -> [WebUser; 2] {
     let user = |name: &str, role| {
         let proof = Proof::Password(Secret::new(format!("{name}'s password")));
         WebUser { name: name.to_owned(), proof, role }
@@ -37,13 +37,13 @@ fn login(master: &Master, user: &str, password: &str) -> Reply {
 }
 
 /// The cookie of a new session.
-fn cookie(master: &Master, user: &str) -> String {
+pub(super) fn cookie(master: &Master, user: &str) -> String {
     let reply = login(master, user, &format!("{user}'s password"));
     assert_eq!((reply.status, &reply.json()["name"]), (200, &user.into()), "{}", reply.text());
     reply.header("set-cookie").expect("a cookie").split(';').next().unwrap().to_owned()
 }
 
-fn basic(user: &str, password: &str) -> String {
+pub(super) fn basic(user: &str, password: &str) -> String {
     format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
 }
 

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use crate::support::network::Network;
 
 /// What masters know, and workers that have no secret of their own.
-const SECRET: &str = "a-secret-of-the-tests";
+pub const SECRET: &str = "a-secret-of-the-tests";
 
 /// What differs between clusters.
 #[derive(Clone, Debug)]

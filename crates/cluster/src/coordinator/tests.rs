@@ -2,6 +2,7 @@
 
 mod deltas;
 mod duplicates;
+mod hosts;
 mod leadership;
 mod losing;
 mod moving;
@@ -35,7 +36,6 @@ const RUN: RunId = RunId(1);
 const SECOND: Duration = Duration::from_secs(1);
 
 struct Leader {
-    to_hosts: Vec<(HostId, ToHost)>,
     state: ClusterState,
     coordinator: Coordinator,
     settings: Settings,
@@ -44,6 +44,7 @@ struct Leader {
     proposals: VecDeque<Command>,
     sent: Vec<(WorkerId, ToWorker)>,
     sent_to: Vec<(WorkerId, Incarnation, ToWorker)>,
+    to_hosts: Vec<(HostId, ToHost)>,
     /// How many proposals were applied in vain.
     refused: usize,
 }

@@ -1,6 +1,7 @@
 //! Tests of the wiring, with a host that records what it is asked to do.
 
 use akrida_model::ids::{LogIndex, ProposalId};
+use akrida_state::master_side::HostId;
 use akrida_state::member::Member;
 use akrida_state::record::Record;
 use bytes::Bytes;
@@ -8,6 +9,7 @@ use bytes::Bytes;
 use super::*;
 use crate::master::Outcome;
 use crate::wire::Leadership;
+use crate::wire::master_side::ToHost;
 
 #[derive(Default)]
 struct Recorder {
@@ -37,7 +39,7 @@ impl Host<(), u8> for Recorder {
         self.sent.push((*link, message));
     }
 
-    fn send_to_host(&mut self, _: &akrida_state::master_side::HostId, _: crate::wire::master_side::ToHost) {}
+    fn send_to_host(&mut self, _: &HostId, _: ToHost) {}
 
     fn answer(&mut self, (): (), _: Outcome) {
         self.calls.push("answer");

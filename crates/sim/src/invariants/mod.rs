@@ -5,6 +5,7 @@ pub(crate) mod arrivals;
 pub(crate) mod autostart;
 pub(crate) mod chunks;
 pub(crate) mod durability;
+pub(crate) mod hosts;
 pub(crate) mod ledger;
 pub(crate) mod log;
 pub(crate) mod members;
@@ -29,6 +30,7 @@ use actions::ActionWatch;
 use arrivals::ArrivalWatch;
 use autostart::AutostartWatch;
 use chunks::ChunkWatch;
+use hosts::HostWatch;
 use ledger::Ledger;
 use log::LogWatch;
 use rows::RowWatch;
@@ -67,6 +69,8 @@ pub enum Invariant {
     M,
     /// An acknowledged chunk is on the disks of a majority, and no run starts without its chunks.
     N,
+    /// One host at a time acts on a run, each action once; its setup begins once, and precedes the launch.
+    O,
 }
 
 /// A rule was broken.
@@ -128,6 +132,10 @@ pub struct Counts {
     pub failed_verdicts: u64,
     /// Chunks that were reported durable.
     pub chunks: u64,
+    /// Actions of hosts that were applied.
+    pub host_actions: u64,
+    /// Times that a host took over from a lost one.
+    pub takeovers: u64,
 }
 
 impl Counts {
@@ -154,6 +162,8 @@ impl Counts {
             autostarts,
             failed_verdicts,
             chunks,
+            host_actions,
+            takeovers,
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
@@ -174,6 +184,8 @@ impl Counts {
         self.autostarts += autostarts;
         self.failed_verdicts += failed_verdicts;
         self.chunks += chunks;
+        self.host_actions += host_actions;
+        self.takeovers += takeovers;
     }
 }
 
@@ -193,6 +205,7 @@ pub(crate) struct Oracle {
     pub(crate) autostart: AutostartWatch,
     pub(crate) verdicts: VerdictWatch,
     pub(crate) chunks: ChunkWatch,
+    pub(crate) hosts: HostWatch,
 }
 
 impl Oracle {
@@ -231,6 +244,10 @@ impl Oracle {
             (Command::StartRun { run, spec }, Ok(_)) if !done.applied.effects.is_empty() => self.started(*run, spec),
             (Command::LoseWorker { .. }, Ok(_)) => self.counts.losses += 1,
             _ => {}
+        }
+        if let (Some(run), Ok(_)) = (state.run(), &done.applied.reply) {
+            let hosted = self.hosts.applied(&done.command, run, &mut self.counts);
+            self.check(hosted);
         }
         let totals = self.ledger.check_totals(state);
         self.check(totals);

@@ -53,6 +53,7 @@ impl World {
                 self.note(format_args!("master {at} > {link}: {what:?}"));
                 self.send_down(link, what);
             }
+            Effect::SendToHost(to, message) => self.send_to_host(&to, message),
             Effect::Answer(asker, outcome) => self.deliver_answer(at, asker, outcome),
         }
     }
@@ -73,7 +74,15 @@ impl World {
             return false;
         }
         let record = Record::from_bytes(record).expect("written a moment ago");
-        record.request.is_some() || matches!(record.command, Command::MergeDeltas(_) | Command::LeaseRows { .. })
+        record.request.is_some()
+            || matches!(
+                record.command,
+                Command::MergeDeltas(_)
+                    | Command::LeaseRows { .. }
+                    | Command::ClaimHost { .. }
+                    | Command::HostAct { .. }
+                    | Command::LoseHost { .. }
+            )
     }
 
     /// A master takes the next event of its log.

@@ -3,8 +3,10 @@
 
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::master::{Master, Outcome};
+use akrida_cluster::wire::master_side::ToHost;
 use akrida_cluster::wiring::{Downstream, Host, Notice};
 use akrida_model::ids::{LogIndex, ProposalId, RunId, WorkerId};
+use akrida_state::master_side::HostId;
 use akrida_state::run::RunPhase;
 use bytes::Bytes;
 
@@ -33,6 +35,7 @@ pub(super) enum Effect {
     Propose(ProposalId, Bytes),
     Raft(Inbox),
     Send(ConnectionId, Down),
+    SendToHost(HostId, ToHost),
     Answer(Asker, Outcome),
 }
 
@@ -80,7 +83,9 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
         self.effects.push(Effect::Send(*link, down));
     }
 
-    fn send_to_host(&mut self, _: &akrida_state::master_side::HostId, _: akrida_cluster::wire::master_side::ToHost) {}
+    fn send_to_host(&mut self, to: &HostId, message: ToHost) {
+        self.effects.push(Effect::SendToHost(to.clone(), message));
+    }
 
     fn answer(&mut self, asker: Asker, outcome: Outcome) {
         self.effects.push(Effect::Answer(asker, outcome));

@@ -261,6 +261,7 @@ impl World {
             MasterEvent::ChunkTimeout(question) => self.end_chunk_question(at, question, None),
             MasterEvent::Arrived(link) => self.read_link(at, link),
             MasterEvent::Order(action) => self.master_takes_order(at, action),
+            MasterEvent::FromHost(message) => self.master_hears_host(at, message),
         }
     }
 

@@ -19,6 +19,7 @@ fn hold(part: u64) {
     assert!(rare.iter().all(|count| *count > 0), "something never happens: {counts:?}");
     let decisions = [counts.acknowledged_changes, counts.autostarts, counts.failed_verdicts, counts.chunks];
     assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
+    assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
 
@@ -152,4 +153,14 @@ fn a_chunk_that_is_acknowledged_without_a_majority_is_caught() {
 #[test]
 fn a_run_that_starts_without_its_chunks_is_caught() {
     is_caught(Bug::SkipUpload);
+}
+
+#[test]
+fn an_action_of_a_lost_host_is_caught() {
+    is_caught(Bug::StaleHost);
+}
+
+#[test]
+fn a_second_setup_is_caught() {
+    is_caught(Bug::SecondSetup);
 }

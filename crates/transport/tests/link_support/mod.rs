@@ -12,7 +12,9 @@ use akrida_cluster::wire::handshake::acceptor::{self, Acceptor, Policy};
 use akrida_cluster::wire::handshake::initiator::{self, Initiator};
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::secret::{Secret, Secrets};
-use akrida_cluster::wire::handshake::{Grant, HandshakeError, Hello, PROTOCOL, PeerHello, Role, WorkerHello};
+use akrida_cluster::wire::handshake::{
+    Grant, HandshakeError, Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello,
+};
 use akrida_model::ids::{Incarnation, RaftId, WorkerId};
 use akrida_state::limits;
 use akrida_transport::addresses::MasterAddress;
@@ -220,12 +222,14 @@ impl Worker {
 /// One end of a connection in the hands of a test.
 pub(crate) struct Raw {
     pub(crate) tcp: TcpStream,
+    /// The highest protocol that it speaks.
+    pub(crate) protocol: u8,
     decoder: Decoder,
 }
 
 impl Raw {
     pub(crate) fn new(tcp: TcpStream) -> Self {
-        Self { tcp, decoder: Decoder::new(limits::FRAME_BYTES_MAX) }
+        Self { tcp, protocol: PROTOCOL.max, decoder: Decoder::new(limits::FRAME_BYTES_MAX) }
     }
 
     pub(crate) async fn connect(to: SocketAddr) -> Self {
@@ -267,7 +271,7 @@ impl Raw {
     }
 
     pub(crate) async fn say(&mut self, kind: FrameKind, body: Bytes) {
-        self.write(&Frame { kind, version: PROTOCOL.max, body }).await;
+        self.write(&Frame { kind, version: self.protocol, body }).await;
     }
 
     /// Whether the other side has ended the connection, whatever it said before.
@@ -306,7 +310,7 @@ impl Raw {
     pub(crate) async fn try_answer_as(&mut self, master: PeerHello, peers: &[&str]) -> Result<Role, HandshakeError> {
         let policy = Policy {
             master,
-            protocol: PROTOCOL,
+            protocol: ProtocolRange { max: self.protocol, ..PROTOCOL },
             secrets: Secrets::default(),
             peers: peers.iter().map(|name| (*name).into()).collect(),
         };
