@@ -1,5 +1,6 @@
 //! Logs which workers are left out, lost or let in again, for operators.
 
+use akrida_model::excerpt::summary;
 use akrida_state::command::Command;
 use akrida_state::worker::LossReason;
 
@@ -7,7 +8,7 @@ use akrida_state::worker::LossReason;
 pub(super) fn log(command: &Command) {
     match command {
         Command::ExcludeWorker { run, worker, reason } => {
-            tracing::warn!(%run, %worker, "a worker is left out of the run: {reason}");
+            tracing::warn!(%run, %worker, "a worker is left out of the run: {}", summary(reason));
         }
         Command::LoseWorker { worker, reason, .. } => match reason {
             LossReason::Goodbye => tracing::debug!(%worker, "a worker has said goodbye"),

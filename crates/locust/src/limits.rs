@@ -91,7 +91,7 @@ pub const HELD_LINES_MAX: usize = 1_000;
 pub const LAST_LINES_WAIT: Duration = Duration::from_secs(1);
 
 /// Last lines of a process that are kept to say why it failed.
-pub const LAST_LINES: usize = 20;
+pub const LAST_LINES: usize = 80;
 
 /// Longest line of a process that is logged.
 pub const LINE_BYTES_MAX: u64 = 4_096;

@@ -12,7 +12,7 @@
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`rows`]: leases of the rows of data files
-//! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`]: rules for texts
+//! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`], [`excerpt`]: rules for texts
 
 pub mod bundle;
 pub mod chunks;
@@ -21,6 +21,7 @@ mod decimal;
 pub mod document;
 pub mod duration;
 pub mod environment;
+pub mod excerpt;
 pub mod http_token;
 pub mod ids;
 pub mod limits;

@@ -38,6 +38,9 @@ pub const LOG_PATIENCE: Duration = Duration::from_secs(1);
 /// Characters of a reason that others give: a worker that takes no part in a run, or a caller that ends a connection.
 pub const REASON_CHARS_MAX: usize = 1_000;
 
+/// Characters of a reason of several lines, such as the traceback of a worker that cannot run a locustfile.
+pub const EXCERPT_CHARS_MAX: usize = 3_000;
+
 /// Rows leased to a worker at once.
 pub const ROW_LEASE_MAX: u64 = 1_000_000;
 

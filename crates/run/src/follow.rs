@@ -1,10 +1,13 @@
 //! Follows a run from its start to its end: prints, writes, and passes on what the operator wants.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_actors::coordinator::ViewReceiver;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_model::excerpt::summary;
+use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_os::shutdown::Signals;
 use akrida_report::live::{KeyAction, LiveView, edit_of};
@@ -61,10 +64,14 @@ pub async fn follow(
     table.set_missed_tick_behavior(MissedTickBehavior::Skip);
     files.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let (mut progress, mut stopping) = (Progress::default(), false);
+    let mut excluded = BTreeSet::new();
     let ended = loop {
         tokio::select! {
             view = ended(&mut views) => break Some(view?),
-            _ = files.tick() => latest(&views).iter().for_each(|view| outputs.update(view)),
+            _ = files.tick() => if let Some(view) = latest(&views) {
+                outputs.update(&view);
+                warn_of_excluded(&view, &mut excluded);
+            },
             _ = table.tick(), if matches!(display, Display::Tables) => {
                 latest(&views).into_iter().for_each(|view| progress.print(view));
             }
@@ -87,6 +94,15 @@ pub async fn follow(
         progress.finish();
     }
     Ok(ended)
+}
+
+/// A run that lasts hours must not keep it to its end that it lacks a worker.
+fn warn_of_excluded(view: &RunView, known: &mut BTreeSet<WorkerId>) {
+    for (worker, reason) in view.incidents.excluded_workers.iter().filter(|_| view.status != Status::Stopped) {
+        if known.insert(worker.clone()) {
+            tracing::warn!("worker {worker} is left out of the run: {}", summary(reason));
+        }
+    }
 }
 
 async fn ended(views: &mut ViewReceiver) -> anyhow::Result<Arc<RunView>> {

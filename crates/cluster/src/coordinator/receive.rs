@@ -1,5 +1,6 @@
 //! Handles messages from workers, except their greeting.
 
+use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::delta::Delta;
@@ -132,7 +133,7 @@ impl Coordinator {
         let worker = worker.clone();
         match message {
             FromWorker::CannotRun { run, reason } if takes_part && run == active.id() => {
-                self.exclude(run, &worker, one_line(&reason))
+                self.exclude(run, &worker, excerpt(&reason))
             }
             FromWorker::StopRun { run, at_us, reason } if takes_part && run == active.id() => {
                 self.hear_of_exhaustion(&worker, at_us, reason, at)

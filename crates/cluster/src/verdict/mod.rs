@@ -4,6 +4,7 @@ mod exit;
 
 use std::sync::Arc;
 
+use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::threshold::result::ThresholdResult;
@@ -101,7 +102,7 @@ fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
     if left_out.is_empty() {
         return "the run was not started, since its workers were lost while they prepared it".to_owned();
     }
-    let reasons: Vec<_> = left_out.iter().map(|(worker, reason)| format!("{worker}: {reason}")).collect();
+    let reasons: Vec<_> = left_out.iter().map(|(worker, reason)| format!("{worker}: {}", summary(reason))).collect();
     format!("the run was not started, since no worker could prepare it: {}", reasons.join("; "))
 }
 

@@ -10,6 +10,7 @@ use actix::{Addr, AsyncContext, Context, Handler, Message};
 use super::Bridge;
 use crate::limits;
 use crate::python::process::{Exited, Process};
+use crate::python::traceback;
 use crate::python::worker::Launch;
 
 /// The processes that a bridge has started.
@@ -70,8 +71,10 @@ impl Processes {
 
     fn ended(&mut self, number: usize, ended: &Exited) {
         self.running[number] = None;
+        let directory = self.launch.as_ref().and_then(|(launch, _)| Some(launch.folder.as_ref()?.path()));
+        let output = traceback::shortened(&ended.last_lines, directory);
         let failure = match &ended.status {
-            Ok(status) => format!("a Locust process has ended ({status}):\n{}", ended.last_lines.join("\n")),
+            Ok(status) => format!("a Locust process has ended ({status}):\n{output}"),
             Err(error) => format!("a Locust process is missing: {error}"),
         };
         self.failure = Some(failure.into());

@@ -14,4 +14,5 @@ pub mod load_shape;
 pub mod outline;
 mod output;
 pub mod process;
+pub(crate) mod traceback;
 pub mod worker;

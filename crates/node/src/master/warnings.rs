@@ -7,6 +7,7 @@ use akrida_api::WorkerStatus;
 use akrida_api::cluster::HEARS_NO_LEADER;
 use akrida_cluster::wire::refused::RefusedCaller;
 use akrida_config::NodeConfig;
+use akrida_model::excerpt::summary;
 use akrida_storage::status::{MemberStatus, Phase, RaftStatus};
 use akrida_telemetry::monitoring::resources::{Limit, Use};
 
@@ -111,7 +112,8 @@ fn quorum(raft: &RaftStatus, members: &[MemberStatus]) -> Option<String> {
 
 /// Workers that take no part, and why.
 fn of_workers(seen: &Observation) -> Vec<String> {
-    let left_out = seen.excluded.iter().map(|(worker, reason)| format!("{worker} was left out of the run: {reason}"));
+    let left_out =
+        seen.excluded.iter().map(|(worker, reason)| format!("{worker} was left out of the run: {}", summary(reason)));
     let twice = seen.contested.iter().map(|worker| {
         format!("node id {worker} is in use by another process; a second one that has it is turned away")
     });

@@ -1,5 +1,8 @@
 //! The lines after Locust's tables: transactions, exceptions, thresholds, and how far the figures can be trusted.
 
+use std::collections::BTreeSet;
+
+use akrida_model::excerpt::summary;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_state::view::{ArrivalsView, RunView};
 
@@ -85,13 +88,17 @@ fn drills(view: &RunView) -> String {
     lines.map(|(number, drill)| line(if number == 0 { "Drills" } else { "" }, &text(drill))).collect()
 }
 
+/// A reason of several lines, such as a traceback, is printed in full for the first worker that has it.
 fn left_out(view: &RunView) -> String {
-    let workers = view.incidents.excluded_workers.iter();
-    let lines = workers.enumerate().map(|(number, (worker, reason))| {
-        let label = if number == 0 { "Left out" } else { "" };
-        line(label, &printable(&format!("{worker}: {reason}")))
-    });
-    lines.collect()
+    let (mut text, mut printed) = (String::new(), BTreeSet::new());
+    for (worker, reason) in &view.incidents.excluded_workers {
+        let label = if text.is_empty() { "Left out" } else { "" };
+        let reason = if printed.insert(reason) { reason.clone() } else { summary(reason) };
+        let mut lines = reason.lines();
+        text += &line(label, &printable(&format!("{worker}: {}", lines.next().unwrap_or_default())));
+        text.extend(lines.map(|rest| line("", &format!("  {}", printable(rest)))));
+    }
+    text
 }
 
 fn line(label: &str, value: &str) -> String {

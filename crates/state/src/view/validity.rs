@@ -3,6 +3,7 @@
 //! A measuring instrument that was overloaded must say so: the verdict comes from how late planned work started, from
 //! the generator's CPU use, and from what it could not do for lack of descriptors or ports.
 
+use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
 use akrida_model::stats::run::RunStats;
@@ -80,7 +81,7 @@ impl Validity {
         if reason == Some(StopReason::NoWorkerReady) {
             self.verdict = Verdict::Invalid;
             let workers = incidents.excluded_workers.iter();
-            let reasons = workers.map(|(worker, why)| format!("worker {worker} could not take part: {why}"));
+            let reasons = workers.map(|(worker, why)| format!("worker {worker} could not take part: {}", summary(why)));
             self.reasons.push((Verdict::Invalid, "no worker could take part".to_owned()));
             self.reasons.extend(reasons.map(|reason| (Verdict::Invalid, reason)));
         }
