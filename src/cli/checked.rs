@@ -2,14 +2,16 @@
 
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use akrida_config::logging::LoggingConfig;
 use akrida_model::class_change::ClassChange;
 use akrida_run::locustfile::loading::Preloaded;
 use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_run::option_problem::Problem;
-use akrida_run::options::{ClientCertificate, Console, ExpectedWorkers, Log, Outputs, RunOptions, StartMode, Tls};
+use akrida_run::options::{
+    ClientCertificate, Console, ExpectedWorkers, Log, Outputs, ProjectOptions, RunOptions, StartMode, Tls,
+};
 
 use super::flags::connection::ConnectionFlags;
 use super::flags::logging::LoggingFlags;
@@ -71,9 +73,24 @@ pub(super) fn check(
         .chain(roles::notices(role, mode, effective, runs_locustfile))
         .chain(flags.cluster.enable_rebalancing.then(|| ALWAYS_REBALANCED.to_owned()))
         .chain(of_otel)
+        .chain(project_notice(flags, source, role, &scenario, is_python))
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
         .collect();
     Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel }))
+}
+
+/// Why an option for Python projects has no effect.
+fn project_notice(flags: &Flags, source: &Source, role: Role, scenario: &Path, is_python: bool) -> Option<String> {
+    let why = match role {
+        Role::Worker if flags.cluster.install_requirements && scenario.as_os_str() != SENT_LOCUSTFILE => {
+            return Some("--install-requirements has no effect without -f -".to_owned());
+        }
+        Role::Worker => "on a worker",
+        Role::Alone if !source.is_for_cluster() => "on one machine",
+        Role::Alone | Role::Master if !is_python => "without a locustfile",
+        Role::Alone | Role::Master => return None,
+    };
+    flags.scenario.project.as_ref().map(|_| format!("--project has no effect {why}"))
 }
 
 /// The value, or an empty one in its place once the problem is noted.
@@ -109,6 +126,11 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
     RunOptions {
         scenario,
         python: selection.python.clone(),
+        project: ProjectOptions {
+            directory: selection.project.clone(),
+            installs_requirements: cluster.install_requirements,
+            ..ProjectOptions::default()
+        },
         of_locustfile: Vec::new(),
         contested: Vec::new(),
         outline: None,

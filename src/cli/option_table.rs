@@ -171,9 +171,27 @@ fn locust_variable(key: &str) -> Option<String> {
         "class-picker" => "LOCUST_USERCLASS_PICKER",
         "otel" => "LOCUST_ENABLE_OPENTELEMETRY",
         "json" | "json-file" | "equal-weights" | "profile" | "enable-rebalancing" => return None,
-        "python" | "listen" | "summary-json" | "junit" | "threshold" | "fail-on-invalid" | "insecure" | "cacert"
-        | "client-cert" | "client-key" | "dns" | "allow-host" | "node" | "node-id" | "worker-tags" | "data-dir"
-        | "metrics-port" | "health-check-port" | "log-format" => {
+        "python"
+        | "listen"
+        | "summary-json"
+        | "junit"
+        | "threshold"
+        | "fail-on-invalid"
+        | "insecure"
+        | "cacert"
+        | "client-cert"
+        | "client-key"
+        | "dns"
+        | "allow-host"
+        | "node"
+        | "node-id"
+        | "worker-tags"
+        | "data-dir"
+        | "metrics-port"
+        | "health-check-port"
+        | "log-format"
+        | "project"
+        | "install-requirements" => {
             return None;
         }
         _ if asks_for_something_else(key) => return None,

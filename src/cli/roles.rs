@@ -12,7 +12,7 @@ use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_node::role::{MasterRole, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
-use akrida_run::options::{Log, RunOptions, StartMode};
+use akrida_run::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_state::limits::LOST_AFTER;
 
 use super::flags::Flags;
@@ -54,7 +54,8 @@ const OF_WEB_UI: [&str; 11] = [
 ];
 
 /// Options that only a worker has.
-const OF_WORKERS: [&str; 5] = ["master-host", "master-port", "node-id", "worker-tags", "listen"];
+const OF_WORKERS: [&str; 6] =
+    ["master-host", "master-port", "node-id", "worker-tags", "listen", "install-requirements"];
 
 /// Options that all processes have which serve something.
 const OF_SERVERS: [&str; 2] = ["metrics-port", "health-check-port"];
@@ -172,7 +173,8 @@ pub(super) fn with_role(
                 .map_err(|error| master_problem(&error, effective))?;
             let keeps_data = flags.cluster.data_dir.is_some();
             let log = Log { is_for_one_machine: true, ..options.log.clone() };
-            let options = RunOptions { log, ..options };
+            let project = ProjectOptions { stays_here: true, ..options.project.clone() };
+            let options = RunOptions { log, project, ..options };
             Ok(Invocation::Master(Box::new(MasterRole { config, scenario, options, runs_users: true, keeps_data })))
         }
         Role::Master => {
@@ -195,7 +197,8 @@ pub(super) fn with_role(
             let config = file
                 .resolve(worker_overrides(flags, effective), surroundings)
                 .map_err(|error| Problem::on_command_line(error.to_string()))?;
-            let options = RunOptions { log: log(&config.logging, flags), ..options };
+            let project = ProjectOptions { data_dir: Some(config.data_dir.clone()), ..options.project.clone() };
+            let options = RunOptions { log: log(&config.logging, flags), project, ..options };
             let listen = flags.cluster.listen.clone();
             Ok(Invocation::Worker(Box::new(WorkerRole { config, scenario, listen, options })))
         }

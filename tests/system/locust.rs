@@ -11,3 +11,4 @@ mod from_the_browser;
 mod locustfiles;
 mod locustfiles_on_cluster;
 mod on_one_machine;
+mod projects;

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io;
+use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use akrida_model::limits;
 use akrida_scenario::model::Scenario;
 
 use crate::limits::INLINE_FILES_BYTES_MAX;
+use crate::locustfile::project;
 use crate::options::RunOptions;
 use crate::runnable::selection;
 use crate::{locustfile, run_spec, scenario_file};
@@ -27,28 +28,57 @@ pub struct Packed {
     pub scenario: Arc<Scenario>,
     /// The data files whose chunks have to be sent before.
     pub large: Vec<LargeFile>,
+    /// What is logged about the project of a locustfile.
+    pub notes: project::Notes,
 }
 
 /// A data file on this machine that goes in chunks.
 #[derive(Clone, Debug)]
 pub struct LargeFile {
-    path: PathBuf,
+    content: Content,
     /// Its size and the hashes of its chunks.
     pub chunked: ChunkedFile,
 }
 
+#[derive(Clone, Debug)]
+enum Content {
+    File(PathBuf),
+    Memory(FileContent),
+}
+
 impl LargeFile {
+    /// Hashes at most so many bytes of a file, without holding them in memory.
+    pub(crate) fn of_file(path: &Path, bytes_max: u64) -> io::Result<Self> {
+        let (mut file, mut chunk) = (File::open(path)?.take(bytes_max), Vec::new());
+        let mut chunked = ChunkedFile { bytes: 0, chunks: Vec::new() };
+        while (&mut file).take(limits::CHUNK_BYTES as u64).read_to_end(&mut chunk)? > 0 {
+            chunked.bytes += chunk.len() as u64;
+            chunked.chunks.push(ChunkHash::of(&chunk));
+            chunk.clear();
+        }
+        Ok(Self { content: Content::File(path.to_owned()), chunked })
+    }
+
+    /// One that exists only in memory.
+    pub(crate) fn of_bytes(bytes: Vec<u8>) -> Self {
+        Self { chunked: ChunkedFile::of(&bytes), content: Content::Memory(FileContent(bytes.into())) }
+    }
+
     /// Reads one of its chunks again.
     ///
     /// # Errors
     /// When it cannot be read, or is no longer what it was.
     pub fn read(&self, at: usize) -> io::Result<Vec<u8>> {
+        let file = match &self.content {
+            Content::File(file) => file,
+            Content::Memory(bytes) => return Ok(bytes.0.chunks(limits::CHUNK_BYTES).nth(at).unwrap_or(&[]).to_vec()),
+        };
         let before = at as u64 * limits::CHUNK_BYTES as u64;
         let rest = self.chunked.bytes.saturating_sub(before).min(limits::CHUNK_BYTES as u64);
         let mut content = vec![0; rest as usize];
-        let path = self.path.display();
+        let path = file.display();
         let unread = |error: io::Error| io::Error::new(error.kind(), format!("{path}: {error}"));
-        File::open(&self.path).and_then(|file| file.read_exact_at(&mut content, before)).map_err(unread)?;
+        File::open(file).and_then(|file| file.read_exact_at(&mut content, before)).map_err(unread)?;
         if self.chunked.chunks.get(at) == Some(&ChunkHash::of(&content)) {
             return Ok(content);
         }
@@ -70,9 +100,12 @@ pub struct Files {
 pub fn pack(options: &RunOptions) -> anyhow::Result<Packed> {
     let file = &options.scenario;
     if locustfile::is_one(file) {
-        let bundle = Arc::new(locustfile::bundle(&locustfile::read(options)?, options)?);
+        let outline = locustfile::read(options)?;
+        let bundle = locustfile::bundle(&outline, options)?;
         let scenario = locustfile::bundled(&bundle)?;
-        return Ok(Packed { bundle, scenario, large: Vec::new() });
+        let (large, notes) = project::pack(options, &outline.local_modules, &bundle)?;
+        let files = Files { inline: bundle.files.clone().into(), large: large.into(), ..Files::default() };
+        return Ok(Packed { notes, ..files.packed_with(bundle, scenario) });
     }
     let text = scenario_file::text_of(file)?;
     let files = Files::default();
@@ -95,7 +128,7 @@ impl Files {
         let (files, large) = (self.inline.into_inner(), self.large.into_inner());
         let large_files = large.iter().map(|(name, file)| (Arc::clone(name), file.chunked.clone())).collect();
         let bundle = Arc::new(Bundle { files, large_files, ..bundle });
-        Packed { bundle, scenario, large: large.into_values().collect() }
+        Packed { bundle, scenario, large: large.into_values().collect(), notes: project::Notes::default() }
     }
 
     /// Reads a file that the scenario names, and notes how it goes to the cluster.
@@ -116,7 +149,7 @@ impl Files {
             self.inline.borrow_mut().insert(name.into(), FileContent(content.clone().into()));
         } else {
             let chunked = ChunkedFile::of(&content);
-            self.large.borrow_mut().insert(name.into(), LargeFile { path, chunked });
+            self.large.borrow_mut().insert(name.into(), LargeFile { content: Content::File(path), chunked });
         }
         Ok(content)
     }

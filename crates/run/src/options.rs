@@ -27,6 +27,8 @@ pub struct RunOptions {
     pub scenario: PathBuf,
     /// The Python that runs a locustfile, or its virtual environment, if one is named.
     pub python: Option<PathBuf>,
+    /// What is sent with a locustfile, and what a worker does with it.
+    pub project: ProjectOptions,
     /// Options that only the locustfile knows, with their values.
     pub of_locustfile: Vec<String>,
     /// Options that Akrida gained after 0.1.0, each with its words: they are the locustfile's if it defines them. Only a
@@ -112,6 +114,19 @@ pub struct ExpectedWorkers {
     pub count: Option<u64>,
     /// How long it waits for them; zero without end.
     pub max_wait: Option<Duration>,
+}
+
+/// The options for Python projects.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ProjectOptions {
+    /// The directory that is sent with a locustfile; only its local modules if `None`.
+    pub directory: Option<PathBuf>,
+    /// Whether nothing is sent, because the users run on this machine.
+    pub stays_here: bool,
+    /// Whether a worker installs the requirements of the projects that it receives.
+    pub installs_requirements: bool,
+    /// The data directory of a worker, in which it caches environments.
+    pub data_dir: Option<PathBuf>,
 }
 
 /// What is written when.

@@ -94,4 +94,7 @@ pub struct ClusterFlags {
     /// Worker: its tags, such as zone:a
     #[arg(long, value_name = "TAG", num_args = 1.., value_delimiter = ',', value_parser = worker_tag)]
     pub worker_tags: Vec<String>,
+    /// Worker with -f -: install the requirements.txt or pyproject.toml of a project into a cached environment
+    #[arg(long)]
+    pub install_requirements: bool,
 }

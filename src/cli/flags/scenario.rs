@@ -14,6 +14,10 @@ pub struct ScenarioFlags {
     /// Python that has Locust, or its virtual environment, for a locustfile [default: the active one]
     #[arg(long, value_name = "PATH")]
     pub python: Option<PathBuf>,
+    /// Directory that is sent to workers with a locustfile, without what .gitignore or .akridaignore names [default: only
+    /// the local modules that it imports]
+    #[arg(long, value_name = "DIR")]
+    pub project: Option<PathBuf>,
     /// Configuration file to read in addition
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,

@@ -40,9 +40,10 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     let (options, loaded) = loading::open(origin, options, purpose, &[])?;
     let options = &options;
     let packed = origin.packed(options)?.context("no scenario is named")?;
-    let Packed { bundle, scenario, large } = packed;
+    let Packed { bundle, scenario, large, notes } = packed;
     let mut warnings = locustfile::advice::of_sent(&bundle, &scenario)?;
     logging::start(&options.log, LogLines)?;
+    notes.log();
     warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
     warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
@@ -246,10 +247,13 @@ fn no_effect(options: &RunOptions) -> Vec<String> {
         ("--client-cert", options.tls.client.is_some()),
         ("--allow-host", !options.allowed_hosts.is_empty()),
         ("--otel", options.otel),
+        ("--install-requirements", options.project.installs_requirements),
     ];
     let given = given.into_iter().filter(|(_, given)| *given);
     let of_workers =
         given.map(|(flag, _)| format!("no effect of {flag}: it is an option of each worker of the cluster"));
     let dns = "no effect of --dns: give the scenario `connection: { dns: ... }`, or each worker this option";
-    of_workers.chain(options.dns.map(|_| dns.to_owned())).collect()
+    let project = options.project.directory.as_ref().filter(|_| !locustfile::is_one(&options.scenario));
+    let project = project.map(|_| "no effect of --project: it is for locustfiles".to_owned());
+    of_workers.chain(options.dns.map(|_| dns.to_owned())).chain(project).collect()
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use akrida::api::MasterUrl;
-use akrida::cli::run_options::Log;
+use akrida::cli::run_options::{Log, ProjectOptions};
 use akrida::cli::{ClusterCommand, ClusterRun, Exit, ExportTo, Invocation, RunOptions, RunsCommand, StartMode};
 use akrida_state::command::LossPolicy;
 
@@ -20,7 +20,13 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
     let options = |arguments: &[&str]| {
         let options = surroundings.run(arguments);
         let log = Log { is_for_one_machine: false, ..options.log.clone() };
-        Box::new(RunOptions { mode: StartMode::Headless, notices: Vec::new(), log, ..options })
+        Box::new(RunOptions {
+            mode: StartMode::Headless,
+            notices: Vec::new(),
+            log,
+            project: ProjectOptions::default(),
+            ..options
+        })
     };
     let cluster = ClusterRun {
         masters: masters(&["a", "b:80"]),

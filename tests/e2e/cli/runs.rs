@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use akrida::cli::flags::logging::LogLevel;
-use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, Tls};
+use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, ProjectOptions, Tls};
 use akrida::cli::{Exit, ExpectedWorkers, Invocation, RunOptions, StartMode};
 use akrida_api::RunParams;
 
@@ -16,6 +16,7 @@ fn defaults_are_those_of_locust() {
     let expected = RunOptions {
         scenario: PathBuf::from("akrida.yml"),
         python: None,
+        project: ProjectOptions::default(),
         of_locustfile: Vec::new(),
         contested: Vec::new(),
         outline: None,

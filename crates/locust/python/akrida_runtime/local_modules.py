@@ -6,13 +6,16 @@ import sys
 import sysconfig
 from collections.abc import Iterator
 
+# Loaded by Python or by Akrida, wherever they are. A local module of such a name is found by its import statement.
+NOT_LOCAL = ("locust", "sitecustomize", "usercustomize", "akrida", "_akrida", "__main__")
+
 
 def is_installed(file: str) -> bool:
     """Whether a file belongs to the standard library or to an installed package."""
     if {"site-packages", "dist-packages"} & set(file.split(os.sep)):
         return True
-    libraries = (sysconfig.get_path(name) for name in ("stdlib", "platstdlib"))
-    return any(os.path.realpath(file).startswith(os.path.realpath(library) + os.sep) for library in libraries)
+    libraries = {sysconfig.get_path("stdlib"), sysconfig.get_path("platstdlib"), os.path.dirname(os.__file__)}
+    return any(file.startswith(os.path.abspath(library) + os.sep) for library in libraries)
 
 
 def is_module(value: object) -> bool:
@@ -51,7 +54,7 @@ def imported_files(file: str, roots: "list[str]") -> "Iterator[str]":
 def local_modules(locustfiles: "list[str]") -> "list[str]":
     """Absolute paths of the local modules that are loaded, or that an import statement may load later."""
     locustfiles = [os.path.abspath(file) for file in locustfiles]
-    modules = (module for name, module in list(sys.modules.items()) if name.split(".")[0] != "locust")
+    modules = (module for name, module in list(sys.modules.items()) if not name.startswith(NOT_LOCAL))
     # Lazy modules run code when an attribute is read the usual way.
     loaded = (object.__getattribute__(one, "__dict__").get("__file__") for one in modules if is_module(one))
     pending = [os.path.abspath(file) for file in loaded if isinstance(file, str) and os.path.isfile(file)]

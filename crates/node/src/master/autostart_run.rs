@@ -144,7 +144,8 @@ impl RunMode {
                 actix_rt::spawn(master_side::init_on_first_leader(hosting.host.clone(), Arc::clone(control)));
             }
         }
-        if let Some(Packed { bundle, large, .. }) = self.packed.take() {
+        if let Some(Packed { bundle, large, notes, .. }) = self.packed.take() {
+            notes.log();
             let taken = control.files().take_in(large).await;
             taken.context(TransientError::new("the data files of the scenario cannot be kept"))?;
             actix_rt::spawn(offer::offer(bundle, self.is_alone, Arc::clone(control)));

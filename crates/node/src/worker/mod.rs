@@ -21,6 +21,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_os::shutdown::Signals;
 use akrida_os::supervisor;
+use akrida_run::locustfile::project::OwnCopy;
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_run::{http_setup, locustfile};
@@ -141,6 +142,9 @@ fn engine(
     let asked = role.options.processes.get();
     let arbiters = allowed.map_or(asked, |allowed| asked.min(allowed));
     let natives = origin.natives();
+    let has_own_copy = matches!(origin, Origin::File) && locustfile::is_one(&role.options.scenario);
+    // A bridge serves the files that it read at its start; our own processes load them for each run.
+    let served = (has_own_copy && bridge.is_some()).then(|| OwnCopy::read(&role.options.scenario));
     let (origin, files) = (origin.clone(), Arc::new(files));
     EngineOptions {
         scenario: None,
@@ -150,10 +154,17 @@ fn engine(
         arbiters,
         seed: incarnation.0,
         compile: Some(Compile(Arc::new(move |bundle| {
-            let external_runner = external_runner(&origin, bundle, bridge.as_ref(), &compile_options);
             let read_large = files.reader();
+            let external_runner = external_runner(&origin, bundle, &read_large, bridge.as_ref(), &compile_options);
             let prepared = external_runner.and_then(|external_runner| {
                 compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)
+            });
+            let prepared = prepared.map(|mut prepared| {
+                if has_own_copy {
+                    let own = served.clone().unwrap_or_else(|| OwnCopy::read(&compile_options.scenario));
+                    prepared.warnings.extend(own.differences(bundle, &read_large));
+                }
+                prepared
             });
             files.tidy(bundle);
             prepared.map_err(|error| format!("{error:#}"))
@@ -176,6 +187,7 @@ fn kept(performance: Performance) -> KeptMax {
 fn external_runner(
     origin: &Origin,
     bundle: &Bundle,
+    read_large: &ReadLarge,
     bridge: Option<&Addr<Bridge>>,
     options: &RunOptions,
 ) -> anyhow::Result<Option<Arc<dyn ExternalRunner>>> {
@@ -193,7 +205,9 @@ fn external_runner(
     match bridge {
         Some(bridge) => Ok(Some(locustfile::guests_of(bridge, &outline, selection))),
         None if is_ours => locustfile::external_runner(options, &outline, selection, None).map(Some),
-        None if locustfile::is_sent(file) => locustfile::guests_of_sent(options, bundle, &outline).map(Some),
+        None if locustfile::is_sent(file) => {
+            locustfile::guests_of_sent(options, bundle, &outline, read_large).map(Some)
+        }
         None => bail!("the users of {name} run in Locust, and this worker was not started with -f {name} or -f -"),
     }
 }

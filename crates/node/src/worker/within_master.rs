@@ -32,7 +32,7 @@ pub(crate) fn start(
     let compile = move |bundle: &Bundle| {
         let external_runner = match local.clone().filter(|_| locustfile::is_in(bundle)) {
             Some(host) => Ok(Some(Arc::new(host) as _)),
-            None => external_runner(&origin, bundle, None, &compile_options),
+            None => external_runner(&origin, bundle, &read_large, None, &compile_options),
         };
         let kept = KeptMax::default();
         let prepared = external_runner.and_then(|external_runner| {

@@ -7,19 +7,31 @@ use std::path::{Path, PathBuf};
 use akrida_locust::message::to_worker::File;
 use anyhow::Context;
 
-/// Reads the files that are named so. As in Locust, those of a folder are all Python files in it, but for those whose name
-/// begins with `_`.
+/// Reads the files that are named so.
 pub(super) fn read(named: &Path) -> anyhow::Result<Vec<File>> {
     let mut files = Vec::new();
-    for name in named.to_string_lossy().split(',').map(|name| Path::new(name.trim())) {
-        let paths = if name.is_dir() { in_folder(name) } else { Ok(vec![name.to_owned()]) };
-        for path in paths.with_context(|| name.display().to_string())? {
-            let contents = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-            let filename = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            files.push(File { filename, contents });
-        }
+    for path in paths(&names(named))? {
+        let contents = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+        let filename = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        files.push(File { filename, contents });
     }
     Ok(files)
+}
+
+/// The files and directories in a value of `-f`.
+pub(super) fn names(named: &Path) -> Vec<PathBuf> {
+    named.to_string_lossy().split(',').map(|name| name.trim().into()).collect()
+}
+
+/// The files that these stand for. As in Locust, those of a directory are all Python files below it, except those whose
+/// name begins with `_`.
+pub(super) fn paths(names: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for name in names {
+        let found = if name.is_dir() { in_folder(name) } else { Ok(vec![name.clone()]) };
+        paths.extend(found.with_context(|| name.display().to_string())?);
+    }
+    Ok(paths)
 }
 
 /// Whether no two of them have the same name: others get them without their folders.

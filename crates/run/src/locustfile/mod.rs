@@ -7,6 +7,7 @@ mod files;
 pub mod hosting;
 pub mod loading;
 pub mod own_file;
+pub mod project;
 mod questions;
 mod settings;
 pub mod shapes;
@@ -32,12 +33,12 @@ use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_scenario::select::{Selected, select};
 use anyhow::{Context, anyhow, bail, ensure};
-use tempfile::TempDir;
 
 pub use self::loading::read;
+use self::project::Workspace;
 use crate::limits;
 use crate::options::RunOptions;
-use crate::runnable::selection;
+use crate::runnable::{ReadLarge, selection};
 
 /// What `-f` says on a worker that runs the locustfiles which its masters send.
 pub const SENT_LOCUSTFILE: &str = "-";
@@ -156,20 +157,10 @@ pub fn guests_of_sent(
     options: &RunOptions,
     bundle: &Bundle,
     outline: &Outline,
+    read_large: &ReadLarge,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
-    let name = &bundle.name;
-    let why = "was not sent, because it is too large, or two of its files have the same name";
-    ensure!(!bundle.files.is_empty(), "{name} {why}: start this worker with -f {name}");
-    let folder = tempfile::Builder::new().prefix("akrida-locustfile-").tempdir()?;
-    let mut paths = Vec::new();
-    for (name, content) in &bundle.files {
-        let name = Path::new(&**name).file_name().context("a file without a name")?;
-        let path = folder.path().join(name);
-        std::fs::write(&path, &content.0).with_context(|| path.display().to_string())?;
-        paths.push(path.display().to_string());
-    }
-    let options = RunOptions { scenario: paths.join(",").into(), ..options.clone() };
-    external_runner(&options, outline, &bundle.selection, Some(Arc::new(folder)))
+    let workspace = project::receive(options, bundle, read_large)?;
+    external_runner(options, outline, &bundle.selection, Some(&workspace))
 }
 
 /// Runs the users of the locustfile that the options name, as far as they are selected.
@@ -177,7 +168,7 @@ pub fn external_runner(
     options: &RunOptions,
     outline: &Outline,
     selection: &BundleSelection,
-    folder: Option<Arc<TempDir>>,
+    workspace: Option<&Workspace>,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     let python = SearchPaths::of_process(options.python.clone()).python().context("there is no Python here")?;
     let mut arguments = Vec::new();
@@ -192,14 +183,16 @@ pub fn external_runner(
     }
     arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
     arguments.extend(options.otel.then(|| "--otel".into()));
-    let launch = Launch {
+    let mut launch = Launch {
         stock_arguments: arguments,
         // Of an option that is given twice the last one counts, so `init` sees this worker's own.
         arguments: [&outline.arguments[..], &options.of_locustfile].concat(),
         contested: options.contested.clone(),
-        folder,
         ..Launch::new(python, options.scenario.clone(), loading::console(options))
     };
+    if let Some(workspace) = workspace {
+        workspace.apply(&mut launch)?;
+    }
     let processes = Processes::Own { launch: Box::new(launch), count: options.locust_processes.get() };
     Ok(Arc::new(LocustRunner {
         processes,

@@ -5,3 +5,4 @@ mod code_of_files;
 mod end_of_runs;
 mod load_shapes;
 mod master_side;
+mod requirements;
