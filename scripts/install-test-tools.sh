@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb and Schemathesis
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, maturin and zig
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -25,6 +25,8 @@ readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
+readonly MATURIN_VERSION=1.17.0
+readonly ZIG_VERSION=0.17.1
 readonly TOOLS="$PWD/target/tools"
 
 # Commands, and the Debian packages that bring them.
@@ -172,4 +174,5 @@ if "$is_full"; then
   install_cargo_deny
   install_cargo_deb
   install_schemathesis
+  install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
 fi

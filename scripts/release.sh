@@ -3,18 +3,19 @@
 #
 # usage: scripts/release.sh [--trial PROFILE]
 #
-# --trial PROFILE  to see that a release can be made, from sources that are no version yet. Builds no Rust: the program is the
-#                  one that was built in this profile, such as `ci`. Leaves out the Debian package, which a test makes.
-#                  The files are in target/release-trial
+# --trial PROFILE  to see that a release can be made, from sources that are no version yet. The archive has the program
+#                  that was built in this profile, such as `ci`; only the wheel's is built here, in the same profile. Leaves
+#                  out the Debian package, which a test makes. The files are in target/release-trial
 #
 #   akrida-VERSION-MACHINE.tar.gz   program, units, configurations, manifests, scripts to install and start it, manual, licences
 #   akrida_VERSION_MACHINE.deb      the same as a Debian package
+#   akrida-VERSION-*.whl            the program for pip, for glibc 2.28 or later; it is installed and tried here
 #   akrida-VERSION.cdx.json         what the program is made of (CycloneDX)
 #   *.crate                         what `cargo publish --workspace --exclude akrida-sim --allow-dirty` publishes after this
 #   SHA256SUMS
 #
 # The tests of clusters run first, as upgrades from the last tag such as v0.2.0, or from 0.1.0 if there is none. Needs
-# cargo-deb, which scripts/install-test-tools.sh --full installs. CONTRIBUTING.md says what a version may change.
+# cargo-deb, maturin and zig, which scripts/install-test-tools.sh --full installs. CONTRIBUTING.md says what a version may change.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export PATH="$PWD/target/tools/bin:$PATH"
@@ -71,6 +72,9 @@ tar -C "$OUT" --owner=0 --group=0 -czf "$OUT/$NAME.tar.gz" "$NAME"
 rm -r "${OUT:?}/$NAME"
 
 if ! "$is_trial"; then scripts/package-deb.sh "$OUT"; fi
+
+scripts/package-wheel.sh --profile "$profile" "$OUT"
+python3 scripts/check-wheel.py "$OUT"
 
 python3 scripts/contents.py sbom >"$OUT/akrida-$version.cdx.json"
 
