@@ -5,4 +5,5 @@ mod code_of_files;
 mod end_of_runs;
 mod load_shapes;
 mod master_side;
+mod options_of_files;
 mod requirements;
