@@ -84,6 +84,7 @@ mod tests {
             p50_us: None,
             p95_us: None,
             p99_us: None,
+            untimed: 0,
         };
         RunView { history: seconds.iter().enumerate().map(point).collect(), ..RunView::before_the_first() }
     }

@@ -5,6 +5,7 @@
 mod golden;
 mod state_formats;
 mod state_variants;
+mod untimed_formats;
 mod wire_formats;
 mod wire_frames;
 mod wire_handshake;

@@ -13,7 +13,7 @@ use akrida_model::limits::{LATENCY_DIGITS, USERS_MAX};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::{
-    EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
+    EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements, Untimed,
 };
 
 use crate::message::from_worker::{Entry, Exception, FailedTimes, Failure, Report};
@@ -34,7 +34,7 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
         let named = (&*entry.name, &*entry.method);
         let failed = failed_times.as_ref().map(|told| told.get(&named).cloned().unwrap_or_default());
         let endpoint = endpoint(entry, failed.as_ref());
-        let rounded = if is_rounded { endpoint.requests() } else { 0 };
+        let rounded = if is_rounded { endpoint.requests().saturating_sub(endpoint.untimed.count()) } else { 0 };
         measured.rounded_latencies = measured.rounded_latencies.saturating_add(rounded);
         measured.http_exchanges = measured.http_exchanges.saturating_add(endpoint.requests());
         measured.endpoints.entry(key(&entry.method, &entry.name)).or_default().merge(&endpoint);
@@ -82,28 +82,28 @@ fn in_us(times: &[(f64, u64)]) -> Counts {
 }
 
 fn endpoint(entry: &Entry, failed_times: Option<&Counts>) -> EndpointMeasurements {
-    let mut counts = in_us(&entry.response_times);
-    let timed = counts.iter().fold(0_u64, |sum, (_, count)| sum.saturating_add(*count));
-    // Requests of which a locustfile gives no time.
+    let counts = in_us(&entry.response_times);
+    let timed = count_of(&counts);
     let untimed = entry.num_requests.saturating_sub(timed);
-    if untimed > 0 {
-        counts.insert(0, (0, untimed));
-    }
     let total = timed.saturating_add(untimed);
     let failures = entry.num_failures.min(total);
     let sum_us = us(entry.total_response_time);
-    let told =
-        failed_times.and_then(|failed| without(&counts, failed, failures).map(|passed| (passed, failed.clone())));
+    // The failures whose times are not told have none.
+    let fits = |failed: &&Counts| (failures.saturating_sub(untimed)..=failures).contains(&count_of(failed));
+    let told = failed_times.filter(fits).and_then(|failed| Some((without(&counts, failed)?, failed.clone())));
     let told = told.map(|(passed, failed)| (sum_of(&failed).min(sum_us), passed, failed));
     let (failed_us, passed, failed) = told.unwrap_or_else(|| {
-        let (passed, failed) = split(&counts, total, failures);
-        (share(sum_us, failures, total), passed, failed)
+        let failures = failures - share(failures, untimed, total);
+        let (passed, failed) = split(&counts, timed, failures);
+        (share(sum_us, failures, timed), passed, failed)
     });
+    let untimed_failures = failures.saturating_sub(count_of(&failed)).min(untimed);
     let (min_us, max_us) = (us(entry.min_response_time.unwrap_or(0.0)), us(entry.max_response_time));
-    let bounds = (if untimed > 0 { 0 } else { min_us.min(max_us) }, max_us);
+    let bounds = (min_us.min(max_us), max_us);
     EndpointMeasurements {
         ok_latency: histogram(passed, sum_us - failed_us, bounds, &counts),
         failed_latency: histogram(failed, failed_us, bounds, &counts),
+        untimed: Untimed { ok: untimed - untimed_failures, failed: untimed_failures },
         content_bytes: entry.total_content_length as u64,
         ..EndpointMeasurements::default()
     }
@@ -123,15 +123,18 @@ fn histogram(part: Counts, sum_us: u64, (min_us, max_us): (u64, u64), all: &[(u6
     Histogram::from_counts(LATENCY_DIGITS, part, exact)
 }
 
-/// What is left of all counts without some of them; `None` if they are not so many, or not all among them.
-fn without(all: &Counts, some: &Counts, count: u64) -> Option<Counts> {
+/// What is left of all counts without some of them; `None` if they are not all among them.
+fn without(all: &Counts, some: &Counts) -> Option<Counts> {
     let mut left = all.clone();
     for (value, count) in some {
         let at = left.binary_search_by_key(value, |(value, _)| *value).ok()?;
         left[at].1 = left[at].1.checked_sub(*count)?;
     }
-    let sum = some.iter().fold(0_u64, |sum, (_, count)| sum.saturating_add(*count));
-    (sum == count).then_some(left)
+    Some(left)
+}
+
+fn count_of(counts: &Counts) -> u64 {
+    counts.iter().fold(0, |sum, (_, count)| sum.saturating_add(*count))
 }
 
 fn sum_of(counts: &Counts) -> u64 {
@@ -231,10 +234,15 @@ mod tests {
     }
 
     #[test]
-    fn requests_without_a_time_count_all_the_same() {
-        let entry = Entry { num_requests: 4, ..entry(&[(5.0, 1)], 0) };
-        let measured = measurements(&Report { stats: vec![entry], ..Report::default() }, 0);
-        assert_eq!(measured.total().requests(), 4);
+    fn requests_without_a_time_count_and_stay_out_of_the_latencies() {
+        let entry = Entry { num_requests: 8, ..entry(&[(5.0, 2)], 4) };
+        let measured = measurements(&Report { stats: vec![entry.clone()], ..Report::default() }, 0);
+        let (total, latency) = (measured.total(), measured.total().latency());
+        assert_eq!((total.requests(), total.failures(), measured.rounded_latencies), (8, 4, 2));
+        assert_eq!((latency.count(), latency.min_us(), latency.mean_us()), (2, Some(5_000), Some(5_000.0)));
+        assert_eq!(total.untimed, Untimed { ok: 3, failed: 3 }, "an even share");
+        assert_eq!(endpoint(&entry, Some(&Vec::new())).untimed, Untimed { ok: 2, failed: 4 });
+        assert_eq!(endpoint(&entry, Some(&vec![(5_000, 2)])).untimed, Untimed { ok: 4, failed: 2 });
     }
 
     #[test]
@@ -262,10 +270,11 @@ mod tests {
         fn nothing_is_lost_or_doubled(
             counts in prop::collection::btree_map(0_u32..100_000, 1_u64..1_000, 1..20),
             failures in 0_u64..3_000,
+            untimed in prop_oneof![Just(0_u64), 1_u64..3_000],
         ) {
             let times: Vec<_> = counts.iter().map(|(ms, count)| (f64::from(*ms), *count)).collect();
-            let requests = counts.values().sum::<u64>();
-            let entry = entry(&times, failures);
+            let requests = counts.values().sum::<u64>() + untimed;
+            let entry = Entry { num_requests: requests, ..entry(&times, failures) };
             let measured = endpoint(&entry, None);
             prop_assert_eq!(measured.requests(), requests);
             prop_assert_eq!(measured.failures(), failures.min(requests));

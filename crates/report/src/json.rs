@@ -47,7 +47,7 @@ fn entry(line: &EndpointView, view: &RunView, history: &[HistoryPoint]) -> Value
         "last_request_timestamp": start_s + finite(view.elapsed_s),
         "start_time": start_s,
         "num_requests": line.requests,
-        "num_none_requests": 0,
+        "num_none_requests": line.untimed(),
         "num_failures": line.failures,
         "total_response_time": milliseconds::exact(line.latency.sum_us()),
         "max_response_time": milliseconds::exact(line.latency.max_us().unwrap_or(0)),

@@ -259,6 +259,7 @@ pub(crate) fn point(second: u64, users: u64, requests: u64, failures: u64) -> Hi
         p50_us: measured.then_some(6_000),
         p95_us: measured.then_some(30_000),
         p99_us: measured.then_some(80_000),
+        untimed: 0,
     }
 }
 

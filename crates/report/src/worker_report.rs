@@ -36,4 +36,14 @@ mod tests {
         assert_eq!(report["stats"].as_array().map(Vec::len), Some(2));
         assert_eq!(report["errors"]["1"]["occurrences"], json!(2));
     }
+
+    #[test]
+    fn requests_without_a_latency_are_none_requests() {
+        let mut view = sample_view::small();
+        view.total.requests += 4;
+        view.endpoints[1].requests += 4;
+        let report = worker_report(&view);
+        let entries = [&report["stats"][0], &report["stats"][1], &report["stats_total"]];
+        assert_eq!(entries.map(|entry| entry["num_none_requests"].as_u64()), [Some(0), Some(4), Some(4)]);
+    }
 }

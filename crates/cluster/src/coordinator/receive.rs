@@ -4,6 +4,7 @@ use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::delta::Delta;
+use akrida_state::cluster_version::UNTIMED_REQUESTS;
 use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::RunPhase;
@@ -203,10 +204,13 @@ impl Coordinator {
         if self.under_way.contains(&Intent::Merge) {
             return Vec::new();
         }
-        match self.deltas.next_batch(at.now.mono_us, self.settings.sync_interval) {
-            Some(batch) => self.propose(Command::MergeDeltas(Box::new(batch))),
-            None => Vec::new(),
+        let Some(mut batch) = self.deltas.next_batch(at.now.mono_us, self.settings.sync_interval) else {
+            return Vec::new();
+        };
+        if at.state.cluster_version() < UNTIMED_REQUESTS {
+            batch.intervals.seconds.values_mut().for_each(|second| second.measurements.fold_untimed());
         }
+        self.propose(Command::MergeDeltas(Box::new(batch)))
     }
 
     /// After a refused or lost batch: forget what is buffered and let every worker send what is not safe.

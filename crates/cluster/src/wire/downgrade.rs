@@ -1,7 +1,8 @@
 //! Rewrites messages for a peer of an earlier protocol, which would end its link over anything that it does not know.
 //!
 //! - protocol 1: release 0.1.0
-//! - protocol 2: segments of the master side, warnings, [`Assignment::is_hosted`](super::Assignment::is_hosted) and
+//! - protocol 2: segments of the master side, warnings, requests without a response time,
+//!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
 
 use super::frame::FrameKind;
@@ -30,6 +31,10 @@ impl FromWorker {
         match self {
             _ if protocol >= 2 => Some(self),
             Self::MasterSide { .. } | Self::Warning { .. } => None,
+            Self::Delta(mut delta) => {
+                delta.interval.measurements.fold_untimed();
+                Some(Self::Delta(delta))
+            }
             other => Some(other),
         }
     }

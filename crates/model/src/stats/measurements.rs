@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::endpoint::EndpointKey;
-use super::histogram::Histogram;
+use super::histogram::{Exact, Histogram};
 use super::text::{error_text, traceback_text};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -40,7 +40,7 @@ pub struct Measurements {
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
-fn is_zero(count: &u64) -> bool {
+pub(super) fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
@@ -85,6 +85,32 @@ pub struct EndpointMeasurements {
     pub tls: Histogram,
     /// Time from the start of a request to the first byte of its response, of requests that got one.
     pub first_byte: Histogram,
+    /// Requests without a response time. They are in no histogram. Written only from cluster version and protocol 2 on.
+    #[serde(default, skip_serializing_if = "Untimed::is_empty")]
+    pub untimed: Untimed,
+}
+
+/// Requests without a response time, as a locustfile reports messages that were pushed to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Untimed {
+    /// Those that passed.
+    pub ok: u64,
+    /// Those that failed.
+    pub failed: u64,
+}
+
+impl Untimed {
+    /// All of them.
+    #[must_use]
+    pub fn count(&self) -> u64 {
+        self.ok.saturating_add(self.failed)
+    }
+
+    /// Whether there are none.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.count() == 0
+    }
 }
 
 /// The identity of a kind of failure.
@@ -135,6 +161,7 @@ impl Default for EndpointMeasurements {
             connect: Histogram::new(limits::PHASE_DIGITS),
             tls: Histogram::new(limits::PHASE_DIGITS),
             first_byte: Histogram::new(limits::PHASE_DIGITS),
+            untimed: Untimed::default(),
         }
     }
 }
@@ -143,13 +170,13 @@ impl EndpointMeasurements {
     /// All requests, failed ones included.
     #[must_use]
     pub fn requests(&self) -> u64 {
-        self.ok_latency.count().saturating_add(self.failed_latency.count())
+        self.ok_latency.count().saturating_add(self.failed_latency.count()).saturating_add(self.untimed.count())
     }
 
     /// Failed requests.
     #[must_use]
     pub fn failures(&self) -> u64 {
-        self.failed_latency.count()
+        self.failed_latency.count().saturating_add(self.untimed.failed)
     }
 
     /// Latencies of all requests, failed ones included. In an open model they count from when a request was due, so that
@@ -176,11 +203,13 @@ impl EndpointMeasurements {
         self.first_byte.merge(&other.first_byte);
     }
 
-    /// Adds latencies alone, which is half of the work.
+    /// Adds latencies and counts alone, which is half of the work.
     pub fn merge_latencies(&mut self, other: &Self) {
         self.ok_latency.merge(&other.ok_latency);
         self.failed_latency.merge(&other.failed_latency);
         self.corrected.merge(&other.corrected);
+        self.untimed.ok = self.untimed.ok.saturating_add(other.untimed.ok);
+        self.untimed.failed = self.untimed.failed.saturating_add(other.untimed.failed);
     }
 }
 
@@ -208,6 +237,23 @@ impl Measurements {
         self.rounded_latencies = self.rounded_latencies.saturating_add(other.rounded_latencies);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
+        }
+    }
+
+    /// Whether any request has no response time.
+    #[must_use]
+    pub fn has_untimed(&self) -> bool {
+        self.endpoints.values().any(|measured| !measured.untimed.is_empty())
+    }
+
+    /// Counts requests without a response time as taking 0 ms, which is all that release 0.1.0 can read.
+    pub fn fold_untimed(&mut self) {
+        for measured in self.endpoints.values_mut().filter(|measured| !measured.untimed.is_empty()) {
+            let Untimed { ok, failed } = std::mem::take(&mut measured.untimed);
+            for (latency, count) in [(&mut measured.ok_latency, ok), (&mut measured.failed_latency, failed)] {
+                let zeros = Exact { sum_us: 0, min_us: 0, max_us: 0 };
+                latency.merge(&Histogram::from_counts(latency.digits(), [(0, count)], zeros));
+            }
         }
     }
 
@@ -321,6 +367,21 @@ mod tests {
         assert_eq!((all.total().requests(), all.total().failures()), (count as u64, count as u64));
         assert!(all.errors.len() <= limits::ERRORS_MAX + 1);
         assert_eq!(all.errors.values().map(|error| error.occurrences).sum::<u64>(), count as u64);
+    }
+
+    #[test]
+    fn untimed_requests_count_and_have_no_latency_until_they_are_folded() {
+        let mut pushed = one("/");
+        pushed.endpoints.values_mut().for_each(|measured| measured.untimed = Untimed { ok: 3, failed: 1 });
+        let mut all = pushed.clone();
+        all.merge(&pushed);
+        let figures = |all: &Measurements| {
+            let (total, latency) = (all.total(), all.total().latency());
+            (total.requests(), total.failures(), latency.count(), latency.min_us(), all.has_untimed())
+        };
+        assert_eq!(figures(&all), (10, 4, 2, Some(5), true));
+        all.fold_untimed();
+        assert_eq!(figures(&all), (10, 4, 10, Some(0), false));
     }
 
     #[test]

@@ -227,6 +227,7 @@ impl Slot {
             connect: self.connect.drain().unwrap_or(empty.connect),
             tls: self.tls.drain().unwrap_or(empty.tls),
             first_byte: self.first_byte.drain().unwrap_or(empty.first_byte),
+            untimed: empty.untimed,
         };
         (measured.requests() > 0).then_some(measured)
     }

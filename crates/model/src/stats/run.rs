@@ -330,6 +330,7 @@ fn point(interval: &MergedInterval, endpoints: &BTreeMap<EndpointKey, EndpointMe
         p50_us: quantile(0.5),
         p95_us: quantile(0.95),
         p99_us: quantile(0.99),
+        untimed: total.untimed.count(),
     }
 }
 

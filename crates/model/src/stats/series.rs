@@ -5,6 +5,7 @@ use std::iter;
 
 use serde::{Deserialize, Serialize};
 
+use super::measurements::is_zero;
 use crate::limits;
 
 /// The figures of one interval.
@@ -29,6 +30,9 @@ pub struct Point {
     pub p95_us: u64,
     /// 99th percentile; 0 without requests.
     pub p99_us: u64,
+    /// Requests among them that have no response time.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub untimed: u64,
 }
 
 /// Points by second of plan time, at most `limits::SERIES_POINTS_MAX`. The second in which a segment of the statistics
@@ -119,9 +123,16 @@ impl Point {
         self.to_us.saturating_sub(self.from_us)
     }
 
+    /// The requests that its latencies are of.
+    #[must_use]
+    pub fn timed(&self) -> u64 {
+        self.requests.saturating_sub(self.untimed)
+    }
+
     fn count(&mut self, other: &Self) {
         self.requests = self.requests.saturating_add(other.requests);
         self.failures = self.failures.saturating_add(other.failures);
+        self.untimed = self.untimed.saturating_add(other.untimed);
         self.latency_sum_us = self.latency_sum_us.saturating_add(other.latency_sum_us);
     }
 
@@ -129,11 +140,10 @@ impl Point {
     /// requests stand, as a few requests at an edge say little.
     #[must_use]
     pub fn joined(&self, edge: &Self) -> Self {
-        let mut joined = if edge.requests > self.requests { *edge } else { *self };
-        (joined.requests, joined.failures, joined.latency_sum_us) = (self.requests, self.failures, self.latency_sum_us);
+        let Self { p50_us, p95_us, p99_us, .. } = if edge.timed() > self.timed() { *edge } else { *self };
+        let mut joined = Self { p50_us, p95_us, p99_us, ..*self };
         joined.count(edge);
         (joined.from_us, joined.to_us) = (self.from_us.min(edge.from_us), self.to_us.max(edge.to_us));
-        joined.users = self.users;
         joined
     }
 
@@ -209,5 +219,7 @@ mod tests {
         assert_eq!((joined.requests, joined.failures, joined.width_us()), (93, 31, 1_250_000));
         assert_eq!((joined.p99_us, joined.users), (7, 5));
         assert_eq!(second(4, 0).joined(&edge).p99_us, 900);
+        let joined = Point { untimed: 90, ..second(4, 90) }.joined(&edge);
+        assert_eq!((joined.p99_us, joined.requests, joined.timed()), (900, 93, 3));
     }
 }

@@ -102,16 +102,17 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
 /// kept; what nobody knows any more is `N/A`.
 #[must_use]
 pub fn history(view: &RunView) -> String {
-    let (mut requests, mut failures, mut sum_us) = (0_u64, 0_u64, 0.0);
+    let (mut requests, mut failures, mut timed, mut sum_us) = (0_u64, 0_u64, 0_u64, 0.0);
     let mut is_warm_up = true;
     let rows = view.history.iter().map(|point| {
         if is_warm_up && point.unix_ms >= view.run.statistics_since_unix_ms {
-            (is_warm_up, requests, failures, sum_us) = (false, 0, 0, 0.0);
+            (is_warm_up, requests, failures, timed, sum_us) = (false, 0, 0, 0, 0.0);
         }
         requests += point.requests;
         failures += point.failures;
-        sum_us += point.mean_us.map_or(0.0, |mean| finite(mean) * point.requests as f64);
-        let mean_ms = if requests == 0 { 0.0 } else { sum_us / requests as f64 / 1e3 };
+        timed += point.timed();
+        sum_us += point.mean_us.map_or(0.0, |mean| finite(mean) * point.timed() as f64);
+        let mean_ms = if timed == 0 { 0.0 } else { sum_us / timed as f64 / 1e3 };
         let end_ms = point.unix_ms.saturating_add((finite(point.width_s) * 1e3) as u64);
         let mut row = vec![
             (end_ms / 1_000).to_string(),

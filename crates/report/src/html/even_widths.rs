@@ -27,7 +27,8 @@ fn joined(one: HistoryPoint, next: HistoryPoint) -> HistoryPoint {
     let width_s = one.width_s + next.width_s;
     let requests = one.requests.saturating_add(next.requests);
     let failures = one.failures.saturating_add(next.failures);
-    let sum_us = |point: &HistoryPoint| point.mean_us.map_or(0.0, |mean_us| mean_us * point.requests as f64);
+    let sum_us = |point: &HistoryPoint| point.mean_us.map_or(0.0, |mean_us| mean_us * point.timed() as f64);
+    let timed = one.timed().saturating_add(next.timed());
     HistoryPoint {
         width_s,
         users: one.users.max(next.users),
@@ -35,7 +36,8 @@ fn joined(one: HistoryPoint, next: HistoryPoint) -> HistoryPoint {
         failures,
         rps: requests as f64 / width_s,
         failures_per_s: failures as f64 / width_s,
-        mean_us: (requests > 0).then(|| (sum_us(&one) + sum_us(&next)) / requests as f64),
+        mean_us: (timed > 0).then(|| (sum_us(&one) + sum_us(&next)) / timed as f64),
+        untimed: requests.saturating_sub(timed),
         p50_us: one.p50_us.max(next.p50_us),
         p95_us: one.p95_us.max(next.p95_us),
         p99_us: one.p99_us.max(next.p99_us),

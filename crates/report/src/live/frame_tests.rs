@@ -111,6 +111,7 @@ fn point(second: u64, rps: f64) -> HistoryPoint {
         p50_us: None,
         p95_us: None,
         p99_us: None,
+        untimed: 0,
     }
 }
 

@@ -25,6 +25,30 @@ fn a_run_is_valid_or_degraded_by_the_limits_of_its_scenario() {
 }
 
 #[test]
+fn a_run_that_ends_without_any_request_is_degraded_but_not_one_that_was_reset() {
+    let judged = |requests: u64, keep_series: Option<bool>| {
+        let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
+        let mut measurements = Measurements { http_exchanges: requests, ..Measurements::default() };
+        measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default().untimed.ok = requests;
+        let interval = Interval { to_us: 1_000_000, users: vec![1], measurements, ..Interval::default() };
+        let mut intervals = MergedIntervals::default();
+        intervals.add(&worker("a"), &interval);
+        let batch = DeltaBatch { run: RUN, parts: vec![part("a", 1, 1)], intervals };
+        log.apply(Command::MergeDeltas(Box::new(batch))).expect("merged");
+        if let Some(keep_series) = keep_series {
+            log.apply(Command::ResetStatistics { run: RUN, at_us: 1_000_000, keep_series }).expect("reset");
+        }
+        assert_eq!(RunView::of(log.run()).validity.verdict, Verdict::Valid, "requests may still come");
+        log.apply(Command::EndRun { run: RUN, missing: Vec::new() }).expect("ended");
+        RunView::of(log.run()).validity.reasons
+    };
+    for reset in [None, Some(true), Some(false)] {
+        assert_eq!(judged(0, reset), [(Verdict::Degraded, "the run sent no request".to_owned())], "{reset:?}");
+        assert_eq!(judged(1, reset), [], "{reset:?}");
+    }
+}
+
+#[test]
 fn an_arrival_is_not_missed_because_a_worker_cut_its_statistics_a_moment_later() {
     let due_and_missed = |started: u64| {
         let reset = Command::ResetStatistics { run: RUN, at_us: 1_000_000, keep_series: true };

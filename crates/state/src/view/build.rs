@@ -12,7 +12,7 @@ use super::silence::Silence;
 use super::validity::Validity;
 use super::{
     ArrivalsView, Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status,
-    history, idle,
+    history, idle, no_requests,
 };
 use crate::run::{Run, RunPhase};
 
@@ -65,12 +65,15 @@ pub(super) fn validity(run: &Run) -> Validity {
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
+    let silence = silence(run);
+    let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits)
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, &incidents)
         .after(&incidents, run.plan().users_max(), limits.accepted)
         .with_idle_time(idle::longest_of(run))
-        .with_silence(silence(run))
+        .with_silence(silence)
+        .with_reasons(no_requests.into_iter().collect())
         .with_reasons(master_side::reasons(run))
 }
 

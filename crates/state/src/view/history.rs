@@ -40,7 +40,7 @@ fn is_edge(point: &Point) -> bool {
 fn shown(run: &Run, second: u64, point: &Point) -> HistoryPoint {
     // Workers cut their intervals by a clock that counts microseconds: none is empty for long.
     let width_s = point.width_us().max(1) as f64 / 1e6;
-    let measured = point.requests > 0;
+    let measured = point.timed() > 0;
     HistoryPoint {
         second,
         unix_ms: super::build::unix_ms(run, point.from_us),
@@ -50,10 +50,11 @@ fn shown(run: &Run, second: u64, point: &Point) -> HistoryPoint {
         failures: point.failures,
         rps: point.requests as f64 / width_s,
         failures_per_s: point.failures as f64 / width_s,
-        mean_us: measured.then(|| point.latency_sum_us as f64 / point.requests as f64),
+        mean_us: measured.then(|| point.latency_sum_us as f64 / point.timed() as f64),
         p50_us: measured.then_some(point.p50_us),
         p95_us: measured.then_some(point.p95_us),
         p99_us: measured.then_some(point.p99_us),
+        untimed: point.untimed,
     }
 }
 

@@ -8,6 +8,7 @@ mod history;
 mod idle;
 pub mod line;
 pub mod master_side;
+mod no_requests;
 mod request_errors;
 pub mod series_changes;
 pub mod silence;
@@ -278,6 +279,12 @@ impl EndpointView {
         if self.requests == 0 { 0.0 } else { self.failures as f64 / self.requests as f64 }
     }
 
+    /// Requests that have no response time.
+    #[must_use]
+    pub fn untimed(&self) -> u64 {
+        self.requests.saturating_sub(self.service_latency.as_ref().unwrap_or(&self.latency).count())
+    }
+
     /// Mean size of a response body in bytes; 0 without requests.
     #[must_use]
     pub fn mean_content_bytes(&self) -> f64 {
@@ -342,4 +349,15 @@ pub struct HistoryPoint {
     pub p95_us: Option<u64>,
     /// 99th percentile; `None` without requests.
     pub p99_us: Option<u64>,
+    /// Requests among them that have no response time. A point with no others has no latencies.
+    #[serde(default)]
+    pub untimed: u64,
+}
+
+impl HistoryPoint {
+    /// The requests that its latencies are of.
+    #[must_use]
+    pub fn timed(&self) -> u64 {
+        self.requests.saturating_sub(self.untimed)
+    }
 }

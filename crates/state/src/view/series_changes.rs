@@ -113,6 +113,7 @@ mod tests {
             p50_us: None,
             p95_us: None,
             p99_us: None,
+            untimed: 0,
         }
     }
 

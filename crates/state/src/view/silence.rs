@@ -83,6 +83,7 @@ mod tests {
             p50_us: None,
             p95_us: None,
             p99_us: None,
+            untimed: 0,
         };
         let series: Vec<_> = seconds.iter().enumerate().map(point).collect();
         Silence::at_the_end(&series, interrupted, target_users).map(|silence| silence.to_string())

@@ -7,3 +7,4 @@ mod load_shapes;
 mod master_side;
 mod options_of_files;
 mod requirements;
+mod untimed;

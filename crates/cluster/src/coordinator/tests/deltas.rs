@@ -1,8 +1,8 @@
 use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
-use akrida_state::view::Audit;
 use akrida_state::view::line::RunLine;
+use akrida_state::view::{Audit, RunView};
 use proptest::prelude::*;
 
 use super::*;
@@ -18,6 +18,23 @@ fn nothing_is_acknowledged_before_it_is_applied() {
     assert!(!acknowledged(&leader));
     leader.commit_all();
     assert!(acknowledged(&leader));
+}
+
+#[test]
+fn untimed_requests_take_no_time_until_every_master_knows_them() {
+    for (version, timed) in [(1, 4), (2, 1)] {
+        let mut leader = Leader::running(&["a"], endless());
+        leader.proposals.push_back(Command::RaiseVersion(version));
+        leader.commit_all();
+        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+        delta.interval.measurements.endpoints.values_mut().for_each(|measured| measured.untimed.ok = 3);
+        leader.say("a", FromWorker::Delta(Box::new(delta)));
+        assert!(leader.proposals.iter().all(|command| command.since() <= version));
+        leader.commit_all();
+        let view = RunView::of(leader.run());
+        assert_eq!((view.total.requests, view.total.latency.count()), (4, timed));
+        assert_eq!((view.history[0].requests, view.history[0].mean_us), (4, Some(1.0 / timed as f64)));
+    }
 }
 
 #[test]
