@@ -18,6 +18,56 @@ class Accepted(NamedTuple):
 
 ACCEPTED = [
     Accepted(r"json_output-.*", r"stdout beside JSON", "with --json, standard output is nothing but JSON", []),
+    Accepted(
+        r"attributes-.*",
+        r"worker: (runner|options)\.master_port at \w+",
+        "a Locust process connects to its Akrida worker, which connects to the masters",
+    ),
+    Accepted(r"attributes-.*", r"master: runner\.server at \w+", "Akrida replaces Locust's transport"),
+    Accepted(
+        r"(attributes|options)-.*",
+        r"worker: (options\.)?(host|num_users|spawn_rate|run_time|tags|exclude_tags) (at|in) \w+",
+        "workers see these options of the run, as in Akrida 0.1.0; on Locust's workers they are None",
+    ),
+    Accepted(
+        r"options-(workers|run)-.*",
+        r"worker: (colour|dry|iterations|model|project|verbosity) in init",
+        "worker processes start for each run, so `init` sees its options; Locust's workers get them at test_start",
+    ),
+    Accepted(
+        r"lifecycle-processes-.*",
+        r"worker: (file loaded|event init_command_line_parser)",
+        "each process loads the file; Locust forks after loading it",
+    ),
+    Accepted(
+        r"attributes-(processes|run)-.*",
+        r"\w+: (runner|options)\.master_(bind_host|bind_port|port) at \w+",
+        "only Locust's command line has these options: it needs a port where Akrida does not",
+    ),
+    Accepted(
+        r"attributes-processes-.*",
+        r"worker: options\.(autostart|print_stats) at \w+",
+        "false where Locust sets None in the processes that it forks",
+        [[False], [False]],
+    ),
+    Accepted(
+        r"graceful_stop\.immediate-.*",
+        r"target: GET /end",
+        "without --stop-timeout a task has a second to finish, so that requests in flight are counted",
+    ),
+    Accepted(
+        r"ending\.sig(int|term)-alone-.*",
+        r"local: order",
+        "after a signal the users stop before `quitting`, whose listeners then see the final statistics",
+        [["init", "test_start", "test_stopping", "test_stop", "quitting", "quit"]],
+    ),
+    Accepted(
+        r"listener_raises\.request-workers-.*",
+        r"exit code",
+        "a listener that raises on a worker fails the run; Locust's master never learns of it",
+        2,
+    ),
+    Accepted(r"listener_raises\.request-workers-.*", r"master: event quit", "the same exit code", [[2]]),
 ]
 
 _LOOP = "the endless loop of a greenlet that the runner starts itself; its effects are compared"

@@ -134,13 +134,16 @@ class Execution:
             variables |= {"AKRIDA_PYTHON": str(self.virtual_environment), "AKRIDA_DATA_DIR": "data"}
         else:
             variables["PROBE_REPORT"] = "report.json"
+        # A cluster must not find the locustfile in its working directory.
+        cwd = self.directory / "cluster" if self.mode == "run" and name != "main" else self.directory
+        cwd.mkdir(exist_ok=True)
         with (self.directory / "commands").open("a") as commands:
             print(shlex.join(["env", *(f"{k}={v}" for k, v in variables.items()), *command]), file=commands)
         with (self.directory / f"{name}.out").open("a") as out, (self.directory / f"{name}.err").open("a") as err:
             self.processes[name] = subprocess.Popen(
                 # A shell ignores SIGINT in its background jobs, and their children would inherit that.
                 ["env", "--default-signal=INT", *command],
-                cwd=self.directory,
+                cwd=cwd,
                 env=variables,
                 stdin=subprocess.DEVNULL,
                 stdout=out,

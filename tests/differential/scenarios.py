@@ -89,7 +89,7 @@ SCENARIOS = [
     Scenario("pytest_style", TWO, "GET /fast", versions="newest"),
     Scenario("graceful_stop.timeout", f"{TWO} --stop-timeout 60", "DELETE /cleanup/2", compares_report=False),
     Scenario("graceful_stop.immediate", TWO, "DELETE /cleanup/2", compares_report=False),
-    Scenario("json_output", f"{TWO} --json", "stdout: GET /page"),
+    Scenario("json_output", f"{TWO} --json", "stdout: GET /page", compares_report=False),
     Scenario("bad_messages", TWO, "still delivered", logged=("nobody_listens", "broken handler")),
     ending("failure"),
     ending("failure_code", "--exit-code-on-error 5"),

@@ -18,8 +18,6 @@ VOLATILE = {"client_id", "last_heartbeat_timestamp", "last_received_spawn_timest
 def describe(value):
     if value is None or isinstance(value, (bool, int, float, str)):
         return value
-    if inspect.ismethod(value):
-        return list(inspect.signature(value).parameters)
     if inspect.isclass(value) or inspect.isfunction(value):
         return value.__name__
     if isinstance(value, WorkerNodes):
@@ -35,7 +33,10 @@ def describe(value):
 
 def value_of(owner, name):
     value = getattr(owner, name)
-    if name in VOLATILE:
+    if inspect.isroutine(value):
+        return list(inspect.signature(value).parameters)
+    # The harness gives --json-file to Akrida only.
+    if name in VOLATILE or name == "json_file":
         return "present"
     if name == "current_memory_usage":
         return type(value).__name__
@@ -57,7 +58,7 @@ def snapshot(moment):
         owners["options"] = environment.parsed_options
     for label, owner in owners.items():
         for name in dir(owner):
-            if not name.startswith("_") and (moment == "running" or not inspect.ismethod(getattr(owner, name))):
+            if not name.startswith("_") and (moment == "running" or not inspect.isroutine(getattr(owner, name))):
                 probe.note(f"{label}.{name} at {moment}", value_of(owner, name))
 
 

@@ -6,6 +6,8 @@ from locust import HttpUser, events, task
 from probe import call
 
 BURST = 300
+# Accepted: Akrida's workers add these to Locust's reports, as any listener of report_to_master may.
+AKRIDAS_KEYS = {"failed_response_times", "response_time_digits", "seconds_since_report"}
 PAYLOADS = [None, True, -(2**63), 2**64 - 1, 0.1, "ä€\n", b"\x00\xff", [1, (2, 3)], {"a": {1: None}}, "x" * 500_000]
 tickets, replies, down, up, indexes = [], [], [], {}, {}
 unreported, reported = [], []
@@ -76,7 +78,7 @@ def add_to_report(client_id, data, **_):
 @events.worker_report.add_listener
 def read_report(client_id, data, **_):
     reported.extend([sender == client_id, item] for sender, item in data["custom"])
-    probe.seen("keys of a report", sorted(data))
+    probe.seen("keys of a report", sorted(set(data) - AKRIDAS_KEYS))
     for entry in data["stats"]:
         probe.seen("keys of an entry", sorted(entry))
 
