@@ -33,7 +33,10 @@ impl MasterSide {
     #[must_use]
     pub fn grants(&self, run: &Run, host: &HostId, after_epoch: u64) -> bool {
         let kind = if self.epoch == 0 { run.spec.distribution.master_side } else { Some(HostKind::Master) };
-        self.owner.is_none() && self.finished.is_none() && self.epoch == after_epoch && kind == Some(host.kind)
+        // A client that was only unreachable for a while still has the code and its state.
+        let is_back = self.losses.last().is_some_and(|loss| loss.host == *host);
+        let may_claim = kind == Some(host.kind) || is_back;
+        self.owner.is_none() && self.finished.is_none() && self.epoch == after_epoch && may_claim
     }
 
     /// Whether the run cannot be launched until a host claims it.

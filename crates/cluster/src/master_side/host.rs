@@ -20,6 +20,8 @@ const ACTIONS_MAX: usize = 1_024;
 pub enum HostEvent {
     /// This host owns the run from now on.
     Acquired,
+    /// This host was declared lost, and owns the run again in a new epoch.
+    Reacquired,
     /// Another host has taken over.
     Deposed,
     /// An action of this host is applied.
@@ -121,10 +123,15 @@ impl HostSession {
             return Vec::new();
         }
         let mut events = Vec::new();
+        let is_owner = status.owner.as_ref() == Some(&self.host);
+        if is_owner && self.epoch.is_some_and(|epoch| epoch + 1 == status.epoch) {
+            self.restart(status.epoch);
+            events.push(HostEvent::Reacquired);
+        }
         if self.epoch.is_some_and(|epoch| epoch != status.epoch) {
             self.epoch = None;
             events.push(HostEvent::Deposed);
-        } else if status.owner.as_ref() == Some(&self.host) {
+        } else if is_owner {
             events.extend(self.epoch.replace(status.epoch).is_none().then_some(HostEvent::Acquired));
             while self.applied < status.applied
                 && let Some(action) = self.actions.pop_front()
@@ -144,6 +151,16 @@ impl HostSession {
         self.unowned_since = is_unowned.then(|| self.unowned_since.unwrap_or(now));
         self.status = Some(status);
         events
+    }
+
+    /// Numbers the pending actions and messages afresh. The other side may have some of them already.
+    fn restart(&mut self, epoch: u64) {
+        (self.epoch, self.applied, self.is_action_sent) = (Some(epoch), 0, false);
+        for stream in self.streams.values_mut() {
+            for message in std::mem::take(stream).into_unacknowledged() {
+                stream.push(message).expect("they were in a buffer of the same size");
+            }
+        }
     }
 
     /// What to send now.
@@ -243,6 +260,18 @@ mod tests {
         assert_eq!(polled(&mut session, HEARTBEAT), act(1, 1));
         assert_eq!(session.receive(status(2, 1, Some("m1"), 1), HEARTBEAT), [HostEvent::Applied(edit(1))]);
         assert_eq!(polled(&mut session, HEARTBEAT), act(2, 3));
+    }
+
+    #[test]
+    fn a_host_that_was_declared_lost_goes_on_in_the_next_epoch() {
+        let mut session = HostSession::new(RUN, host("m1"), Duration::ZERO);
+        session.act(edit(1));
+        session.receive(status(1, 1, Some("m1"), 1), Duration::ZERO);
+        session.act(edit(2));
+        assert_eq!(session.receive(status(2, 1, None, 1), Duration::ZERO), []);
+        assert_eq!(polled(&mut session, Duration::ZERO)[0], HostRequest::Claim { after_epoch: 1 });
+        assert_eq!(session.receive(status(3, 2, Some("m1"), 0), Duration::ZERO), [HostEvent::Reacquired]);
+        assert_eq!(polled(&mut session, Duration::ZERO), [HostRequest::Act { epoch: 2, seq: 1, action: edit(2) }]);
     }
 
     #[test]

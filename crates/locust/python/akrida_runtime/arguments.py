@@ -73,10 +73,10 @@ def fits_a_field(value: object) -> bool:
 class CommandLine:
     """Sets `sys.argv`, and hooks into the parser that `locust.main` builds once the file is loaded."""
 
-    def __init__(self, arguments: list[str] | None, contested: list[list[str]], stock: list[str]) -> None:
-        """`arguments` is None if only the file is examined; then no option is required."""
-        self.is_lenient = arguments is None
-        self.arguments = arguments or []
+    def __init__(self, arguments: list[str], contested: list[list[str]], stock: list[str], is_lenient: bool) -> None:
+        """With `is_lenient`, no option is required."""
+        self.is_lenient = is_lenient
+        self.arguments = arguments
         self.contested = contested
         self.stock = stock
         self.claimed: list[str] = []
@@ -102,17 +102,28 @@ class CommandLine:
         if self.is_lenient:
             for item in parser._actions + parser._mutually_exclusive_groups:
                 item.required = False
-        known = {name for action in parser._actions for name in action.option_strings}
-        added = known - stock_options()
-        claimed = [words for words in self.contested if option_name(words[0]) in added]
-        self.claimed += [option_name(words[0]) for words in claimed]
-        self.arguments = [*(word for words in claimed for word in words), *self.arguments]
+        self.parser = parser
+        self.arguments = without_flag_values(parser, [*self.claim(self.contested), *self.arguments])
         self.contested = []
-        self.parser, self.arguments = parser, without_flag_values(parser, self.arguments)
         options = original(parser, [*self.arguments, *self.stock], **keywords)
         # The process keeps all classes: each run chooses among them.
         self.user_classes, options.user_classes = options.user_classes or [], []
         return options
+
+    def parse_own(self, arguments: list[str], contested: list[list[str]]) -> dict[str, Any]:
+        """The values of only those options that these arguments give."""
+        refuse_stock_options(arguments)
+        words = without_flag_values(self.parser, [*self.claim(contested), *arguments])
+        values = vars(self.parser.parse_args(words))
+        given = {option_name(word) for word in words}
+        return {one.dest: values[one.dest] for one in self.parser._actions if given & set(one.option_strings)}
+
+    def claim(self, contested: list[list[str]]) -> list[str]:
+        """The words of those options that the file or a plugin defines."""
+        added = {name for action in self.parser._actions for name in action.option_strings} - stock_options()
+        claimed = [words for words in contested if option_name(words[0]) in added]
+        self.claimed += [option_name(words[0]) for words in claimed]
+        return [word for words in claimed for word in words]
 
     def refuse(self, original: Callable[..., Any], parser: Any, message: str) -> NoReturn:
         raise UsageError(f"error: {message}")

@@ -37,6 +37,8 @@ class Controller(ABC):
         self.is_headless = environment.web_ui is None
         self.init_error: str | None = None
         self.has_run = self.is_resetting = False
+        # Whether the code has logged an exception that the run does not count.
+        self.has_unreported_errors = False
         # From test_start on. Locust clears the statistics just before it, which is no reset of the run.
         self.is_measuring = False
         environment.events.test_start.add_listener(self.on_test_start)
@@ -64,6 +66,10 @@ class Controller(ABC):
 
     def receive(self, position: int, body: bytes) -> None:  # noqa: B027
         """Takes a message of a worker. Only masters get any."""
+
+    def configure(self, settings: dict[str, Any]) -> None:
+        """Called before init."""
+        self.settings.apply_before_init(settings)
 
     def serve(self, init: Callable[[], None]) -> NoReturn:
         try:
@@ -175,12 +181,18 @@ class Controller(ABC):
         environment, runner = self.environment, self.runner
         self.stopper = self.stopper or gevent.getcurrent()
         environment.events.quitting.fire(environment=environment, reverse=True)
-        has_errors = bool(runner.errors or runner.exceptions)
-        usual = environment.parsed_options.exit_code_on_error if has_errors else 0
+        has_errors = bool(runner.errors or runner.exceptions or self.has_unreported_errors)
+        on_error = environment.parsed_options.exit_code_on_error
         code = environment.process_exit_code
-        is_usual = code is None and (has_errors or not log.unhandled_greenlet_exception)
-        if code is None:
-            code = usual if is_usual else 2
+        if code is not None:
+            is_usual = False
+        elif has_errors:
+            # locust-plugins' checks let a run pass by changing this option.
+            code = on_error
+            is_usual = on_error == self.settings.options["exit_code_on_error"] and not self.has_unreported_errors
+        else:
+            code = 2 if log.unhandled_greenlet_exception else 0
+            is_usual = code == 0
         runner.greenlet.kill(block=True)
         environment.events.quit.fire(exit_code=code)
         raise UsualExit(code) if is_usual else SystemExit(code)

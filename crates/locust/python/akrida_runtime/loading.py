@@ -42,7 +42,8 @@ class Loader:
         logging.getLogger("locust.main").addFilter(self.filter_log)
         wrap(locust.events.init, "fire", self.take_over)
         try:
-            self.command_line = CommandLine(self.request["arguments"], self.request["contested"], stock)
+            arguments = self.request["arguments"]
+            self.command_line = CommandLine(arguments or [], self.request["contested"], stock, arguments is None)
             main.main()
         except BaseException as error:
             if self.is_loaded:
@@ -75,7 +76,7 @@ class Loader:
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
 
         def init() -> None:
-            controller.settings.apply_before_init(settings)
+            controller.configure(settings)
             given = load_of(environment)
             fire_init(environment=environment, **arguments)
             if log.unhandled_greenlet_exception:

@@ -12,6 +12,7 @@ from locust.rpc import Message
 from . import listeners
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
+from .patching import wrap
 from .users import let_requests_finish
 
 # Just before the end of each second of the run, where Akrida seals its statistics.
@@ -25,7 +26,7 @@ class LocalController(Controller):
         self.process = psutil.Process()
         self.reporter: Any = None
         let_requests_finish()
-        environment.events.user_error.add_listener(lambda exception, **_: self.report_exception(exception))
+        wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
 
     def command_start(self, _: None) -> None:
@@ -73,6 +74,10 @@ class LocalController(Controller):
         memory_bytes = self.process.memory_info().rss
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
         self.send("stats", {**self.recorder.take_report(), "user_classes_count": self.runner.user_classes_count})
+
+    def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:
+        log(node_id, msg, formatted_tb)
+        self.send("exception", {"msg": str(msg), "traceback": str(formatted_tb)})
 
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
         self.send("exception", listeners.exception_message(error, suffix))

@@ -12,14 +12,14 @@ from typing import Any, Callable
 
 import gevent
 from gevent.event import Event
-from locust import dispatch, runners
+from locust import dispatch, log, runners
 from locust.rpc import zmqrpc
 
 from . import listeners
 from .arguments import RUN_OPTIONS, stock_names
 from .channel import Channel
 from .controller import Controller, load_of
-from .patching import is_json, module_of
+from .patching import is_json, module_of, wrap
 from .server import Server
 
 # How long after the planned end of a ramp the workers' user counts are awaited.
@@ -87,7 +87,23 @@ class MasterController(Controller):
         # Between test_start and test_stop.
         self.is_in_test = False
         self.workers: list[dict[str, Any]] = []
+        wrap(self.runner, "log_exception", self.log_exception)
         gevent.spawn(self.forward_own_requests)
+
+    def configure(self, settings: dict[str, Any]) -> None:
+        super().configure(settings)
+        options = self.environment.parsed_options
+        self.runner.master_bind_host, self.runner.master_bind_port = options.master_bind_host, options.master_bind_port
+
+    def log_exception(self, original: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:
+        if str(formatted_tb).endswith(listeners.OF_LISTENER):
+            # Locust workers do not send these. They count as they do on a master.
+            log.unhandled_greenlet_exception = True
+            return
+        original(node_id, msg, formatted_tb)
+        if not self.server.is_listener() or node_id not in self.server.positions:
+            self.has_unreported_errors = True
+            self.warn(f"the master-side code has logged an exception: {msg}")
 
     def receive(self, position: int, body: bytes) -> None:
         self.server.receive(position, body)
@@ -253,7 +269,9 @@ class MasterController(Controller):
         for handler in self.environment.events.worker_report._handlers:
             if module_of(handler) == "locust.stats":
                 handler(client_id="akrida", data=report)
-        exceptions = enumerate(figures["exceptions"])
+        exceptions = enumerate(
+            one for one in figures["exceptions"] if not one["traceback"].endswith(listeners.OF_LISTENER)
+        )
         self.runner.exceptions = {key: {**one, "nodes": set(one["nodes"].split(", "))} for key, one in exceptions}
 
     def forward_own_requests(self) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import logging
 from typing import Any
 from urllib.parse import unquote
 
@@ -34,15 +35,18 @@ class Routes:
     def answer(self, request: dict[str, Any]) -> dict[str, Any]:
         if self.app is None or not self.serves(request["method"], request["path"]):
             return {"id": request["id"], "response": None}
-        response = self.app.test_client(use_cookies=False).open(
-            request["path"],
-            method=request["method"],
-            query_string=request["query"],
-            headers=[tuple(header) for header in request["headers"]],
-            data=base64.b64decode(request["body"]),
-        )
-        body = base64.b64encode(response.get_data()).decode()
-        return {
-            "id": request["id"],
-            "response": {"status": response.status_code, "headers": list(response.headers), "body": body},
-        }
+        try:
+            response = self.app.test_client(use_cookies=False).open(
+                request["path"],
+                method=request["method"],
+                query_string=request["query"],
+                headers=[tuple(header) for header in request["headers"]],
+                data=base64.b64decode(request["body"]),
+            )
+            status, headers, body = response.status_code, list(response.headers), response.get_data()
+        except Exception:
+            # Locust's application leaves this to its server.
+            logging.exception("the route %s has failed", request["path"])
+            status, headers, body = 500, [("Content-Type", "text/plain")], b"Internal Server Error"
+        answer = {"status": status, "headers": headers, "body": base64.b64encode(body).decode()}
+        return {"id": request["id"], "response": answer}

@@ -135,6 +135,7 @@ class Server:
         self.positions[client] = position
         if index is not None:
             self.runner.worker_indexes[client] = index
+            self.runner.worker_index_max = max(self.runner.worker_index_max, index + 1)
         return Message("client_ready", locust.__version__, client)
 
     def disconnect(self, client: str) -> None:

@@ -96,12 +96,7 @@ class Settings:
     def apply_options(self, options: dict[str, Any]) -> None:
         changed = {name: value for name, value in options.items() if self.options.get(name, ABSENT) != value}
         self.options.update(options)
-        parsed = vars(self.environment.parsed_options)
-        # JSON has turned tuples into lists; an equal value keeps its type.
-        parsed.update({name: value for name, value in changed.items() if not is_same(parsed.get(name), value)})
-        for name in ENVIRONMENT_OPTIONS:
-            if name in changed:
-                setattr(self.environment, name, changed[name])
+        set_options(self.environment, changed)
 
     def select(self, settings: dict[str, Any]) -> None:
         environment = self.environment
@@ -116,6 +111,15 @@ class Settings:
                 is_tasks = attribute == "tasks"
                 chosen = [task for task in available[name].tasks if task.__name__ in value] if is_tasks else value
                 setattr(available[name], attribute, chosen)
+
+
+def set_options(environment: Any, options: dict[str, Any]) -> None:
+    parsed = vars(environment.parsed_options)
+    # JSON has turned tuples into lists; an equal value keeps its type.
+    parsed.update({name: value for name, value in options.items() if not is_same(parsed.get(name), value)})
+    for name in ENVIRONMENT_OPTIONS:
+        if name in options:
+            setattr(environment, name, options[name])
 
 
 def is_same(current: object, given: object) -> bool:

@@ -19,7 +19,7 @@ from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .patching import module_of, wrap
 from .recorder import Recorder
-from .settings import protect_task_lists
+from .settings import protect_task_lists, set_options
 from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
 
 # How long test_stop waits for the master's. A lost master side must not hold up the end.
@@ -51,7 +51,8 @@ class Worker:
         self.is_initialized, self.has_master_stopped = Event(), Event()
         self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
         self.warnings: set[str] = set()
-        CommandLine(configuration["arguments"], configuration["contested"], configuration["stock_arguments"])
+        self.command_line = CommandLine(configuration["arguments"], [], configuration["stock_arguments"], True)
+        sys.argv += configuration["own_arguments"]
         # Locust calls this for each option of each spawn message, and builds its whole parser each time.
         stock = dict.fromkeys(stock_names() - set(RUN_OPTIONS))
         vars(argument_parser).update(default_args_dict=lambda: stock)
@@ -73,6 +74,12 @@ class Worker:
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
+        options = self.configuration["options"]
+        own = self.command_line.parse_own(self.configuration["own_arguments"], self.configuration["contested"])
+        set_options(environment, {**options, **own})
+        environment.host = options.get("host") or environment.host
+        # Last, as these fire in reverse. A Locust worker has reported its errors by now, and exits with 0.
+        environment.events.quitting._handlers.insert(0, lambda **_: runner.stats.errors.clear())
         # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
         self.recorder = Recorder(environment, on_reset=lambda: None)
         handlers = environment.events.report_to_master._handlers

@@ -113,6 +113,12 @@ impl HostedRun {
     fn take_event(&mut self, event: HostEvent, steps: &mut Vec<Step>) {
         match event {
             HostEvent::Acquired => steps.extend(self.acquire().into_iter().map(Step::Command)),
+            // The plan has followed its fallback meanwhile.
+            HostEvent::Reacquired => {
+                if let Some((users, rate)) = self.load.filter(|_| self.setup.has_fallback) {
+                    self.session.act(HostAction::Edit { users, rate });
+                }
+            }
             HostEvent::Deposed => self.standing = Standing::Deposed,
             HostEvent::NoSuchRun => self.is_unknown = true,
             HostEvent::Message(position, message) => steps.push(Step::Message(position, message)),

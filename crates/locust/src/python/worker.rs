@@ -1,5 +1,6 @@
 //! Starts a process with Locust's `WorkerRunner`.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
 use std::net::SocketAddr;
@@ -7,7 +8,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::process::{Console, Exited, Process};
@@ -26,6 +27,10 @@ pub struct Launch {
     /// Values of options that the locustfile adds, and user classes. Any option of Locust's own among them ends the
     /// process before it loads the file.
     pub arguments: Vec<String>,
+    /// The same from this worker's command line. `init` sees these in place of the run's.
+    pub own_arguments: Vec<String>,
+    /// Values of Locust's own options that `init` sees. Empty unless the processes share a command line with their master.
+    pub options: BTreeMap<String, Value>,
     /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
     pub contested: Vec<Vec<String>>,
     /// The number of the first of these processes among those of all workers.
@@ -52,6 +57,8 @@ impl Launch {
             console,
             stock_arguments: Vec::new(),
             arguments: Vec::new(),
+            own_arguments: Vec::new(),
+            options: BTreeMap::new(),
             contested: Vec::new(),
             first: 0,
             is_hosted: false,
@@ -83,6 +90,8 @@ impl Launch {
         let configuration = json!({
             "role": "worker",
             "arguments": self.arguments,
+            "own_arguments": self.own_arguments,
+            "options": self.options,
             "contested": self.contested,
             "stock_arguments": self.stock_arguments.iter().map(String::as_str).chain(ours).collect::<Vec<_>>(),
             "index": self.first + number,

@@ -106,6 +106,11 @@ impl RunMode {
         self.runs_users
     }
 
+    /// Its options, with what the `init` of its locustfile has changed.
+    pub(super) fn options(&self) -> &RunOptions {
+        &self.options
+    }
+
     /// The host of a locustfile whose `LocalRunner` has all users.
     pub(super) fn local_host(&self) -> Option<Host> {
         self.hosting.as_ref().filter(|hosting| hosting.is_local()).map(|hosting| hosting.host.clone())

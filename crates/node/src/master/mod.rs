@@ -126,7 +126,7 @@ async fn work(
         return part.play(&master.control, signals, None).await;
     }
     let worker = tokio::select! {
-        worker = EmbeddedWorker::start(origin, &role.options, part.local_host(), master) => worker?,
+        worker = EmbeddedWorker::start(origin, part.options(), part.local_host(), master) => worker?,
         () = signals.next() => return Ok(part.left()),
     };
     print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));

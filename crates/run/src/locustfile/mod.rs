@@ -185,8 +185,10 @@ pub fn external_runner(
     arguments.extend(options.otel.then(|| "--otel".into()));
     let mut launch = Launch {
         stock_arguments: arguments,
-        // Of an option that is given twice the last one counts, so `init` sees this worker's own.
-        arguments: [&outline.arguments[..], &options.of_locustfile].concat(),
+        arguments: outline.arguments.clone(),
+        own_arguments: options.of_locustfile.clone(),
+        // Only a process that has loaded the file itself is the master of its workers.
+        options: options.outline.as_ref().map(|_| settings::of_forked_worker(options, selection)).unwrap_or_default(),
         contested: options.contested.clone(),
         ..Launch::new(python, options.scenario.clone(), loading::console(options))
     };

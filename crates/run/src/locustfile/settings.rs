@@ -41,6 +41,26 @@ pub(super) fn of_request(outline: &Outline, bundle: &Bundle, params: &RunParams)
     Ok(Settings { shape: Some(outline.shape().unwrap_or_else(|| NO_SHAPE.to_owned())), ..settings })
 }
 
+/// The options that a worker has in Locust with `--processes`, where it is forked from its master.
+pub(super) fn of_forked_worker(options: &RunOptions, selection: &BundleSelection) -> BTreeMap<String, Value> {
+    let mut values = of_params(&options.params);
+    values.extend(of_program(options));
+    values.extend(named([("host", json!(selection.host)), ("headless", json!(options.mode == StartMode::Headless))]));
+    // Locust would act on these in each worker.
+    let of_master = [
+        questions::RUN_TIME,
+        "autostart",
+        "csv_prefix",
+        "stats_history_enabled",
+        "html_file",
+        "json",
+        "json_file",
+        "print_stats",
+    ];
+    values.retain(|name, _| !of_master.contains(&name.as_str()));
+    values
+}
+
 fn of_selection(outline: &Outline, name: &str, selection: &BundleSelection) -> anyhow::Result<Settings> {
     let scenario = selected_by(outline, name, selection)?.scenario;
     let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();

@@ -102,6 +102,18 @@ fn the_first_epoch_goes_to_the_kind_of_the_policy_and_later_ones_to_masters() {
 }
 
 #[test]
+fn a_client_that_was_lost_after_its_setup_may_come_back_and_no_other_client_may() {
+    let mut log = Log::with_workers(&["w"]);
+    log.start(hosted_spec()).expect("starts");
+    log.claim(client(), 0, 0).expect("is of the policy's kind");
+    log.apply(Command::HostAct { run: RUN, epoch: 1, seq: 1, at_us: 0, action: launch(1, false) }).expect("is next");
+    log.lose_host(1, 0).expect("is the owner");
+    assert_eq!(log.claim(host(HostKind::Client, "other"), 1, 0), Err(Refusal::WrongHostEpoch));
+    log.claim(client(), 1, 0).expect("is back");
+    assert_eq!((log.side().epoch, &log.side().owner), (2, &Some(client())));
+}
+
+#[test]
 fn actions_apply_once_in_order_and_only_in_the_owners_epoch() {
     let mut log = Log::hosted(false);
     assert_eq!(log.act(1, 4, 1, HostAction::Reset), Err(Refusal::HostActionOutOfOrder));

@@ -85,7 +85,9 @@ impl Fixture {
         let notes = tempfile::tempdir().unwrap();
         let file = notes.path().join("locustfile.py");
         fs::write(&file, format!("{}{code}", PRELUDE.replace("NOTES", notes.path().to_str().unwrap()))).unwrap();
-        let python = environment().with_file_name("locust-plugins").display().to_string();
+        // The plugins double the time that each process takes to start.
+        let tools = if code.contains("locust_plugins") { "locust-plugins" } else { "locust" };
+        let python = environment().with_file_name(tools).display().to_string();
         let workers = ["worker-1", "worker-2"];
         let of_worker = |worker| [[worker, "LOCUST_LOCUSTFILE", "-"], [worker, "AKRIDA_PYTHON", &python]];
         let variables = workers.into_iter().flat_map(of_worker).map(|told| told.map(str::to_owned)).collect();
