@@ -25,6 +25,11 @@ ACCEPTED = [
     ),
     Accepted(r"attributes-.*", r"master: runner\.server at \w+", "Akrida replaces Locust's transport"),
     Accepted(
+        r"attributes-.*",
+        r"master: runner\.worker_index at \w+",
+        "-1 where Locust has none: files for Akrida 0.1.0 read it in `init`, which fired only on workers",
+    ),
+    Accepted(
         r"(attributes|options)-.*",
         r"worker: (options\.)?(host|num_users|spawn_rate|run_time|tags|exclude_tags) (at|in) \w+",
         "workers see these options of the run, as in Akrida 0.1.0; on Locust's workers they are None",

@@ -146,6 +146,8 @@ def begin(environment, **_):
     cluster.await_that("a number for each", || {
         let names = fs::read_dir(&signs).ok()?.map(|sign| sign.ok()?.file_name().into_string().ok());
         let mut names: Vec<String> = names.collect::<Option<_>>()?;
+        // The master has a number too, which is no worker's.
+        names.retain(|name| !name.starts_with("-1 "));
         names.sort();
         (names == ["0 of 2", "1 of 2"]).then_some(())
     });
@@ -218,7 +220,11 @@ fn a_worker_with_a_file_of_its_own_loads_no_other_and_keeps_its_secrets() {
     let [own, other] = ["own", "other"].map(|name| {
         let file = folder.path().join(format!("{name}.py"));
         let names = "[name for name in os.environ if name.startswith('AKRIDA')]";
-        fs::write(&file, format!("import os\nprint('{name} is loaded with', {names})\n{LOCUSTFILE}")).unwrap();
+        fs::write(
+            &file,
+            format!("import os, sys\nprint('{name} is loaded with', {names}, file=sys.stderr)\n{LOCUSTFILE}"),
+        )
+        .unwrap();
         file.display().to_string()
     });
     let told = |name, value| told("worker-1", name, value);

@@ -87,8 +87,10 @@ class MasterController(Controller):
         # Between test_start and test_stop.
         self.is_in_test = False
         self.workers: list[dict[str, Any]] = []
+        # Files for Akrida 0.1.0 read it in init without asking for the role. -1 is Locust's value for "none yet".
+        self.runner.worker_index = -1
         wrap(self.runner, "log_exception", self.log_exception)
-        gevent.spawn(self.forward_own_requests)
+        gevent.spawn(self.forward_forever)
 
     def configure(self, settings: dict[str, Any]) -> None:
         super().configure(settings)
@@ -219,6 +221,7 @@ class MasterController(Controller):
                 wait_until(self.server.have_users_stopped, (self.environment.stop_timeout or 0) + STOP_WAIT_S)
 
         self.kill_starter()
+        self.forward_own_requests()
         test_stop = self.environment.events.test_stop
         # Teardown code must not pull anything from under running users.
         test_stop._handlers.insert(0, wait_for_users)
@@ -230,6 +233,7 @@ class MasterController(Controller):
         finally:
             test_stop.remove_listener(wait_for_users)
             self.is_in_test = False
+            self.forward_own_requests()
             self.server.release_workers()
 
     def end_run(self, result: dict[str, Any]) -> None:
@@ -274,12 +278,15 @@ class MasterController(Controller):
         )
         self.runner.exceptions = {key: {**one, "nodes": set(one["nodes"].split(", "))} for key, one in exceptions}
 
-    def forward_own_requests(self) -> None:
-        """Requests that master-side code logs count in the run, as in Locust. A worker reports them."""
+    def forward_forever(self) -> None:
         while True:
             gevent.sleep(1)
-            if self.recorder.samples and self.is_launched.is_set():
-                self.server.send_to_bridge("stats", self.recorder.take_report())
+            self.forward_own_requests()
+
+    def forward_own_requests(self) -> None:
+        """Requests that master-side code logs count in the run, as in Locust. A worker reports them."""
+        if self.recorder.samples and self.is_launched.is_set():
+            self.server.send_to_bridge("stats", self.recorder.take_report())
 
     def report_listener_error(self, event: str, error: BaseException) -> None:
         self.warn(f"a listener of {event} raised {listeners.summarize(error)}")

@@ -162,7 +162,7 @@ fn a_distributor_beside_akrida_run_hands_out_each_item_once_while_the_leader_is_
     assert!(items.iter().copied().eq(0..10_000), "{} items\n{}", items.len(), fixture.logs());
     assert_eq!(fixture.lines("master"), ["init", "test_start", "test_stop", "quitting"], "{}", fixture.logs());
     let summary: Value = serde_json::from_slice(&fs::read(fixture.path("summary.json")).unwrap()).unwrap();
-    assert!(summary["total"]["requests"] == 10_000 && !says_items_may_repeat(&summary), "{summary}");
+    assert!(summary["totals"]["requests"] == 10_000 && !says_items_may_repeat(&summary), "{summary}");
 }
 
 #[test]
