@@ -50,6 +50,31 @@ ACCEPTED = [
         "only Locust's command line has these options: it needs a port where Akrida does not",
     ),
     Accepted(
+        r"attributes-.*",
+        r"master: runner\.reported_user_classes_count at test_start",
+        "classes without users are listed before Locust's workers would have reported them",
+        [[{"Reader": 0}]],
+    ),
+    Accepted(
+        r"figures-(workers|processes|run)-.*",
+        r"master: total",
+        "the total is the sum of the entries; Locust's lacks what a worker logs to an entry alone",
+        [[19]],
+    ),
+    Accepted(
+        r"attributes-processes-.*",
+        r"worker: options\.expect_workers at init",
+        "worker processes start for each run, so `init` sees the number that Locust's workers get at test_start",
+        [[2], [2]],
+    ),
+    Accepted(
+        r"web-(workers|processes)-.*",
+        r"driver: GET /probe/state\?before",
+        "worker processes start for each run, so `worker_count` is 0 before the first one",
+    ),
+    Accepted(r"attributes-run-.*", r"master: options\.web_(host|port) at \w+", "`akrida run` has no web port"),
+    Accepted(r"attributes-run-.*", r"worker: options\.locustfile at \w+", "the path of the copy that was sent"),
+    Accepted(
         r"attributes-processes-.*",
         r"worker: options\.(autostart|print_stats) at \w+",
         "false where Locust sets None in the processes that it forks",

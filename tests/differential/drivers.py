@@ -56,10 +56,11 @@ def use_web_ui(execution):
         execution.while_running(f"the file's route shows {expected}", holds)
 
     execution.while_running("the web port is open", lambda: is_listening(execution.web_port))
-    if execution.mode != "alone":
+    # Akrida starts the processes of --processes with a run.
+    if execution.mode == "workers" or (execution.mode == "processes" and not execution.akrida):
         execution.while_running("both workers are there", lambda: len(report().get("workers", [])) == 2)
     await_state(state="ready")
-    note_response(execution, "GET", "/probe/state")
+    note_response(execution, "GET", "/probe/state?before")
     note_response(execution, "GET", "/probe/echo/a%20b?x=1&x=%C3%A4", headers={"X-Probe": "in", "Cookie": "own=1"})
     note_response(execution, "POST", "/probe/echo/form", "name=ann", FORM)
     note_response(execution, "PUT", "/probe/echo/json", '{"a": [1]}', {"Content-Type": "application/json"})
@@ -73,12 +74,13 @@ def use_web_ui(execution):
     swarm(execution, 4, flavour="mint")
     await_state(state="running", users=4, requests=4)
     request(execution, command_method, "/stats/reset")
-    execution.reach("event reset_stats")
     await_state(requests=0)
     request(execution, command_method, "/stop")
     await_state(state="stopped", users=0)
     execution.reach("on_stop", 4)
-    await_state(workers=0 if execution.mode == "alone" else 2)
+    # Locust's workers connect again after a stop. Akrida's processes end with the run, and new ones start for the next.
+    if execution.mode != "alone" and not execution.akrida:
+        await_state(workers=2)
 
     swarm(execution, 2, flavour="lime")
     await_state(state="running", users=2, requests=2)

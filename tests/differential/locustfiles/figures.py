@@ -41,7 +41,8 @@ def direct(environment):
     probe.until(lambda: stats.get("logged", "FIXED").num_requests >= 2)
     # On a master, too, this counts like any other request.
     fire("of the director", 50)
-    probe.note("at the end", [probe.statistics(stats), stats.total.num_requests, stats.total.num_none_requests])
+    probe.note("at the end", [probe.statistics(stats), stats.total.num_none_requests])
+    probe.note("total", stats.total.num_requests)
     for name in ("mixed", "untimed", "entry only", "logged"):
         probe.note(f"figures of {name}", figures(stats.get(name, "FIXED")))
     probe.note("has rates", [stats.total.total_rps > 0, stats.total.last_request_timestamp > stats.total.start_time])
