@@ -178,7 +178,7 @@ impl Task {
                 self.attached = Some(Attached { attachment, run: None, reloads: 0 });
                 self.begin_session().await;
             }
-            Request::Finish(ending, answer) => self.waiter = Some(Waiter::for_run(ending, answer)),
+            Request::Finish(ending, answer) => self.wait_for_run(ending, answer),
             Request::Quit(answer) => self.wait_for_quit(answer),
             Request::Init => self.ensure_initialized(),
             Request::StartUsers if self.owned_run().is_some() => self.command(&Command::Start),

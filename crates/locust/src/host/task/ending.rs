@@ -39,7 +39,7 @@ enum Stage {
 }
 
 impl Waiter {
-    pub(super) fn for_run(ending: Ending, answer: oneshot::Sender<Option<u8>>) -> Self {
+    fn for_run(ending: Ending, answer: oneshot::Sender<Option<u8>>) -> Self {
         Self { ending, stage: Stage::Ownership, deadline: Instant::now() + limits::VERDICT_WAIT, answer }
     }
 
@@ -51,6 +51,15 @@ impl Waiter {
 }
 
 impl Task {
+    /// Ends the run for the code. A quit that is under way does that as well, and its caller gets the exit code.
+    pub(super) fn wait_for_run(&mut self, ending: Ending, answer: oneshot::Sender<Option<u8>>) {
+        if self.waiter.as_ref().is_some_and(|waiter| waiter.ending == Ending::Quit && !waiter.answer.is_closed()) {
+            let _ = answer.send(None);
+        } else {
+            self.waiter = Some(Waiter::for_run(ending, answer));
+        }
+    }
+
     /// Has the process quit, once its code is done with a run that has just ended.
     pub(super) fn wait_for_quit(&mut self, answer: oneshot::Sender<Option<u8>>) {
         let stage = match self.waiter.as_ref().map(|waiter| waiter.stage) {
