@@ -127,6 +127,8 @@ class Controller(ABC):
         self.is_resetting = True
         self.environment.stats.reset_all()
         self.is_resetting = False
+        self.runner.exceptions = {}
+        gevent.spawn(self.environment.events.reset_stats.fire)
 
     def command_stop(self, _: None) -> None:
         if self.has_run:
