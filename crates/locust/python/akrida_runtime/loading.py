@@ -83,6 +83,8 @@ class Loader:
                 self.channel.emit("error", controller.init_error or "a greenlet of the locustfile has failed")
                 raise SystemExit(1)
             controller.settings.keep_changes_of_init()
+            for text in controller.routes.warnings():
+                controller.warn(text)
             changes = {name: value for name, value in load_of(environment).items() if value != given[name]}
             self.channel.emit("outline", {**self.describe(environment, is_initialized=True), "init_changes": changes})
 

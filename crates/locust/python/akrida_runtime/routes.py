@@ -18,9 +18,26 @@ class Routes:
         """Call this before `init`, while the application has only Locust's routes."""
         self.app = web_ui.app if web_ui else None
         self.stock_endpoints = set(self.app.view_functions) if self.app else set()
+        self.web_ui = web_ui
+        self.stock_customizations = self.customizations()
         if web_ui:
             # There is no server to stop.
             web_ui.stop = lambda: None
+
+    def customizations(self) -> dict[str, object]:
+        """What changes Locust's own pages and routes, which Akrida's replace."""
+        if self.app is None:
+            return {}
+        return {
+            "web_ui.template_args": sorted(self.web_ui.template_args),
+            "web_ui.app.before_request": len(self.app.before_request_funcs.get(None, ())),
+            "web_ui.app.after_request": len(self.app.after_request_funcs.get(None, ())),
+        }
+
+    def warnings(self) -> list[str]:
+        """Call this after `init`."""
+        changed = [name for name, value in self.customizations().items() if value != self.stock_customizations[name]]
+        return [f"{name} applies only to routes that the locustfile adds, not to Akrida's pages" for name in changed]
 
     def serves(self, method: str, path: str) -> bool:
         if self.app is None or self.stock_endpoints == set(self.app.view_functions):
