@@ -92,6 +92,11 @@ ACCEPTED = [
         [["init", "test_start", "test_stopping", "test_stop", "quitting", "quit"]],
     ),
     Accepted(
+        r"web-workers-.*",
+        r"report: GET /lime",
+        "a master writes report files only for a run that it starts itself; `akrida runs export` writes them for any",
+    ),
+    Accepted(
         r"listener_raises\.request-workers-.*",
         r"exit code",
         "a listener that raises on a worker fails the run; Locust's master never learns of it",

@@ -85,4 +85,9 @@ def use_web_ui(execution):
     swarm(execution, 2, flavour="lime")
     await_state(state="running", users=2, requests=2)
     note_response(execution, "GET", "/probe/state")
+    # An Akrida run outlives its master, so only a stop ends it in both programs.
+    if execution.mode == "workers":
+        request(execution, command_method, "/stop")
+        await_state(state="stopped", users=0)
+        execution.reach("on_stop", 6)
     execution.processes["main"].send_signal(signal.SIGINT)

@@ -100,7 +100,7 @@ fn typed(option: &OptionSpec) -> Result<Invocation, CliError> {
     if option.kind != OptionKind::Flag {
         arguments.extend(items);
     }
-    Surroundings::with_scenario().parse(&arguments)
+    Surroundings::with_scenario().parse(&arguments).map(own_part)
 }
 
 fn in_variable(option: &OptionSpec, name: &str) -> Result<Invocation, CliError> {
@@ -109,7 +109,15 @@ fn in_variable(option: &OptionSpec, name: &str) -> Result<Invocation, CliError> 
 
 fn in_file(option: &OptionSpec, key: &str, line: &str) -> Result<Invocation, CliError> {
     let line = line.replace("KEY", key).replace("VALUE", sample(option));
-    Surroundings::with_scenario().file("here/locust.conf", line).parse(companions(&option.key))
+    Surroundings::with_scenario().file("here/locust.conf", line).parse(companions(&option.key)).map(own_part)
+}
+
+/// A worker also offers its newer options to the locustfile, unless they come from Akrida's own variables.
+fn own_part(mut invocation: Invocation) -> Invocation {
+    if let Invocation::Worker(role) = &mut invocation {
+        role.options.contested.clear();
+    }
+    invocation
 }
 
 #[test]
