@@ -138,7 +138,7 @@ impl Handler<HostMessage> for CoordinatorActor {
 
     fn handle(&mut self, HostMessage { message, route }: HostMessage, _: &mut Context<Self>) {
         self.host.host_routes.note(&message.host, route);
-        self.act(|master, now| master.hear_host(message, now));
+        self.act(|master, now| master.handle_host(message, now));
     }
 }
 

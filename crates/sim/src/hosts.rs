@@ -160,7 +160,7 @@ impl World {
             {
                 (message.host, *epoch, *seq) = (owner.clone(), side.epoch, side.applied + 1);
             }
-            master.hear_host(message, now);
+            master.handle_host(message, now);
         });
     }
 

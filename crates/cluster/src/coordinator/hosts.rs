@@ -49,12 +49,12 @@ impl HostWatch {
     }
 
     /// The owner has sent a request.
-    fn hear(&mut self, run: RunId, epoch: u64, now_us: u64) {
+    fn extend_deadline(&mut self, run: RunId, epoch: u64, now_us: u64) {
         self.watched = Some((run, epoch, true));
         (self.deadline_us, self.grace_until_us) = (after(now_us, limits::HOST_TIMEOUT), 0);
     }
 
-    /// A leader that stood still has heard nobody, and the host has gone to look for another one.
+    /// A stalled leader has received no heartbeats, and the host is looking for another leader.
     fn tick(&mut self, now_us: u64) {
         if now_us >= after(self.ticked_us, limits::HOST_LEADER_PAUSE) {
             self.grace_until_us = Self::new(now_us).grace_until_us;
@@ -75,7 +75,7 @@ impl HostWatch {
 }
 
 impl Coordinator {
-    pub(super) fn hear_host(&mut self, FromHost { run: id, host, request }: FromHost, at: At<'_>) -> Vec<Output> {
+    pub(super) fn handle_host(&mut self, FromHost { run: id, host, request }: FromHost, at: At<'_>) -> Vec<Output> {
         if !is_printable(&host) {
             return Vec::new();
         }
@@ -84,7 +84,7 @@ impl Coordinator {
         };
         let is_owner = side.is_owned_by(&host);
         if is_owner {
-            self.hosts.hear(id, side.epoch, at.now.mono_us);
+            self.hosts.extend_deadline(id, side.epoch, at.now.mono_us);
         }
         match request {
             HostRequest::Claim { after_epoch } if side.grants(run, &host, after_epoch) => {

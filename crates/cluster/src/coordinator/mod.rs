@@ -268,7 +268,7 @@ impl Coordinator {
                 }
                 other => self.hear(&worker, incarnation, other, at),
             },
-            Input::Host(message) => self.hear_host(message, at),
+            Input::Host(message) => self.handle_host(message, at),
             Input::Unlinked { worker, incarnation, died } => self.unlinked(&worker, incarnation, died, at),
             Input::Applied { command, applied } => self.applied(&command, applied, at),
             Input::AppliedLate { command, applied } => self.follow_up(&command, applied, at),

@@ -277,7 +277,7 @@ impl<A> Master<A> {
     }
 
     /// A host of master-side code has sent a request. A follower drops it.
-    pub fn hear_host(&mut self, message: FromHost, now: Now) {
+    pub fn handle_host(&mut self, message: FromHost, now: Now) {
         self.step(Input::Host(message), now);
     }
 

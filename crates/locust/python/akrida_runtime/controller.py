@@ -179,7 +179,7 @@ class Controller(ABC):
         self.channel.emit("ended", None)
 
     def shut_down(self) -> NoReturn:
-        """What Locust's `main` does at its end, but for the reports."""
+        """What Locust's `main` does at its end, without writing reports."""
         environment, runner = self.environment, self.runner
         self.stopper = self.stopper or gevent.getcurrent()
         environment.events.quitting.fire(environment=environment, reverse=True)

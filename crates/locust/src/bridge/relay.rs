@@ -13,10 +13,10 @@ use crate::message::relayed;
 /// The worker's end of the stream. All times are durations since the bridge began.
 #[derive(Debug, Default)]
 pub(super) struct Relay {
-    /// The epoch of the host; 0 until one is heard.
+    /// The epoch of the host; 0 until its first segment arrives.
     epoch: u64,
     stream: Stream,
-    heard_at: Duration,
+    received_at: Duration,
     /// The processes that the host was told of, with their numbers.
     announced: BTreeMap<Arc<str>, Option<u32>>,
     ready_at: Option<Duration>,
@@ -77,7 +77,7 @@ impl Relay {
 
     /// Whether the run may end here: the host has all messages, or it is not waited for any longer.
     pub(super) fn is_drained(&self, now: Duration) -> bool {
-        self.stream.buffered_bytes() == 0 || self.epoch == 0 || now >= self.heard_at + limits::MASTER_SIDE_WAIT
+        self.stream.buffered_bytes() == 0 || self.epoch == 0 || now >= self.received_at + limits::MASTER_SIDE_WAIT
     }
 
     /// Takes in a segment, and returns its new messages. Those of an older epoch are rejected.
@@ -88,7 +88,7 @@ impl Relay {
         if epoch > self.epoch && self.epoch > 0 {
             self.restart();
         }
-        (self.epoch, self.heard_at) = (epoch, now);
+        (self.epoch, self.received_at) = (epoch, now);
         self.stream.receive(segment, now).collect()
     }
 

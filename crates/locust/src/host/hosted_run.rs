@@ -50,9 +50,9 @@ pub(super) enum Standing {
     Deposed,
 }
 
-/// What the controller has been told of the run.
+/// What has been forwarded to the controller.
 #[derive(Debug, Default)]
-struct Told {
+struct Forwarded {
     workers: Vec<Worker>,
     operator_edits: u64,
     segment: u32,
@@ -68,7 +68,7 @@ pub(super) struct HostedRun {
     pub(super) is_unknown: bool,
     role: Role,
     setup: RunSetup,
-    told: Told,
+    forwarded: Forwarded,
     has_begun_setup: bool,
     /// Waits until workers have the messages of `test_start`.
     launch: Option<HostAction>,
@@ -78,14 +78,14 @@ pub(super) struct HostedRun {
 
 impl HostedRun {
     pub(super) fn new(session: HostSession, role: Role, setup: RunSetup) -> Self {
-        let (standing, told) = (Standing::Standby, Told::default());
+        let (standing, forwarded) = (Standing::Standby, Forwarded::default());
         Self {
             session,
             standing,
             is_unknown: false,
             role,
             setup,
-            told,
+            forwarded,
             has_begun_setup: false,
             launch: None,
             load: None,
@@ -127,8 +127,8 @@ impl HostedRun {
                 steps.push(Step::Command(Command::Start));
             }
             HostEvent::Applied(HostAction::Reset) => {
-                self.told.segment = self.session.status().map_or(0, |status| status.segment);
-                steps.push(Step::ResetApplied(self.told.segment));
+                self.forwarded.segment = self.session.status().map_or(0, |status| status.segment);
+                steps.push(Step::ResetApplied(self.forwarded.segment));
             }
             HostEvent::Applied(_) => {}
         }
@@ -138,7 +138,7 @@ impl HostedRun {
         let Some(status) = self.session.status().cloned() else { return Vec::new() };
         self.standing = Standing::Owner;
         self.has_begun_setup = status.has_begun_setup;
-        (self.told.operator_edits, self.told.segment) = (status.operator_edits, status.segment);
+        (self.forwarded.operator_edits, self.forwarded.segment) = (status.operator_edits, status.segment);
         let mut commands = vec![Command::Begin { settings: self.setup.settings.clone() }];
         if self.role == Role::Local {
             let users = if self.setup.follows_shape { 0 } else { status.users };
@@ -160,19 +160,20 @@ impl HostedRun {
         if status.phase == RunPhase::Preparing && are_ready && !std::mem::replace(&mut self.has_begun_setup, true) {
             self.session.act(HostAction::BeginSetup);
         }
-        let told = &mut self.told;
-        if self.role == Role::Master && status.plan_us.is_some() && !std::mem::replace(&mut told.is_launched, true) {
+        let forwarded = &mut self.forwarded;
+        if self.role == Role::Master && status.plan_us.is_some() && !std::mem::replace(&mut forwarded.is_launched, true)
+        {
             commands.push(Command::Launched);
         }
-        if std::mem::replace(&mut told.operator_edits, status.operator_edits) != status.operator_edits {
+        if std::mem::replace(&mut forwarded.operator_edits, status.operator_edits) != status.operator_edits {
             self.load = Some((status.users, status.rate));
             commands.push(Command::Edit(load_of(&status)));
         }
-        if std::mem::replace(&mut told.segment, status.segment) != status.segment {
+        if std::mem::replace(&mut forwarded.segment, status.segment) != status.segment {
             commands.push(Command::Reset);
         }
         let is_stopping = matches!(status.phase, RunPhase::Stopping | RunPhase::Ended);
-        if is_stopping && !std::mem::replace(&mut told.is_stopping, true) {
+        if is_stopping && !std::mem::replace(&mut forwarded.is_stopping, true) {
             commands.push(Command::Stop);
         }
         commands
@@ -185,8 +186,8 @@ impl HostedRun {
             exchanges_messages: *worker.version != *WITHOUT_STREAMS,
         };
         let workers: Vec<_> = status.workers.iter().map(worker).collect();
-        (self.role == Role::Master && workers != self.told.workers).then(|| {
-            self.told.workers.clone_from(&workers);
+        (self.role == Role::Master && workers != self.forwarded.workers).then(|| {
+            self.forwarded.workers.clone_from(&workers);
             Command::Workers(workers)
         })
     }
