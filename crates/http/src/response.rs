@@ -104,6 +104,10 @@ impl Headers for ResponseHeaders {
         self.values(name).next().and_then(|value| std::str::from_utf8(value).ok())
     }
 
+    fn header_values(&self, name: &str) -> Vec<Cow<'_, str>> {
+        self.values(name).map(text_of).collect()
+    }
+
     fn set_cookie(&self, name: &str) -> Option<String> {
         let named = self.cookies().filter_map(|cookie| {
             let (found, value) = cookie.split(';').next()?.split_once('=')?;
@@ -112,6 +116,11 @@ impl Headers for ResponseHeaders {
         // A later one replaces an earlier one: servers that renew a session in the same response send both.
         named.last()
     }
+}
+
+/// A value as text: UTF-8 if it is valid, or else Latin-1, the charset that HTTP began with.
+fn text_of(value: &[u8]) -> Cow<'_, str> {
+    std::str::from_utf8(value).map_or_else(|_| value.iter().copied().map(char::from).collect(), Cow::Borrowed)
 }
 
 #[cfg(test)]

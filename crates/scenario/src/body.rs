@@ -2,9 +2,10 @@
 
 use std::cell::OnceCell;
 
+use regex::bytes::Regex as BytesRegex;
 use scraper::Html;
 
-use crate::charset::decoded;
+use crate::charset::{self, Fidelity, Text};
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
 use crate::response::{Headers, ResponseView};
@@ -12,12 +13,15 @@ use crate::response::{Headers, ResponseView};
 /// Values of `Content-Encoding` whose bodies stay as they came.
 const COMPRESSIONS_LEFT: [&str; 3] = ["br", "zstd", "compress"];
 
+/// The first bytes of gzip and of Zstandard.
+const COMPRESSION_MAGIC: [&[u8]; 2] = [b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd"];
+
 /// A body that is parsed when it is first looked at. It belongs to one response and one thread.
 pub struct ParsedBody<'a> {
     bytes: &'a [u8],
     cut: bool,
     headers: &'a dyn Headers,
-    decoded: OnceCell<Option<String>>,
+    text: OnceCell<Text<'a>>,
     json: OnceCell<Result<serde_json::Value, String>>,
     outline: OnceCell<Option<JsonOutline<'a>>>,
     html: OnceCell<Result<Html, String>>,
@@ -31,36 +35,75 @@ impl<'a> ParsedBody<'a> {
             bytes: response.body,
             cut: response.body_cut,
             headers: response.headers,
-            decoded: OnceCell::new(),
+            text: OnceCell::new(),
             json: OnceCell::new(),
             outline: OnceCell::new(),
             html: OnceCell::new(),
         }
     }
 
-    /// What was kept, for a search of text: in UTF-8 if the response names its charset, else the bytes as they are.
+    /// What was kept as text, in the charset that a byte order mark, `Content-Type`, an XML declaration or a `<meta>`
+    /// names. A byte that is invalid there leaves the rest readable.
     #[must_use]
-    pub fn text_bytes(&self) -> &[u8] {
-        let decode = || decoded(self.bytes, self.headers.header("content-type")?);
-        self.decoded.get_or_init(decode).as_ref().map_or(self.bytes, String::as_bytes)
+    pub fn text(&self) -> &str {
+        &self.decode().text
     }
 
-    /// How the body is still compressed: in a way that no request asks for by itself, and that is not undone here.
-    fn compression(&self) -> Option<&'static str> {
-        // An answer to HEAD names it, too.
-        let coding = self.headers.header("content-encoding").filter(|_| !self.bytes.is_empty())?.trim();
-        COMPRESSIONS_LEFT.into_iter().find(|known| coding.eq_ignore_ascii_case(known))
+    /// What patterns search: [`Self::text`], but binary data as it is.
+    #[must_use]
+    pub fn text_bytes(&self) -> &[u8] {
+        if self.decode().fidelity == Fidelity::Exact || self.is_text() { self.text().as_bytes() } else { self.bytes }
+    }
+
+    /// Whether a pattern matches the text, or the bytes as they came: servers label binary data as text.
+    pub(super) fn matches(&self, pattern: &BytesRegex) -> bool {
+        pattern.is_match(self.text_bytes())
+            || (self.decode().fidelity != Fidelity::Exact && pattern.is_match(self.bytes))
+    }
+
+    fn decode(&self) -> &Text<'a> {
+        self.text.get_or_init(|| {
+            // The cut may have gone through the middle of a character.
+            let error = self.cut.then(|| std::str::from_utf8(self.bytes).err()).flatten();
+            let end = error.filter(|error| error.error_len().is_none()).map_or(self.bytes.len(), |e| e.valid_up_to());
+            charset::decode(&self.bytes[..end], self.headers.header("content-type"))
+        })
+    }
+
+    fn is_text(&self) -> bool {
+        charset::is_text(self.bytes, self.headers.header("content-type"))
+    }
+
+    /// Why nothing of the body can be read, if that is so.
+    fn undecoded_reason(&self) -> Option<String> {
+        // An answer to HEAD names a coding, too.
+        if self.bytes.is_empty() {
+            return None;
+        }
+        let coding = self.headers.header("content-encoding").unwrap_or_default().trim();
+        if let Some(coding) = COMPRESSIONS_LEFT.into_iter().find(|known| coding.eq_ignore_ascii_case(known)) {
+            return Some(format!("it is compressed with {coding}; send `Accept-Encoding: gzip`"));
+        }
+        if self.decode().fidelity == Fidelity::Exact {
+            return None;
+        }
+        let is_compressed = COMPRESSION_MAGIC.iter().any(|magic| self.bytes.starts_with(magic));
+        if is_compressed && (self.is_text() || self.headers.header("content-type").is_none()) {
+            return Some("it is compressed, and Content-Encoding does not declare that".to_owned());
+        }
+        (self.decode().fidelity == Fidelity::UnknownCharset && self.is_text())
+            .then(|| "its charset is not supported".to_owned())
     }
 
     /// Whether a search sees the whole body.
     pub(super) fn is_seen_whole(&self) -> bool {
-        !self.cut && self.compression().is_none()
+        !self.cut && self.undecoded_reason().is_none()
     }
 
     /// Said after "not found" messages: nothing, or that the search did not see the whole body.
     pub(super) fn unseen_note(&self) -> String {
-        if let Some(compression) = self.compression() {
-            format!(", {}", left_compressed(compression))
+        if let Some(reason) = self.undecoded_reason() {
+            format!(", {reason}")
         } else if self.cut {
             format!(" in its first {} bytes, and the rest was not kept", self.bytes.len())
         } else {
@@ -68,10 +111,23 @@ impl<'a> ParsedBody<'a> {
         }
     }
 
+    /// Why a text that was not found may be in the body all the same, as a note like [`Self::unseen_note`].
+    pub(super) fn doubt_about_absence(&self, needle: &str) -> Option<String> {
+        if !self.is_seen_whole() {
+            return Some(self.unseen_note());
+        }
+        let Text { text, fidelity } = self.decode();
+        // In a wrong charset only the ASCII parts of the needle would show; in UTF-16 or UTF-32, between zeros.
+        let has_ascii_parts = |text: &str| needle.split(|c: char| !c.is_ascii()).all(|part| text.contains(part));
+        let may_hide = (*fidelity != Fidelity::Exact && has_ascii_parts(text))
+            || (text.bytes().take(4).any(|byte| byte == 0) && has_ascii_parts(&text.replace('\0', "")));
+        may_hide.then(|| ", but bytes that are invalid in its charset may hide it".to_owned())
+    }
+
     /// The body as JSON.
     ///
     /// # Errors
-    /// When the body was cut, is not UTF-8 or is not JSON.
+    /// When the body was cut or is not JSON.
     pub fn json(&self) -> Result<&serde_json::Value, String> {
         self.json.get_or_init(|| self.parse_json()).as_ref().map_err(Clone::clone)
     }
@@ -80,7 +136,7 @@ impl<'a> ParsedBody<'a> {
     /// the same result.
     ///
     /// # Errors
-    /// When the body was cut, is not UTF-8 or is not JSON, wherever in it the query looks.
+    /// When the body was cut or is not JSON, wherever in it the query looks.
     pub fn find(&self, query: &JsonQuery) -> Result<Option<serde_json::Value>, String> {
         if let Some(steps) = query.steps()
             && self.json.get().is_none()
@@ -105,36 +161,38 @@ impl<'a> ParsedBody<'a> {
         if self.bytes.is_empty() {
             return Err("body is empty, expected JSON".to_owned());
         }
-        let text = std::str::from_utf8(without_mark(self.bytes));
-        let text = text.map_err(|_| self.not_text("JSON"))?;
-        serde_json::from_str(text).map_err(|error| not_json(&error))
+        // JSON is UTF-8 whatever the response claims, and only what fails as that gets a second look.
+        let error = match serde_json::from_slice(without_mark(self.bytes)) {
+            Ok(value) => return Ok(value),
+            Err(error) => error,
+        };
+        if let Some(reason) = self.undecoded_reason() {
+            return Err(format!("body is no JSON, {reason}"));
+        }
+        serde_json::from_str(self.text()).map_err(|_| match std::str::from_utf8(self.bytes) {
+            Ok(_) => not_json(&error),
+            Err(_) => "body is not UTF-8, expected JSON".to_owned(),
+        })
     }
 
     /// The body as HTML. Of a body that was cut, the part that was kept.
     ///
     /// # Errors
-    /// When the body is not UTF-8 and the response does not name its charset.
+    /// When the body could not be decoded.
     pub fn html(&self) -> Result<&Html, String> {
         self.html.get_or_init(|| self.parse_html()).as_ref().map_err(Clone::clone)
     }
 
     fn parse_html(&self) -> Result<Html, String> {
-        let bytes = self.text_bytes();
-        let text = match std::str::from_utf8(bytes) {
-            Ok(text) => text,
-            // The cut may have gone through the middle of a character.
-            Err(error) if self.cut && error.error_len().is_none() => {
-                std::str::from_utf8(&bytes[..error.valid_up_to()]).unwrap_or_default()
-            }
-            Err(_) => return Err(self.not_text("HTML")),
-        };
-        Ok(Html::parse_document(text))
+        Ok(Html::parse_document(self.document_text("HTML")?))
     }
 
-    fn not_text(&self, expected: &str) -> String {
-        match self.compression() {
-            Some(compression) => format!("body is no {expected}, {}", left_compressed(compression)),
-            None => format!("body is not UTF-8, expected {expected}"),
+    /// [`Self::text`] for the parser of a format such as `HTML`, unless the body is still compressed or encoded.
+    pub(super) fn document_text(&self, format: &str) -> Result<&str, String> {
+        // The markup of an unknown charset is most likely ASCII.
+        match self.undecoded_reason().filter(|_| self.decode().fidelity != Fidelity::UnknownCharset) {
+            Some(reason) => Err(format!("body is no {format}, {reason}")),
+            None => Ok(self.text()),
         }
     }
 }
@@ -144,10 +202,6 @@ impl<'a> ParsedBody<'a> {
 #[must_use]
 pub fn without_mark(json: &[u8]) -> &[u8] {
     json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json)
-}
-
-fn left_compressed(compression: &str) -> String {
-    format!("it is compressed with {compression}; send `Accept-Encoding: gzip`")
 }
 
 fn not_json(error: &serde_json::Error) -> String {

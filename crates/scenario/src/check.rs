@@ -17,7 +17,7 @@ use crate::body::ParsedBody;
 use crate::json_query::{JsonQuery, json_equal, json_text};
 use crate::model::ValueTemplate;
 use crate::render::Renderer;
-use crate::response::ResponseView;
+use crate::response::{Field, ResponseView};
 use crate::template::Template;
 
 /// One check of a response.
@@ -120,10 +120,12 @@ impl Check {
     ) -> Result<(), String> {
         let outcome = match self {
             Self::Status(ranges) => check_status(response.status, ranges),
-            Self::Header { name, expected } => check_header(name, response.headers.header(name), expected, renderer),
+            Self::Header { name, expected } => {
+                check_header(name, Field::find(response.headers, name), expected, renderer)
+            }
             Self::BodyContains(text) => check_body_contains(body, text, renderer),
             Self::BodyLacks(text) => check_body_lacks(body, text, renderer),
-            Self::BodyMatches(pattern) if pattern.is_match(body.text_bytes()) => Ok(()),
+            Self::BodyMatches(pattern) if body.matches(pattern) => Ok(()),
             Self::BodyMatches(pattern) => {
                 Err(format!("body does not match {}{}", quoted(pattern.as_str()), body.unseen_note()))
             }
@@ -145,7 +147,7 @@ fn check_status(status: u16, ranges: &[StatusRange]) -> Result<(), String> {
 
 fn check_header(
     name: &str,
-    found: Option<&str>,
+    found: Option<Field<'_>>,
     expected: &HeaderExpectation,
     renderer: &Renderer<'_>,
 ) -> Result<(), String> {
@@ -155,28 +157,31 @@ fn check_header(
             Some(_) => Err(format!("header {name} is present, expected none")),
         };
     }
-    let value = found.ok_or_else(|| format!("header {name} is missing"))?;
+    let field = found.ok_or_else(|| format!("header {name} is missing"))?;
+    let (value, mut candidates) = (field.value(), field.candidates());
     match expected {
         HeaderExpectation::Present | HeaderExpectation::Absent => Ok(()),
         HeaderExpectation::Equals(template) => {
             let text = rendered(template, renderer)?;
             let message = || format!("header {name} was {}, expected {}", quoted(value), quoted(&text));
-            (value == text).then_some(()).ok_or_else(message)
+            candidates.any(|line| line == text).then_some(()).ok_or_else(message)
         }
         HeaderExpectation::Contains(template) => {
             let text = rendered(template, renderer)?;
             let message = || format!("header {name} was {}, expected it to contain {}", quoted(value), quoted(&text));
-            value.contains(&*text).then_some(()).ok_or_else(message)
+            candidates.any(|line| line.contains(&*text)).then_some(()).ok_or_else(message)
         }
-        HeaderExpectation::Matches(pattern) => pattern.is_match(value).then_some(()).ok_or_else(|| {
-            format!("header {name} was {}, expected it to match {}", quoted(value), quoted(pattern.as_str()))
-        }),
+        HeaderExpectation::Matches(pattern) => {
+            candidates.any(|line| pattern.is_match(line)).then_some(()).ok_or_else(|| {
+                format!("header {name} was {}, expected it to match {}", quoted(value), quoted(pattern.as_str()))
+            })
+        }
     }
 }
 
 fn check_body_contains(body: &ParsedBody<'_>, text: &Template, renderer: &Renderer<'_>) -> Result<(), String> {
     let text = rendered(text, renderer)?;
-    if contains(body.text_bytes(), text.as_bytes()) {
+    if body.text().contains(&*text) {
         return Ok(());
     }
     Err(format!("body does not contain {}{}", quoted(&text), body.unseen_note()))
@@ -184,12 +189,12 @@ fn check_body_contains(body: &ParsedBody<'_>, text: &Template, renderer: &Render
 
 fn check_body_lacks(body: &ParsedBody<'_>, text: &Template, renderer: &Renderer<'_>) -> Result<(), String> {
     let text = rendered(text, renderer)?;
-    if contains(body.text_bytes(), text.as_bytes()) {
+    if body.text().contains(&*text) {
         return Err(format!("body contains {}", quoted(&text)));
     }
-    if !body.is_seen_whole() {
+    if let Some(note) = body.doubt_about_absence(&text) {
         // What was not seen may contain it, so the check cannot be said to hold.
-        return Err(format!("body does not contain {}{}", quoted(&text), body.unseen_note()));
+        return Err(format!("body does not contain {}{note}", quoted(&text)));
     }
     Ok(())
 }
@@ -234,14 +239,6 @@ fn check_json(
 
 fn rendered<'t>(template: &'t Template, renderer: &Renderer<'_>) -> Result<Cow<'t, str>, String> {
     renderer.text(template).map_err(|error| error.to_string())
-}
-
-fn contains(haystack: &[u8], needle: &[u8]) -> bool {
-    match std::str::from_utf8(haystack) {
-        // The standard library's search of text is linear; that of windows is not.
-        Ok(text) => std::str::from_utf8(needle).is_ok_and(|needle| text.contains(needle)),
-        Err(_) => needle.is_empty() || haystack.windows(needle.len()).any(|window| window == needle),
-    }
 }
 
 /// Characters of a found or expected value that a message shows.

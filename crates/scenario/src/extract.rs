@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
-use crate::response::ResponseView;
+use crate::response::{Field, ResponseView};
 
 /// One extraction from a response.
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ pub enum ExtractFrom {
         /// The attribute to take; the trimmed text of the element when there is none.
         attribute: Option<Arc<str>>,
     },
-    /// The first header of this name.
+    /// The header of this name, its lines joined.
     Header(Arc<str>),
     /// A group of the first match of a pattern in it.
     HeaderPart {
@@ -61,18 +61,26 @@ pub enum ExtractFrom {
     Status,
 }
 
+impl ExtractFrom {
+    fn reads_body(&self) -> bool {
+        !matches!(self, Self::Header(_) | Self::HeaderPart { .. } | Self::Cookie(_) | Self::Status)
+    }
+}
+
 impl Extract {
     /// Takes the value from a response and its body.
     ///
     /// # Errors
-    /// Why there is no value, in at most [`ERROR_TEXT_CHARS_MAX`] characters. With a default there is always one.
+    /// Why there is no value, in at most [`ERROR_TEXT_CHARS_MAX`] characters. A default prevents that, unless the
+    /// body was searched and is truncated or not decoded.
     pub fn apply(&self, response: &ResponseView<'_>, body: &ParsedBody<'_>) -> Result<Value, String> {
         let found = match &self.from {
             ExtractFrom::Json(query) => from_json(query, body),
             ExtractFrom::Regex { pattern, group } => from_regex(pattern, *group, body),
             ExtractFrom::Css { source, selector, attribute } => from_css(source, selector, attribute.as_deref(), body),
-            ExtractFrom::Header(name) => header(response, name).map(Value::from),
-            ExtractFrom::HeaderPart { name, pattern, group } => header(response, name).and_then(|value| {
+            ExtractFrom::Header(name) => header(response, name).map(|field| Value::from(field.value())),
+            ExtractFrom::HeaderPart { name, pattern, group } => header(response, name).and_then(|field| {
+                let value = field.candidates().find(|line| pattern.is_match(line.as_bytes())).unwrap_or(field.value());
                 group_of(pattern, *group, value.as_bytes(), || {
                     format!("{:?} does not match header {name}", pattern.as_str())
                 })
@@ -86,16 +94,17 @@ impl Extract {
         };
         match (found, &self.default) {
             (Ok(value), _) => Ok(value),
-            (Err(_), Some(default)) => Ok(default.clone()),
-            (Err(reason), None) => {
+            // A default stands for "it is not there", which is not known of a body that was not read in full.
+            (Err(_), Some(default)) if !self.from.reads_body() || body.is_seen_whole() => Ok(default.clone()),
+            (Err(reason), _) => {
                 Err(cut_text(&format!("cannot extract {}: {reason}", self.variable), ERROR_TEXT_CHARS_MAX))
             }
         }
     }
 }
 
-fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<&'r str, String> {
-    response.headers.header(name).ok_or_else(|| format!("header {name} is missing"))
+fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<Field<'r>, String> {
+    Field::find(response.headers, name).ok_or_else(|| format!("header {name} is missing"))
 }
 
 fn from_json(query: &JsonQuery, body: &ParsedBody<'_>) -> Result<Value, String> {

@@ -1,13 +1,45 @@
 //! A response as checks and extractions see it.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 /// Access to response headers without copying them.
 pub trait Headers {
     /// The first value of a header, case-insensitive; `None` if it is absent or not text.
     fn header(&self, name: &str) -> Option<&str>;
+    /// The value of each line of a header, in order. One that is not UTF-8 is read as Latin-1.
+    fn header_values(&self, name: &str) -> Vec<Cow<'_, str>> {
+        self.header(name).map(Cow::Borrowed).into_iter().collect()
+    }
     /// The value of a cookie that this response set, the last one if it set several of that name.
     fn set_cookie(&self, name: &str) -> Option<String>;
+}
+
+/// A header that a response has, in one line or several.
+pub(super) struct Field<'a> {
+    /// Never empty.
+    lines: Vec<Cow<'a, str>>,
+    /// The lines joined with commas (RFC 9110, section 5.3), if they differ. Proxies repeat what a server has sent.
+    joined: Option<String>,
+}
+
+impl<'a> Field<'a> {
+    pub(super) fn find(headers: &'a dyn Headers, name: &str) -> Option<Self> {
+        let lines = headers.header_values(name);
+        let (first, rest) = lines.split_first()?;
+        let joined = rest.iter().any(|line| line != first).then(|| lines.join(", "));
+        Some(Self { lines, joined })
+    }
+
+    /// The whole value.
+    pub(super) fn value(&self) -> &str {
+        self.joined.as_deref().unwrap_or(&self.lines[0])
+    }
+
+    /// What a check or a pattern may match: each line, then the whole value.
+    pub(super) fn candidates(&self) -> impl Iterator<Item = &str> {
+        self.lines.iter().map(|line| &**line).chain(self.joined.as_deref())
+    }
 }
 
 /// A response as checks and extractions see it.

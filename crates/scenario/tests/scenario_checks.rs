@@ -1,5 +1,6 @@
 //! Checks and extractions, from the text of a scenario to their verdicts on responses.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,10 @@ struct Fixed(Vec<(&'static str, &'static str)>);
 impl Headers for Fixed {
     fn header(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| *value)
+    }
+
+    fn header_values(&self, name: &str) -> Vec<Cow<'_, str>> {
+        self.0.iter().filter(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| (*value).into()).collect()
     }
 
     fn set_cookie(&self, name: &str) -> Option<String> {
@@ -168,6 +173,70 @@ fn text_is_found_in_the_charset_that_the_response_names() {
     assert_eq!(extracted("{ regex: '>(.*)<' }", &latin), Ok(json!("héllo")));
 }
 
+fn typed(content_type: &'static str, body: &[u8]) -> Response {
+    Response { headers: Fixed(vec![("Content-Type", content_type)]), ..Response::of(body) }
+}
+
+#[test]
+fn a_stray_byte_leaves_the_rest_of_a_body_readable() {
+    let page = typed("text/html; charset=utf-8", b"<p>caf\xe9</p><input name=token value=abc>");
+    assert_eq!(extracted("{ css: input, attribute: value }", &page), Ok(json!("abc")));
+    assert_eq!(extracted("{ regex: '<p>(.*)</p>' }", &page), Ok(json!("caf\u{fffd}")));
+    assert_eq!(failures("{ body: { not_contains: [error, Ungültig] }, regex: '(?-u)\\xe9' }", &page), [""; 0]);
+    let latin = typed("application/json; charset=iso-8859-1", b"{\"a\": \"caf\xe9\"}");
+    assert_eq!(extracted("$.a", &latin), Ok(json!("café")));
+}
+
+#[test]
+fn a_negative_check_fails_on_what_was_not_decoded() {
+    let hidden = r#"body does not contain "Ungültig", but bytes that are invalid in its charset may hide it"#;
+    let utf32: Vec<u8> = "Ungültig".chars().flat_map(|c| u32::from(c).to_le_bytes()).collect();
+    for (response, message) in [
+        (typed("text/html", b"<meta charset=windows-1252>Ung\xfcltig"), r#"body contains "Ungültig""#),
+        (typed("text/html", b"Ung\xfcltig"), r#"body contains "Ungültig""#),
+        (typed("text/html", b"Ung\x9fltig"), hidden),
+        (typed("text/html; charset=utf-8", b"Ung\xfcltig"), hidden),
+        (typed("text/plain", &utf32), hidden),
+        (
+            typed("text/plain; charset=ibm037", b"\xe4\x95\x87\xdc"),
+            r#"body does not contain "Ungültig", its charset is not supported"#,
+        ),
+        (
+            typed("text/html", b"\x1f\x8b\x08\x00"),
+            r#"body does not contain "Ungültig", it is compressed, and Content-Encoding does not declare that"#,
+        ),
+    ] {
+        assert_eq!(failures("{ body: { not_contains: Ungültig } }", &response), [message]);
+    }
+    assert_eq!(failures("{ body: { not_contains: error } }", &typed("application/gzip", b"\x1f\x8b\x08")), [""; 0]);
+}
+
+#[test]
+fn a_default_does_not_stand_in_for_what_was_not_read() {
+    let cut = Response { cut: true, ..Response::of(BODY) };
+    for response in [&cut, &typed("text/html", b"\x1f\x8b\x08\x00")] {
+        for from in ["json: $.error", "regex: error", "css: .error"] {
+            assert!(extracted(&format!("{{ {from}, default: none }}"), response).is_err(), "{from}");
+        }
+        assert_eq!(extracted("{ header: x-none, default: 1 }", response), Ok(json!(1)));
+    }
+}
+
+#[test]
+fn every_line_of_a_header_is_seen() {
+    let lines = vec![("Link", "</1>; rel=prev"), ("Id", "7"), ("Link", "</3>; rel=next"), ("Id", "7")];
+    let response = Response { headers: Fixed(lines), ..Response::of("") };
+    for expected in ["'</3>; rel=next'", "'</1>; rel=prev, </3>; rel=next'", "{ contains: next }", "{ regex: '^</3' }"]
+    {
+        assert_eq!(failures(&format!("{{ header: {{ link: {expected} }} }}"), &response), [""; 0], "{expected}");
+    }
+    let message = r#"header link was "</1>; rel=prev, </3>; rel=next", expected "x""#;
+    assert_eq!(failures("{ header: { link: x } }", &response), [message]);
+    assert_eq!(extracted("{ header: link, regex: '<(.*)>; rel=next' }", &response), Ok(json!("/3")));
+    assert_eq!(extracted("{ header: link }", &response), Ok(json!("</1>; rel=prev, </3>; rel=next")));
+    assert_eq!(extracted("{ header: id }", &response), Ok(json!("7")));
+}
+
 #[test]
 fn messages_are_bounded() {
     let response = Response::of(json!({"id": "x".repeat(100_000)}).to_string());
@@ -225,7 +294,7 @@ fn a_body_in_a_compression_that_was_not_undone_is_called_compressed() {
 #[test]
 fn extractions_that_find_nothing_say_why() {
     let response = Response::of(BODY);
-    let binary = Response::of(b"a\xffb".to_vec());
+    let binary = Response { headers: Fixed(vec![("Content-Type", "image/png")]), ..Response::of(b"a\xffb".to_vec()) };
     for (from, response, message) in [
         ("$.x", &response, "cannot extract v: $.x found nothing"),
         ("{ regex: nope }", &response, r#"cannot extract v: "nope" does not match the body"#),
@@ -239,7 +308,6 @@ fn extractions_that_find_nothing_say_why() {
             r#"cannot extract v: "code=(.+)" does not match header set-cookie"#,
         ),
         ("{ cookie: other }", &response, "cannot extract v: response sets no cookie other"),
-        ("{ css: a }", &binary, "cannot extract v: body is not UTF-8, expected HTML"),
         ("{ regex: '(?-u)a(.)' }", &binary, r#"cannot extract v: what "(?-u)a(.)" matches is not UTF-8"#),
     ] {
         assert_eq!(extracted(from, response), Err(message.to_owned()), "{from}");
