@@ -120,7 +120,8 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
         self.log().read(read);
     }
 
-    fn report_applied(&mut self, index: LogIndex) {
+    fn report_applied(&mut self, index: LogIndex, is_run_active: bool) {
+        self.log().set_run_active(is_run_active);
         self.log().applied(index);
     }
 

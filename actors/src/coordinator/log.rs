@@ -14,6 +14,10 @@ pub trait ReplicatedLog: Send {
     /// Asks for [`LogEvent::Readable`]: proof that this master led at a time after the call.
     fn read(&mut self, read: u64);
 
+    /// Whether a run is active in the state that [`applied`](Self::applied) reports next. A log that can move the
+    /// leadership to a better master waits with that.
+    fn set_run_active(&mut self, _is_active: bool) {}
+
     /// Everything up to here is applied.
     fn applied(&mut self, index: LogIndex);
 

@@ -19,6 +19,7 @@ use crate::mirror::Mirror;
 use crate::output::{Output, Write};
 use crate::ready::Writes;
 use crate::removal_notice::RemovalNotice;
+use crate::roll_call::{RollCall, is_probe};
 use crate::screen::{Refused, screen};
 use crate::stored::{Stored, StoredSnapshot};
 use crate::timeouts::Timeouts;
@@ -39,6 +40,9 @@ pub struct Replica {
     /// The change of members that is under way.
     pub(super) change: Option<MemberChange>,
     pub(super) fail_back: FailBack,
+    /// Whether the applied state has an active run.
+    pub(super) is_run_active: bool,
+    pub(super) roll_call: RollCall,
     /// Members that were removed and may not know it.
     pub(super) farewells: Vec<RemovalNotice>,
     /// When each member was last heard, and what it said of itself.
@@ -93,6 +97,8 @@ impl Replica {
             leadership: Leadership::default(),
             change: None,
             fail_back: FailBack::default(),
+            is_run_active: false,
+            roll_call: RollCall::default(),
             farewells: Vec::new(),
             heard: BTreeMap::new(),
             snapshots_sent: BTreeMap::new(),
@@ -132,6 +138,7 @@ impl Replica {
         if self.removed {
             return;
         }
+        self.call_roll();
         self.give_up_silent_snapshots();
         self.repeat_farewells();
         self.go_on_with_change();
@@ -155,13 +162,22 @@ impl Replica {
         if message.get_msg_type() == MessageType::MsgTimeoutNow && self.would_win_unwritten() {
             return Ok(from);
         }
+        if is_probe(&message) {
+            self.receive_probe(&message);
+            self.proceed();
+            return Ok(from);
+        }
         self.hear(&message);
+        let election = (message.get_msg_type() == MessageType::MsgRequestVote).then_some(message.term);
         // Whoever is given the lead gets every vote, also from better masters.
         if message.context == raft::CAMPAIGN_TRANSFER || self.is_behind(&message) {
             message.priority = i64::MAX;
         }
         // A message from a stranger is not an error: members come and go.
         let _ = self.node.step(message);
+        if let Some(term) = election {
+            self.note_election(from.0, term);
+        }
         self.proceed();
         Ok(from)
     }
@@ -224,6 +240,12 @@ impl Replica {
         if !self.removed {
             self.proceed();
         }
+    }
+
+    /// Whether the applied state has an active run, which a fail-back must not disturb. Comes before
+    /// [`applied`](Self::applied) is called for that state.
+    pub fn set_run_active(&mut self, is_active: bool) {
+        self.is_run_active = is_active;
     }
 
     /// The state as of `index`, which was handed out. Older ones than the latest snapshot are ignored.

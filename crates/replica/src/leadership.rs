@@ -5,7 +5,7 @@ use raft::eraftpb::{Message, MessageType};
 use raft::{ProgressState, SnapshotStatus};
 
 use crate::event::LogEvent;
-use crate::fail_back::Candidate;
+use crate::fail_back::{Activity, Candidate};
 use crate::inputs::Replica;
 use crate::limits;
 use crate::log_growth::LogGrowth;
@@ -23,6 +23,16 @@ pub(super) struct Leadership {
     transfer: Option<TransferReason>,
     /// A term in which this replica leads because an operator wants it.
     held: Option<u64>,
+    rivals: Option<Rivals>,
+}
+
+/// The masters that were present at a roll call after which this replica campaigned.
+#[derive(Debug)]
+struct Rivals {
+    /// The term that it campaigned for.
+    term: u64,
+    tick: u64,
+    members: Vec<u64>,
 }
 
 /// What the shell was told last.
@@ -158,7 +168,21 @@ impl Replica {
         })
     }
 
-    /// Gives the lead to a better master, if there has been one for long enough.
+    /// This replica campaigns because it is the best of these masters.
+    pub(super) fn note_rivals(&mut self, members: Vec<u64>) {
+        self.leadership.rivals = Some(Rivals { term: self.node.raft.term + 1, tick: self.ticks, members });
+    }
+
+    /// Whether a member was present at the roll call that this replica has just won, and has answered it since.
+    fn is_rival(&self, member: u64) -> bool {
+        let is_recent = |rivals: &&Rivals| {
+            rivals.term == self.node.raft.term && self.ticks - rivals.tick <= limits::ROLL_CALL_GRACE_TICKS
+        };
+        let rivals = self.leadership.rivals.as_ref().filter(is_recent);
+        rivals.is_some_and(|rivals| rivals.members.contains(&member)) && self.has_answered(member)
+    }
+
+    /// Gives the lead to a better master, if there has been one for long enough and no run is active.
     pub(super) fn consider_fail_back(&mut self) {
         let Some(rule) = self.config.fail_back else { return };
         let is_held = self.leadership.held == Some(self.node.raft.term);
@@ -166,7 +190,12 @@ impl Replica {
             return;
         }
         let candidates: Vec<Candidate> = self.voters().filter_map(|member| self.candidate(member)).collect();
-        if let Some(better) = self.fail_back.decide(rule, self.ticks, self.config.priority, &candidates) {
+        let activity = match self.is_run_active {
+            true => Activity::Run,
+            false if self.window.applied() < self.node.raft.raft_log.last_index() => Activity::Unknown,
+            false => Activity::Idle,
+        };
+        if let Some(better) = self.fail_back.decide(rule, self.ticks, self.config.priority, activity, &candidates) {
             self.transfer_because(better, TransferReason::Own);
         }
     }
@@ -204,7 +233,7 @@ impl Replica {
     fn candidate(&self, member: u64) -> Option<Candidate> {
         let priority = self.heard.get(&member)?.priority?;
         let is_fit = self.is_healthy(member) && self.is_caught_up(member);
-        Some(Candidate { id: RaftId(member), priority, is_fit })
+        Some(Candidate { id: RaftId(member), priority, is_fit, was_present: self.is_rival(member) })
     }
 
     /// The voters of the latest configuration but this replica, in order.

@@ -12,6 +12,7 @@
 //! - [`replica`](self): `inputs` and `ready` go around raft-rs; `screen` refuses messages that it would panic on
 //! - [`change`]: members are added and removed in steps
 //! - [`fail_back`]: when a better master gets the lead
+//! - `roll_call`: a group without a leader elects one at once
 //! - [`formation`]: how a group comes to be, and how a lost disk joins it again
 //! - [`status`]: what a master shows of the group
 //! - [`ticks`]: how many ticks are due
@@ -30,6 +31,7 @@ mod mirror;
 pub mod output;
 mod ready;
 mod removal_notice;
+mod roll_call;
 pub mod screen;
 mod snapshots;
 pub mod status;

@@ -81,7 +81,8 @@ pub(crate) struct World {
 
 impl Intensity {
     fn some(random: &mut Rng) -> Self {
-        let fail_back = random.bool().then(|| FailBackRule { steady_ticks: random.u64(20..200), rest_ticks: 300 });
+        let fail_back =
+            random.bool().then(|| FailBackRule { steady_ticks: random.u64(20..200), rest_ticks: 300, idle_ticks: 5 });
         Self {
             chaos_us: random.u64(20 * SECOND..80 * SECOND),
             users_max: random.u64(10..80),

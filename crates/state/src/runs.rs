@@ -122,7 +122,9 @@ impl ClusterState {
         Ok(Vec::new())
     }
 
-    pub(super) fn has_active_run(&self) -> bool {
+    /// Whether a run has been started and has not ended.
+    #[must_use]
+    pub fn has_active_run(&self) -> bool {
         self.run.as_ref().is_some_and(|run| run.phase() != RunPhase::Ended)
     }
 

@@ -127,7 +127,9 @@ impl Driver {
         let shared = self.life.shared.clone();
         let persisted = shared.persisted.load(Ordering::Acquire);
         self.replica.persisted(persisted);
-        self.replica.applied(LogIndex(shared.applied.load(Ordering::Acquire)));
+        let applied = LogIndex(shared.applied.load(Ordering::Acquire));
+        self.replica.set_run_active(shared.is_run_active.load(Ordering::Acquire));
+        self.replica.applied(applied);
         if let Some((index, state)) = shared.take_snapshot() {
             self.replica.snapshot(index, &state);
         }

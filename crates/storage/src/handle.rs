@@ -1,6 +1,7 @@
 //! The handle through which the rest of the program talks to the raft threads.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
@@ -152,6 +153,10 @@ impl ReplicatedLog for RaftHandle {
     fn read(&mut self, read: u64) {
         // Without room nothing comes of it, as without a lead; every read has a time-out.
         let _ = offer(&self.inbox, Inbox::Read(read));
+    }
+
+    fn set_run_active(&mut self, is_active: bool) {
+        self.shared.is_run_active.store(is_active, Ordering::Release);
     }
 
     fn applied(&mut self, index: LogIndex) {

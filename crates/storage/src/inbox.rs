@@ -1,7 +1,7 @@
 //! The inbox of the raft thread.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -47,6 +47,8 @@ pub(super) struct Shared {
     pub(super) writes_done: AtomicU64,
     /// The last entry that was applied.
     pub(super) applied: AtomicU64,
+    /// Whether a run is active. Written before `applied` and read after it, so it is never the older of the two.
+    pub(super) is_run_active: AtomicBool,
     snapshot: Mutex<Option<(LogIndex, Bytes)>>,
     born: Instant,
     /// When the raft thread began its last turn, in milliseconds since then.
@@ -63,6 +65,7 @@ impl Shared {
             persisted: AtomicU64::default(),
             writes_done: AtomicU64::default(),
             applied: AtomicU64::default(),
+            is_run_active: AtomicBool::default(),
             snapshot: Mutex::default(),
             born: Instant::now(),
             turned_ms: AtomicU64::default(),

@@ -21,6 +21,9 @@ pub const FAIL_BACK_STEADY: Duration = Duration::from_secs(30);
 /// Least time between two such transfers.
 pub const FAIL_BACK_REST: Duration = Duration::from_secs(5 * 60);
 
+/// Least time between the end of a run and such a transfer.
+pub const FAIL_BACK_IDLE: Duration = Duration::from_secs(5);
+
 /// What waits for the raft thread; more messages of other masters are lost, more proposals dropped.
 pub const RAFT_INBOX: usize = 2_048;
 

@@ -20,8 +20,8 @@ pub trait Host<A, L> {
     /// Asks the log to confirm the leadership.
     fn read(&mut self, read: u64);
 
-    /// Reports to the log that all entries up to `index` are applied.
-    fn report_applied(&mut self, index: LogIndex);
+    /// Reports to the log that all entries up to `index` are applied, and whether a run is active then.
+    fn report_applied(&mut self, index: LogIndex, is_run_active: bool);
 
     /// Gives the log the state as of `index`.
     fn save_snapshot(&mut self, index: LogIndex, state: Bytes);

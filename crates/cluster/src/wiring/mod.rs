@@ -81,7 +81,8 @@ impl<A, L: PartialEq> Wiring<A, L> {
         match event {
             LogEvent::Committed(entries) => {
                 entries.iter().try_for_each(|entry| self.apply(host, entry))?;
-                host.report_applied(self.master.state().applied());
+                let state = self.master.state();
+                host.report_applied(state.applied(), state.has_active_run());
                 host.observe(Notice::BatchApplied, &self.master);
             }
             LogEvent::Restored { index, state } => {

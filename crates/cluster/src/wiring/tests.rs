@@ -29,7 +29,7 @@ impl Host<(), u8> for Recorder {
 
     fn read(&mut self, _: u64) {}
 
-    fn report_applied(&mut self, _: LogIndex) {
+    fn report_applied(&mut self, _: LogIndex, _: bool) {
         self.calls.push("report");
     }
 

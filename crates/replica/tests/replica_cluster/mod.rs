@@ -4,4 +4,5 @@ mod elections;
 mod faults;
 mod hostile;
 mod members;
+mod roll_call;
 mod world;

@@ -153,7 +153,8 @@ impl World {
     pub(crate) fn set_fail_back(&mut self, steady_ticks: u64, rest_ticks: u64) {
         let ids: Vec<u64> = self.nodes.keys().copied().collect();
         for id in ids {
-            self.nodes.get_mut(&id).unwrap().config.fail_back = Some(FailBackRule { steady_ticks, rest_ticks });
+            self.nodes.get_mut(&id).unwrap().config.fail_back =
+                Some(FailBackRule { steady_ticks, rest_ticks, idle_ticks: 5 });
             self.start(id);
         }
     }

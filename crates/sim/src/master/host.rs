@@ -65,8 +65,8 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
         self.effects.push(Effect::Raft(Inbox::Read(read)));
     }
 
-    fn report_applied(&mut self, index: LogIndex) {
-        self.effects.push(Effect::Raft(Inbox::Applied(index)));
+    fn report_applied(&mut self, index: LogIndex, is_run_active: bool) {
+        self.effects.push(Effect::Raft(Inbox::Applied { index, is_run_active }));
     }
 
     fn save_snapshot(&mut self, index: LogIndex, state: Bytes) {

@@ -19,7 +19,10 @@ pub(crate) enum Inbox {
     Propose(ProposalId, Bytes),
     /// Whether this master still leads.
     Read(u64),
-    Applied(LogIndex),
+    Applied {
+        index: LogIndex,
+        is_run_active: bool,
+    },
     Snapshot(LogIndex, Bytes),
 }
 
@@ -50,7 +53,10 @@ impl World {
             }
             Inbox::Propose(proposal, record) => process.replica.propose(proposal, record),
             Inbox::Read(read) => process.replica.read(read),
-            Inbox::Applied(index) => process.replica.applied(index),
+            Inbox::Applied { index, is_run_active } => {
+                process.replica.set_run_active(is_run_active);
+                process.replica.applied(index);
+            }
             Inbox::Snapshot(index, state) => process.replica.snapshot(index, &state),
         }
         self.carry_out_raft(at);
