@@ -99,8 +99,9 @@ fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<Str
 }
 
 fn say(name: &str, imported: &Imported) {
-    let notes =
-        imported.notes.iter().map(|note| format!("{name}:{}:{}: {}\n", note.at.line, note.at.column, note.message));
+    let notes = imported.notes.iter().map(|note| {
+        format!("{}:{}:{}: {}\n", note.file.as_deref().unwrap_or(name), note.at.line, note.at.column, note.message)
+    });
     print_to_stderr(&notes.collect::<String>());
 }
 

@@ -1,7 +1,10 @@
 //! The draft of a scenario, between its source and YAML. Texts in it are templates already.
 
+use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
 use serde_json::Value;
+
+use crate::text::identifier;
 
 /// A scenario.
 #[derive(Debug, Default)]
@@ -19,11 +22,17 @@ pub(crate) struct Draft {
 }
 
 /// A variable that each user begins with.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Variable {
     pub(crate) name: String,
     pub(crate) value: Value,
     pub(crate) comment: Option<String>,
+    /// Whether the source declares it a secret, whatever its name.
+    pub(crate) is_secret: bool,
+    /// Where it is defined.
+    pub(crate) at: Option<Position>,
+    /// The file of that position, unless it is the imported one.
+    pub(crate) file: Option<String>,
 }
 
 impl Draft {
@@ -31,8 +40,38 @@ impl Draft {
     pub(crate) fn needs(&mut self, name: &str, comment: &str) {
         if !self.variables.iter().any(|variable| variable.name == name) {
             let comment = Some(comment.to_owned());
-            self.variables.insert(0, Variable { name: name.to_owned(), value: "".into(), comment });
+            self.variables
+                .insert(0, Variable { name: name.to_owned(), value: "".into(), comment, ..Variable::default() });
         }
+    }
+
+    /// Visits all steps, nested ones too.
+    pub(crate) fn for_each_step(&mut self, visit: &mut dyn FnMut(&mut Step)) {
+        for class in &mut self.classes {
+            visit_steps(&mut class.on_start, visit);
+            visit_tasks(&mut class.tasks, &mut |task| visit_steps(&mut task.steps, visit));
+            visit_steps(&mut class.on_stop, visit);
+        }
+    }
+
+    /// Visits the texts that are only shown: comments, and the names of tasks, groups and requests.
+    pub(crate) fn for_each_label(&mut self, visit: &mut dyn FnMut(&mut String)) {
+        self.comments.iter_mut().for_each(&mut *visit);
+        self.variables.iter_mut().flat_map(|variable| &mut variable.comment).for_each(&mut *visit);
+        for class in &mut self.classes {
+            class.comments.iter_mut().for_each(&mut *visit);
+            visit_tasks(&mut class.tasks, &mut |task| {
+                task.comments.iter_mut().chain([&mut task.name]).for_each(&mut *visit);
+            });
+        }
+        self.for_each_step(&mut |step| {
+            step.comments.iter_mut().for_each(&mut *visit);
+            match &mut step.action {
+                Action::Request(request) => request.name.iter_mut().for_each(&mut *visit),
+                Action::Group(name, _) => visit(name),
+                _ => {}
+            }
+        });
     }
 
     /// Says credentials once that all requests of tasks have. If one does without them, each of the others keeps its own.
@@ -103,15 +142,31 @@ pub(crate) enum Action {
     Repeat(String, Vec<Step>),
     /// Times steps together.
     Group(String, Vec<Step>),
+    /// Takes the first steps if an expression is true, or else the second.
+    If(String, Vec<Step>, Vec<Step>),
     /// Sets a variable.
     Set(String, Value),
     /// Leaves the set of tasks.
     Interrupt,
 }
 
+impl Action {
+    /// The steps directly in this one.
+    fn steps_mut(&mut self) -> impl Iterator<Item = &mut Step> {
+        let (first, second): (&mut [Step], &mut [Step]) = match self {
+            Self::Repeat(_, steps) | Self::Group(_, steps) => (steps, &mut []),
+            Self::If(_, then, otherwise) => (then, otherwise),
+            Self::Request(_) | Self::Wait(_) | Self::Set(..) | Self::Interrupt => (&mut [], &mut []),
+        };
+        first.iter_mut().chain(second)
+    }
+}
+
 /// A request.
 #[derive(Debug, Default)]
 pub(crate) struct Request {
+    /// Where the source has it, for notes about its secrets.
+    pub(crate) at: Option<Position>,
     /// In upper case.
     pub(crate) method: String,
     /// A path or a URL.
@@ -125,6 +180,8 @@ pub(crate) struct Request {
     pub(crate) redirects: Option<bool>,
     /// The statuses that are right, as `check` has them.
     pub(crate) status: Option<Value>,
+    /// The other keys of `check`.
+    pub(crate) checks: serde_json::Map<String, Value>,
     /// Variables and where they are found: a JSONPath, or an object as `extract` has it.
     pub(crate) extract: Vec<(String, Value)>,
 }
@@ -178,13 +235,26 @@ impl Step {
 }
 
 /// All requests in steps, those in groups and repetitions too.
-pub(crate) fn requests_of<'s>(steps: &'s mut [Step], requests: &mut Vec<&'s mut Request>) {
+pub(crate) fn requests_of<'s>(steps: impl IntoIterator<Item = &'s mut Step>, requests: &mut Vec<&'s mut Request>) {
     for step in steps {
         match &mut step.action {
             Action::Request(request) => requests.push(request),
-            Action::Repeat(_, inner) | Action::Group(_, inner) => requests_of(inner, requests),
-            Action::Wait(_) | Action::Set(..) | Action::Interrupt => {}
+            action => requests_of(action.steps_mut(), requests),
         }
+    }
+}
+
+fn visit_steps<'s>(steps: impl IntoIterator<Item = &'s mut Step>, visit: &mut dyn FnMut(&mut Step)) {
+    for step in steps {
+        visit(step);
+        visit_steps(step.action.steps_mut(), visit);
+    }
+}
+
+fn visit_tasks(tasks: &mut [Task], visit: &mut dyn FnMut(&mut Task)) {
+    for task in tasks {
+        visit(task);
+        task.set.iter_mut().for_each(|set| visit_tasks(&mut set.tasks, visit));
     }
 }
 
@@ -192,6 +262,12 @@ pub(crate) fn requests_of<'s>(steps: &'s mut [Step], requests: &mut Vec<&'s mut 
 pub(crate) fn requests_of_task<'t>(task: &'t mut Task, requests: &mut Vec<&'t mut Request>) {
     requests_of(&mut task.steps, requests);
     task.set.iter_mut().flat_map(|set| &mut set.tasks).for_each(|task| requests_of_task(task, requests));
+}
+
+/// A name for a variable that is like this one and not taken.
+pub(crate) fn unique_identifier(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
+    let name = identifier(name);
+    unique(&name, |name| is_taken(&name.replace(' ', "_"))).replace(' ', "_")
 }
 
 /// The name, with a number behind it if it is taken.

@@ -16,9 +16,11 @@ mod node;
 mod note;
 mod openapi;
 mod postman;
+mod secret;
 mod task_names;
 mod text;
 mod tool;
+mod unread;
 mod write;
 mod yaml;
 
@@ -27,6 +29,7 @@ use akrida_model::document::{Format, Source, read_up_to};
 use akrida_model::limits::SCENARIO_BYTES_MAX;
 
 use crate::limits::IMPORT_BYTES_MAX;
+use node::Node;
 pub use note::Note;
 use note::Notes;
 pub use text::decoded;
@@ -88,33 +91,43 @@ pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &ImportOptions
     };
     let mut notes = Notes::default();
     let nothing = |reason: String| ImportError::Nothing { file: file.to_owned(), reason };
-    let (tool, draft) = if tool == Some(Tool::Locust) {
+    let (tool, mut draft) = if tool == Some(Tool::Locust) {
         let tree = locust::tree(text).map_err(|error| refused(error.at, error.message))?;
         (Tool::Locust, locust::draft(&tree, &mut notes).map_err(nothing)?)
     } else {
-        let mut problems = Problems::of(file);
-        let format = if text.trim_start().starts_with(['{', '[']) { Format::Json } else { Format::Yaml };
-        let document = read_up_to(&Source { name: file, text, format }, IMPORT_BYTES_MAX, &mut problems);
-        let Some(document) = document.filter(|_| problems.is_empty()) else {
-            return Err(ImportError::Problems(problems.in_order()));
-        };
+        let document = parse(file, text)?;
         let tool = match tool {
             Some(tool) => tool,
             None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
         };
-        let draft = match tool {
-            Tool::Har => har::draft(&document, wishes, &mut notes),
-            Tool::OpenApi => openapi::draft(&document, &mut notes),
+        let (draft, irrelevant) = match tool {
+            Tool::Har => (har::draft(&document, wishes, &mut notes), har::IRRELEVANT),
+            Tool::OpenApi => (openapi::draft(&document, &mut notes), openapi::IRRELEVANT),
             // `tool::of` never names Locust, whose files are no documents.
-            Tool::Postman | Tool::Locust => postman::draft(&document, wishes, &mut notes),
+            Tool::Postman | Tool::Locust => (postman::draft(&document, wishes, &mut notes), postman::IRRELEVANT),
         };
+        unread::report(&document, irrelevant, &mut notes);
         (tool, draft.map_err(nothing)?)
     };
+    // Locustfiles and examples of descriptions are source code, which is copied as it is.
+    if matches!(tool, Tool::Har | Tool::Postman) && !wishes.secrets {
+        secret::redact(&mut draft, &mut notes);
+    }
     let scenario = write::scenario(file, tool, draft, &mut notes);
     if scenario.len() > SCENARIO_BYTES_MAX {
         return Err(ImportError::TooLong(file.to_owned()));
     }
     Ok(Imported { scenario, notes: notes.in_order() })
+}
+
+/// Parses JSON or YAML.
+fn parse(file: &str, text: &str) -> Result<Node, ImportError> {
+    let mut problems = Problems::of(file);
+    let format = if text.trim_start().starts_with(['{', '[']) { Format::Json } else { Format::Yaml };
+    match read_up_to(&Source { name: file, text, format }, IMPORT_BYTES_MAX, &mut problems) {
+        Some(document) if problems.is_empty() => Ok(document.into()),
+        _ => Err(ImportError::Problems(problems.in_order())),
+    }
 }
 
 #[cfg(test)]

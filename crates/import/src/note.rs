@@ -1,20 +1,34 @@
 //! Notes about parts of a source that were not translated.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use akrida_model::document::problem::Position;
 
 /// Something of the source that is not in the scenario, or not as it was.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Note {
+    /// The file that it is about, unless that is the imported one.
+    pub file: Option<String>,
     /// Where it stands in the source.
     pub at: Position,
     /// What it is, and what to do about it.
     pub message: String,
 }
 
+impl Note {
+    fn new(file: Option<&str>, at: Position, message: &str) -> Self {
+        // A line break would end the comment, and the rest would be part of the scenario.
+        let one_line = |text: &str| text.replace(char::is_control, " ");
+        Self { file: file.map(one_line), at, message: one_line(message) }
+    }
+}
+
 impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(file) = &self.file {
+            write!(f, "{}, ", file.rsplit(['/', '\\']).next().unwrap_or(file))?;
+        }
         write!(f, "line {}: {}", self.at.line, self.message)
     }
 }
@@ -23,16 +37,35 @@ impl fmt::Display for Note {
 #[derive(Debug, Default)]
 pub(crate) struct Notes {
     list: Vec<Note>,
+    seen: BTreeSet<Note>,
     taken: usize,
 }
 
 impl Notes {
     /// Adds a note, once.
     pub(crate) fn add(&mut self, at: Position, message: impl Into<String>) {
-        let note = Note { at, message: message.into() };
-        if !self.list.contains(&note) {
+        self.add_in(None, at, message);
+    }
+
+    /// Adds a note about another file than the imported one.
+    pub(crate) fn add_in(&mut self, file: Option<&str>, at: Position, message: impl Into<String>) {
+        let note = Note::new(file, at, &message.into());
+        if self.seen.insert(note.clone()) {
             self.list.push(note);
         }
+    }
+
+    /// Adds a note that no later part takes, and returns its comment.
+    pub(crate) fn add_placed(&mut self, file: Option<&str>, at: Option<Position>, message: String) -> String {
+        let note = Note::new(file, at.unwrap_or(Position::START), &message);
+        let comment = note.to_string();
+        self.list.insert(self.taken, note);
+        self.taken += 1;
+        comment
+    }
+
+    pub(crate) fn messages_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        self.list.iter_mut().map(|note| &mut note.message)
     }
 
     /// The comments for what has just been made: the notes that nothing has taken yet.
@@ -44,7 +77,7 @@ impl Notes {
 
     /// All notes by their place.
     pub(crate) fn in_order(mut self) -> Vec<Note> {
-        self.list.sort_by_key(|note| note.at);
+        self.list.sort_by(|a, b| (&a.file, a.at).cmp(&(&b.file, b.at)));
         self.list
     }
 }

@@ -49,6 +49,39 @@ pub(crate) fn literal(text: &str) -> String {
     written
 }
 
+/// A part of a template.
+pub(crate) enum Segment<'t> {
+    Text(&'t str),
+    /// An expression or statement, with its braces.
+    Code(&'t str),
+}
+
+/// Splits a template into text and code.
+pub(crate) fn segments(template: &str) -> impl Iterator<Item = Segment<'_>> {
+    let mut rest = template;
+    std::iter::from_fn(move || {
+        let is_code = |text: &str| text.starts_with("{{") || text.starts_with("{%");
+        let end = if is_code(rest) {
+            let close = if rest.starts_with("{{") { "}}" } else { "%}" };
+            rest.find(close).map(|at| at + 2)
+        } else {
+            rest.match_indices('{').map(|(at, _)| at).find(|at| is_code(&rest[*at..]))
+        };
+        let segment;
+        (segment, rest) = rest.split_at(end.unwrap_or(rest.len()));
+        (!segment.is_empty()).then(|| if is_code(segment) { Segment::Code(segment) } else { Segment::Text(segment) })
+    })
+}
+
+/// The text of a template that [`literal`] made; `None` for one with variables.
+pub(crate) fn literal_text(template: &str) -> Option<String> {
+    let texts = segments(template).map(|segment| match segment {
+        Segment::Text(text) => Some(text),
+        Segment::Code(code) => code.strip_prefix("{{ '")?.strip_suffix("' }}").filter(|text| !text.contains('\'')),
+    });
+    texts.collect()
+}
+
 /// A name for a variable that is like this one.
 pub(crate) fn identifier(name: &str) -> String {
     let mut identifier: String =
@@ -136,6 +169,7 @@ mod tests {
         {
             let written = literal(text);
             assert_eq!(minijinja::render!(&written), text);
+            assert_eq!(literal_text(&written).as_deref(), Some(text));
             assert!(!written.contains("${"), "a scenario takes that for a variable: {written}");
         }
     }

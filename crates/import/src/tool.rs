@@ -1,8 +1,6 @@
 //! Recognises which tool a file comes from.
 
-use akrida_model::document::node::Node;
-
-use crate::node::NodeExt;
+use crate::node::Node;
 
 /// What a file is of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -97,6 +97,11 @@ fn action(action: Action) -> Yaml {
             map.put("steps", steps(inner));
         }
         Action::Set(name, value) => map.put("set", json!({ name: value })),
+        Action::If(condition, then, otherwise) => {
+            map.put("if", condition);
+            map.put("then", steps(then));
+            map.put_some("else", some_steps(otherwise));
+        }
         Action::Interrupt => map.put("interrupt", true),
         Action::Group(name, inner) => {
             map.put("group", name);
@@ -126,7 +131,9 @@ fn request(request: Request) -> Yaml {
         Body::Multipart(parts) => map.put("multipart", multipart(parts)),
         Body::Text(text) => map.put("body", text),
     }
-    map.put_some("check", request.status.map(|status| json!({ "status": status })));
+    let status = request.status.map(|status| ("status".to_owned(), status));
+    let checks: serde_json::Map<String, Value> = status.into_iter().chain(request.checks).collect();
+    map.put_some("check", (!checks.is_empty()).then_some(Value::Object(checks)));
     let extract: serde_json::Map<String, Value> = request.extract.into_iter().collect();
     map.put_some("extract", (!extract.is_empty()).then_some(Value::Object(extract)));
     map.done()

@@ -181,7 +181,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::node::NodeExt;
+    use crate::node::Node;
 
     #[test]
     fn what_is_written_is_read_again() {
@@ -198,7 +198,7 @@ mod tests {
         let mut problems = Problems::of("test");
         let node = read(&Source { name: "test", text: &text, format: Format::Yaml }, &mut problems);
         assert!(problems.is_empty(), "{:#?}\n{text}", problems.in_order());
-        assert_eq!(node.expect("a document").json(), value, "{text}");
+        assert_eq!(Node::from(node.expect("a document")).json(), value, "{text}");
     }
 
     #[test]

@@ -1,13 +1,12 @@
 //! Bodies of recorded requests.
 
-use akrida_model::document::node::Node;
 use serde_json::Value;
 use url::form_urlencoded;
 
 use super::entry::{Recorded, essence};
 use crate::draft::{Body, Part};
 use crate::json::{is_too_deep, with_named_texts};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 

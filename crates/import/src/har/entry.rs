@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use akrida_model::document::node::{Node, NodeValue};
 use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::node::NodeExt;
+use crate::node::{Node, NodeValue};
 
 /// Endings of files that belong to pages.
 const STATIC_ENDINGS: &[&str] = &[

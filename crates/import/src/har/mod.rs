@@ -12,16 +12,18 @@ mod value_path;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use akrida_model::document::node::Node;
 use akrida_model::document::problem::Position;
 use akrida_model::limits::WAIT_MAX;
 
 use crate::ImportOptions;
 use crate::draft::{Action, Class, Draft, Step, Task, requests_of};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use entry::Recorded;
 use request::Requests;
+
+/// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
+pub(crate) const IRRELEVANT: &[&str] = &["*"];
 
 /// Shorter pauses are the browser's own.
 const PAUSE_MIN: Duration = Duration::from_millis(500);

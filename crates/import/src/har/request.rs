@@ -10,7 +10,6 @@ use super::body;
 use super::entry::Recorded;
 use super::response_values::{ResponseValues, Taken};
 use crate::draft::{Body, Request};
-use crate::node::NodeExt;
 use crate::note::Notes;
 use crate::text::{literal, on_one_line};
 

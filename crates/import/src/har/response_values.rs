@@ -10,7 +10,6 @@ use serde_json::Value;
 use super::value_path;
 use crate::draft::unique;
 use crate::har::entry::Recorded;
-use crate::node::NodeExt;
 use crate::text::identifier;
 
 /// Shorter words are in responses by chance.

@@ -1,11 +1,10 @@
 //! Values for parameters and bodies: examples where there are any, else something of the right type.
 
-use akrida_model::document::node::Node;
 use akrida_model::document::problem::Position;
 use serde_json::{Map, Value};
 
 use super::reference::Document;
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 
 /// Objects in objects.

@@ -8,13 +8,12 @@ mod reference;
 mod security;
 mod swagger;
 
-use akrida_model::document::node::{Entry, Node};
 use akrida_model::limits::TAGS_MAX;
 use serde_json::Value;
 
 use crate::draft::{Action, Body, Class, Draft, Part, Request, Step, Task};
 use crate::json::with_texts;
-use crate::node::NodeExt;
+use crate::node::{Entry, Node};
 use crate::note::Notes;
 use crate::task_names::TaskNames;
 use crate::text::{address, literal};
@@ -22,6 +21,9 @@ use example::Examples;
 use reference::Document;
 
 const METHODS: &[&str] = &["get", "put", "post", "delete", "options", "head", "patch", "trace"];
+
+/// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
+pub(crate) const IRRELEVANT: &[&str] = &["*"];
 
 /// Headers that a description must not say, by its own rules.
 const NOT_AS_PARAMETERS: &[&str] = &["accept", "content-type", "authorization"];

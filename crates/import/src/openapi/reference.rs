@@ -1,8 +1,6 @@
 //! `$ref`: parts of a description that stand elsewhere in it.
 
-use akrida_model::document::node::Node;
-
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 
 /// References that lead to references.

@@ -1,10 +1,8 @@
 //! Credentials that operations ask for: the scenario gets variables for them, without values.
 
-use akrida_model::document::node::Node;
-
 use super::reference::Document;
 use crate::draft::{Action, Auth, Draft, Request, Task};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use crate::text::identifier;
 

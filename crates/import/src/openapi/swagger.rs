@@ -2,12 +2,11 @@
 //!
 //! Everything else stays in its place, so that references lead to where they did.
 
-use akrida_model::document::node::{Entry, Node, NodeValue};
 use akrida_model::document::problem::Position;
 
 use super::METHODS;
 use super::reference::Document;
-use crate::node::NodeExt;
+use crate::node::{Entry, Node, NodeValue};
 use crate::note::Notes;
 
 /// The same description as OpenAPI 3 would have it, with the places of the source.
@@ -19,16 +18,16 @@ pub(super) fn upgraded(root: &Node, notes: &mut Notes) -> Node {
     entries.push(entry("paths", root.at, NodeValue::Map(paths)));
     if let Some(url) = server(root) {
         let server = NodeValue::Map(vec![entry("url", root.at, NodeValue::Text(url))]);
-        entries.push(entry("servers", root.at, NodeValue::List(vec![Node { at: root.at, value: server }])));
+        entries.push(entry("servers", root.at, NodeValue::List(vec![Node::new(root.at, server)])));
     }
     let schemes = root.field("securityDefinitions").map_or(&[][..], Node::entries);
     let schemes = NodeValue::Map(schemes.iter().map(|scheme| renewed(scheme, security(&scheme.node))).collect());
     entries.push(entry("components", root.at, NodeValue::Map(vec![entry("securitySchemes", root.at, schemes)])));
-    Node { at: root.at, value: NodeValue::Map(entries) }
+    Node::new(root.at, NodeValue::Map(entries))
 }
 
 fn entry(key: &str, at: Position, value: NodeValue) -> Entry {
-    Entry { key: key.to_owned(), at, node: Node { at, value } }
+    Entry { key: key.to_owned(), at, node: Node::new(at, value) }
 }
 
 fn renewed(old: &Entry, node: Node) -> Entry {
@@ -58,7 +57,7 @@ fn security(scheme: &Node) -> Node {
         return scheme.clone();
     }
     let text = |key: &str, value: &str| entry(key, scheme.at, NodeValue::Text(value.to_owned()));
-    Node { at: scheme.at, value: NodeValue::Map(vec![text("type", "http"), text("scheme", "basic")]) }
+    Node::new(scheme.at, NodeValue::Map(vec![text("type", "http"), text("scheme", "basic")]))
 }
 
 /// What stands under a path. Its parameters go to each of its operations, as one of them may be the body.
@@ -67,7 +66,7 @@ fn item(document: &Document<'_>, item: &Node, notes: &mut Notes) -> Node {
     for operation in entries.iter_mut().filter(|entry| METHODS.contains(&&*entry.key)) {
         operation.node = self::operation(document, item, &operation.node, notes);
     }
-    Node { at: item.at, value: NodeValue::Map(entries) }
+    Node::new(item.at, NodeValue::Map(entries))
 }
 
 fn operation(document: &Document<'_>, item: &Node, operation: &Node, notes: &mut Notes) -> Node {
@@ -93,7 +92,7 @@ fn operation(document: &Document<'_>, item: &Node, operation: &Node, notes: &mut
         let is_multipart = has_file || consumed.contains(&"multipart/form-data");
         consumed = vec![if is_multipart { "multipart/form-data" } else { "application/x-www-form-urlencoded" }];
         let properties = entry("properties", operation.at, NodeValue::Map(fields));
-        Some(Node { at: operation.at, value: NodeValue::Map(vec![properties]) })
+        Some(Node::new(operation.at, NodeValue::Map(vec![properties])))
     };
     let mut entries = without(operation, &["parameters"]);
     entries.push(entry("parameters", operation.at, NodeValue::List(parameters)));
@@ -104,14 +103,14 @@ fn operation(document: &Document<'_>, item: &Node, operation: &Node, notes: &mut
         let content = entry("content", schema.at, NodeValue::Map(offered.collect()));
         entries.push(entry("requestBody", schema.at, NodeValue::Map(vec![content])));
     }
-    Node { at: operation.at, value: NodeValue::Map(entries) }
+    Node::new(operation.at, NodeValue::Map(entries))
 }
 
 /// A parameter whose type stands beside its name, and now under `schema`, too.
 fn with_schema(parameter: &Node) -> Node {
     let mut entries = without(parameter, &["schema"]);
     entries.push(Entry { key: "schema".to_owned(), at: parameter.at, node: parameter.clone() });
-    Node { at: parameter.at, value: NodeValue::Map(entries) }
+    Node::new(parameter.at, NodeValue::Map(entries))
 }
 
 /// A field of a form as a property.
@@ -120,6 +119,6 @@ fn field(parameter: &Node) -> Option<Entry> {
     if parameter.str_of("type") == Some("file") {
         entries.insert(0, entry("format", parameter.at, NodeValue::Text("binary".to_owned())));
     }
-    let node = Node { at: parameter.at, value: NodeValue::Map(entries) };
+    let node = Node::new(parameter.at, NodeValue::Map(entries));
     Some(Entry { key: parameter.str_of("name")?.to_owned(), at: parameter.at, node })
 }

@@ -1,10 +1,8 @@
 //! Translates the credentials of a collection or request.
 
-use akrida_model::document::node::Node;
-
 use super::Import;
 use crate::draft::{Auth, Request};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 
 /// Credentials that are kept as such.

@@ -1,12 +1,11 @@
 //! Translates the bodies of a collection's requests.
 
-use akrida_model::document::node::Node;
 use serde_json::{Value, json};
 
 use super::Import;
 use crate::draft::{Body, Part};
 use crate::json::{is_too_deep, with_named_texts, with_texts};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 

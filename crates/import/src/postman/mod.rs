@@ -11,20 +11,22 @@ mod variables;
 
 use std::collections::BTreeSet;
 
-use akrida_model::document::node::Node;
 use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
-use akrida_model::secret_names::{is_secret_field, is_secret_header};
+use akrida_model::secret_names::is_secret_field;
 use serde_json::Value;
 
 use crate::ImportOptions;
 use crate::draft::{Action, Body, Class, Draft, Request, Step, Task, Variable};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use crate::task_names::TaskNames;
 use crate::text::{identifier, literal, on_one_line};
 use script::Script;
 use variables::Variables;
+
+/// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
+pub(crate) const IRRELEVANT: &[&str] = &["*"];
 
 /// What is said of a variable without its value.
 const LEFT_OUT: &str = "It was left out of this file: --with-secrets copies it.";
@@ -51,7 +53,7 @@ pub(crate) fn draft(collection: &Node, wishes: &ImportOptions, notes: &mut Notes
         let comment = is_left_out.then(|| LEFT_OUT.to_owned());
         let name = identifier(name);
         if !draft.variables.iter().any(|variable| variable.name == name) {
-            draft.variables.push(Variable { name, value: template.into(), comment });
+            draft.variables.push(Variable { name, value: template.into(), comment, ..Variable::default() });
         }
     }
     scripts(collection, "the collection", Script::untranslated, notes);
@@ -143,11 +145,6 @@ impl Import<'_> {
         let mut request = Request { method, name, url, query, body, ..Request::default() };
         for header in node.items_of("header").iter().filter(|header| !header.is_set("disabled")) {
             let (Some(name), Some(value)) = (header.str_of("key"), header.str_of("value")) else { continue };
-            let is_template = value.contains("{{");
-            if is_secret_header(name) && !is_template && !self.wishes.secrets {
-                notes.add(header.at, format!("the header `{name}` is left out: --with-secrets copies it"));
-                continue;
-            }
             let value = self.variables.template(value, header.at, notes);
             if !request.add_header(name.trim(), value) {
                 notes.add(header.at, format!("the header {:?} is left out: it is none", on_one_line(name)));

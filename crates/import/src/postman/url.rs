@@ -1,12 +1,11 @@
 //! URLs of a collection: a text, or an object of their parts.
 
-use akrida_model::document::node::Node;
 use akrida_model::document::problem::Position;
 use url::Url;
 
 use super::Import;
 use crate::draft::{Task, Variable, requests_of_task};
-use crate::node::NodeExt;
+use crate::node::Node;
 use crate::note::Notes;
 use crate::text::{address, on_one_line};
 

@@ -1,0 +1,28 @@
+use super::*;
+
+#[test]
+fn requests_of_graphql_are_named_by_what_they_ask_for() {
+    let text = r#"{ "log": { "entries": [ { "request": { "method": "POST", "url": "http://a.test/graphql", "headers": [],
+        "postData": { "mimeType": "application/json", "text": "{\"operationName\": \"GetCart\", \"query\": \"{ a }\"}" } },
+        "response": { "status": 200 } } ] } }"#;
+    let made = imported("graphql.har", text, &ImportOptions::default()).scenario;
+    assert!(made.contains("- post: /graphql\n") && made.contains("name: /graphql GetCart\n"), "{made}");
+}
+
+#[test]
+fn wishes_bring_what_is_left_out_otherwise() {
+    let text = text_of("shop.har");
+    let plain = imported("shop.har", &text, &ImportOptions::default()).scenario;
+    for hidden in ["hunter2", "4f9a1c77", "eyJhbGci", "app.css", "metrics.example/"] {
+        assert!(!without_comments(&plain).contains(hidden), "{hidden} is in\n{plain}");
+    }
+    let wishes = ImportOptions { secrets: true, static_files: true, hosts: vec!["metrics.example".into()] };
+    let all = imported("shop.har", &text, &wishes).scenario;
+    for wished in ["password: hunter2", "4f9a1c77", "get: /static/app.css", "https://metrics.example/collect"] {
+        assert!(all.contains(wished), "{wished} is missing in\n{all}");
+    }
+}
+
+fn without_comments(scenario: &str) -> String {
+    scenario.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n")
+}
