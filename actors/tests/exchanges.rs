@@ -38,8 +38,8 @@ async fn a_request_carries_the_host_our_name_and_a_wish_for_gzip_and_nothing_tha
     let log = served.log();
     assert_eq!(header(&log[0], "host"), served.url().strip_prefix("http://"));
     assert!(header(&log[0], "user-agent").unwrap().starts_with("akrida/"));
-    assert_eq!(header(&log[0], "accept-encoding"), Some("gzip"));
-    for absent in ["accept", "content-length", "cookie"] {
+    assert_eq!((header(&log[0], "accept"), header(&log[0], "accept-encoding")), (Some("*/*"), Some("gzip")));
+    for absent in ["content-length", "cookie"] {
         assert_eq!(header(&log[0], absent), None);
     }
     assert_eq!((header(&log[1], "user-agent"), header(&log[1], "x-own")), (Some("mine"), Some("a")));
@@ -100,12 +100,15 @@ async fn a_refused_connection_is_a_failure_and_no_exchange() {
 #[actix::test]
 async fn what_is_no_http_or_breaks_off_is_a_failure_and_an_exchange() {
     for (reply, text) in [
-        ("garbage\r\n\r\n", "invalid HTTP response"),
+        ("garbage\r\n\r\n", "invalid HTTP response: the status line does not start with HTTP/"),
         ("", "connection closed before the response"),
         ("HTTP/1.1 200 OK\r\ncontent-le", "response ended early"),
         ("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nfour", "response ended early"),
         ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n4\r\nfour\r\n", "response ended early"),
-        ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nno number\r\n", "invalid HTTP response"),
+        (
+            "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nno number\r\n",
+            "invalid HTTP response: invalid chunk size line",
+        ),
     ] {
         let served = Served::with(move |_, _| Reply::SendAndClose(reply.into())).await;
         let measured = run_steps("- get: /", &served.url()).await;

@@ -9,6 +9,7 @@ use akrida_actors::user::context::StopMode;
 use akrida_actors::user::functions;
 use akrida_actors::user::native::description::UserDescription;
 use akrida_actors::user::native::error::{TaskError, TaskResult};
+use akrida_actors::user::native::response::Response;
 use akrida_actors::user::native::sample::Sample;
 use akrida_actors::user::native::{User, UserContext, wait};
 use akrida_model::plan::arrivals::Arrival;
@@ -77,6 +78,9 @@ impl Browser {
         context.http().get("/").expect_status(201).send().await.unwrap_err();
         context.http().get("/").check(|_| Err("not nice".to_owned())).send().await.unwrap_err();
         context.http().get("/").header("bad name", "x").send().await.unwrap_err();
+        let lacks_error =
+            |response: &Response| if response.body().starts_with(b"error") { Err("error".to_owned()) } else { Ok(()) };
+        context.http().get("/").discard_body().check(lacks_error).send().await.unwrap_err();
         context.http().get("http://:1/").name("bad host").send().await.unwrap_err();
         Err(TaskError::stop_user())
     }
@@ -90,8 +94,16 @@ fn check_text(text: Result<&str, std::str::Utf8Error>) -> Result<(), String> {
 async fn http_requests_are_sent_checked_and_recorded_as_those_of_a_scenario_file_are() {
     let served = answering().await;
     let measured = run::<Browser>(&served.url()).await;
-    let expected =
-        ["POST /login", "PUT /items/0?q=a+b", "GET /missing", "GET /missing", "GET /", "GET /", "DELETE /session"];
+    let expected = [
+        "POST /login",
+        "PUT /items/0?q=a+b",
+        "GET /missing",
+        "GET /missing",
+        "GET /",
+        "GET /",
+        "GET /",
+        "DELETE /session",
+    ];
     assert_eq!(served.lines(), expected);
     let log = served.log();
     assert!(log[0].ends_with("user=a+b&x=%26"));
@@ -99,11 +111,12 @@ async fn http_requests_are_sent_checked_and_recorded_as_those_of_a_scenario_file
     assert_eq!((header(&log[1], "authorization"), header(&log[1], "cookie")), (Some("Bearer t1"), Some("id=7")));
     assert!(log[1].ends_with("[1,2]") && header(&log[1], "content-type") == Some("application/json"));
     assert_eq!(served.connections(), 1);
-    assert_eq!(counts(&measured), (9, 5, 7), "what cannot be sent is no exchange");
+    assert_eq!(counts(&measured), (10, 6, 8), "what cannot be sent is no exchange");
     assert_eq!((requests(&measured, "PUT", "/items/[id]"), requests(&measured, "GET", "gone")), (1, 1));
     let mut texts = failures(&measured);
     texts.sort();
     let expected = [
+        "a check reads the body, which `discard_body` has discarded",
         "invalid URL: http://:1/: empty host",
         "invalid header name \"bad name\"",
         "not nice",

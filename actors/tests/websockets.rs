@@ -182,7 +182,7 @@ async fn a_conversation_is_held_in_order_and_each_awaited_message_is_a_sample() 
         crate::support::until(|| seen.borrow().len() == 4).await;
         let opening = seen.borrow()[0].clone();
         assert!(opening.starts_with("GET /chat/7?v=1 HTTP/1.1\r\n"), "{opening}");
-        for (name, value) in [("x-own", "yes"), ("upgrade", "websocket"), ("connection", "upgrade")] {
+        for (name, value) in [("x-own", "yes"), ("upgrade", "websocket"), ("connection", "Upgrade")] {
             assert_eq!(header(&opening, name), Some(value), "{opening}");
         }
         assert_eq!(header(&opening, "sec-websocket-version"), Some("13"));
@@ -266,7 +266,7 @@ async fn a_server_that_opens_none_says_why() {
         ("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n", "no WebSocket: status was 200", 1),
         ("HTTP/1.1 101 Yes\r\nsec-websocket-accept: wrong\r\n\r\n", "invalid WebSocket message", 1),
         ("HTTP/1.1 101 Yes\r\n\r\n", "invalid WebSocket message", 1),
-        ("SSH-2.0-x\r\n\r\n", "invalid HTTP response", 1),
+        ("SSH-2.0-x\r\n\r\n", "invalid HTTP response: the status line does not start with HTTP/", 1),
     ] {
         let found = failure_of(Some(answer), Vec::new(), "  steps: [ expect: '' ]").await;
         assert_eq!(found, (vec![(expected.to_owned(), 1)], (1, 1, exchanges)), "{answer}");

@@ -52,18 +52,18 @@ fn assert_shows(ended: &Ended, lines: &[&str]) {
 fn everything_is_shown_in_order_and_secrets_are_masked() {
     let (ended, target) = debug("GET /", &[]);
     let echo = format!("> {}/echo", target.url());
-    let host = format!("> host: {}", target.url().trim_start_matches("http://"));
+    let host = format!("> Host: {}", target.url().trim_start_matches("http://"));
     let lines = [
         "== on_start",
         "  set     page = 7",
         "== first",
         &echo,
         "> POST /echo HTTP/1.1",
-        "> x-own: a b",
-        "> authorization: Bearer ***",
-        "> content-type: application/json",
+        "> X-Own: a b",
+        "> Authorization: Bearer ***",
+        "> Content-Type: application/json",
         &host,
-        "> content-length: 10",
+        "> Content-Length: 10",
         ">",
         "> {\"page\":7}",
         "< 200",
@@ -91,7 +91,7 @@ fn everything_is_shown_in_order_and_secrets_are_masked() {
 fn failures_are_shown_and_are_the_exit_code() {
     let (ended, _) = debug("{ get: /, check: { status: 404, body: [no such text] } }", &["--debug-secrets"]);
     let lines = [
-        "> authorization: Bearer secret-token",
+        "> Authorization: Bearer secret-token",
         "  FAILED  status 404: status was 200, expected 404",
         "  FAILED  body contains \"no such text\": body does not contain \"no such text\"",
         "1 failure",

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_http::header::{ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
+use akrida_http::header_name::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, Method};
@@ -209,7 +209,7 @@ impl RequestTemplate {
         renderer: &Renderer<'_>,
         target: &Target,
     ) -> Result<Rc<[(HeaderName, HeaderValue)]>, String> {
-        let mut headers = Vec::with_capacity(self.headers.len() + 4);
+        let mut headers = Vec::with_capacity(self.headers.len() + 5);
         for (name, value) in &self.headers {
             headers.push((name.clone(), header_value(name, &text(renderer, value)?)?));
         }
@@ -235,7 +235,7 @@ fn merged_headers(
 ) -> Result<Box<[(HeaderName, Template)]>, String> {
     let inherited = defaults.iter().filter(|(name, _)| !own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name)));
     let parse = |(name, value): &(Arc<str>, Template)| {
-        let parsed = HeaderName::from_bytes(name.as_bytes()).map_err(|_| format!("invalid header name {name:?}"))?;
+        let parsed = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"))?;
         Ok((parsed, value.clone()))
     };
     inherited.chain(own).map(parse).collect()
@@ -252,11 +252,14 @@ pub(super) fn completed(
         headers.push((AUTHORIZATION, credentials.clone()));
     }
     if !has(&headers, &USER_AGENT) {
-        headers.push((USER_AGENT, HeaderValue::from_static(akrida_http::USER_AGENT)));
+        headers.push((USER_AGENT, const { HeaderValue::from_static(akrida_http::USER_AGENT) }));
+    }
+    if !has(&headers, &ACCEPT) {
+        headers.push((ACCEPT, const { HeaderValue::from_static("*/*") }));
     }
     if !has(&headers, &ACCEPT_ENCODING) {
-        // As browsers and Locust's users do, so that the target has the same work. Other codings are not undone for checks.
-        headers.push((ACCEPT_ENCODING, HeaderValue::from_static("gzip")));
+        // As browsers and Locust's users do, so that the target has the same work.
+        headers.push((ACCEPT_ENCODING, const { HeaderValue::from_static("gzip") }));
     }
     if let Some(content_type) = content_type.filter(|_| !has(&headers, &CONTENT_TYPE)) {
         headers.push((CONTENT_TYPE, HeaderValue::from_static(content_type)));

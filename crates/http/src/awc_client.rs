@@ -9,21 +9,22 @@ use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use actix_http::Version;
-use actix_http::encoding::Decoder;
 use actix_http::error::{ParseError, PayloadError};
-use actix_http::header::{CONNECTION, CONTENT_ENCODING, CONTENT_LENGTH, COOKIE, HOST, HeaderMap, TRANSFER_ENCODING};
+use actix_http::header::{CONTENT_LENGTH, COOKIE, HOST, HeaderMap, HeaderName, TRANSFER_ENCODING};
 use actix_http::uri::Authority;
 use awc::error::{ConnectError, SendRequestError};
-use bytes::{Bytes, BytesMut};
-use futures_util::{Stream, StreamExt as _, TryStreamExt as _};
+use bytes::Bytes;
+use futures_util::StreamExt as _;
 
 use crate::connect::UserConnector;
-use crate::error::HttpError;
+use crate::error::{HttpError, ResponseDefect};
+use crate::header_name::CONNECTION;
+use crate::lean::content::Content;
 use crate::meter::Meter;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderValue, Method, limits};
+use crate::{HeaderValue, Method};
 
 /// One user's awc client.
 pub(super) struct AwcTransport {
@@ -68,7 +69,10 @@ impl AwcTransport {
         for (name, value) in exchange.headers() {
             // awc writes its own `Connection` and drops any other.
             close |= *name == CONNECTION && value.as_bytes().eq_ignore_ascii_case(b"close");
-            headers.append(name.clone(), value.clone());
+            // awc sends names in lower case. Both types take the same names.
+            if let Ok(name) = HeaderName::from_bytes(name.as_str().as_bytes()) {
+                headers.append(name, value.clone());
+            }
         }
         if !headers.contains_key(HOST) {
             headers.insert(HOST, exchange.target.host_header().clone());
@@ -91,7 +95,7 @@ impl AwcTransport {
         };
         let response = sent.await.map_err(|error| self.send_error(error))?;
         let mut headers = HeaderMap::new();
-        let response = response.map_body(|head, payload| {
+        let mut response = response.map_body(|head, payload| {
             headers = std::mem::take(&mut head.headers);
             payload
         });
@@ -103,25 +107,25 @@ impl AwcTransport {
         }
         // Without a length the end of the connection is the end of the body (RFC 9112, section 6.3).
         let ends_with_connection = !headers.contains_key(CONTENT_LENGTH) && !headers.contains_key(TRANSFER_ENCODING);
-        let keep = exchange.request.keep_body;
-        // A body that nobody looks at is not decoded.
-        let decode = keep && headers.contains_key(CONTENT_ENCODING);
-        let content_bytes = Cell::new(0_u64);
-        let counted = response.inspect_ok(|chunk| content_bytes.set(content_bytes.get() + chunk.len() as u64));
-        let read = if decode {
-            read_body(Decoder::from_headers(counted, &headers), keep).await
-        } else {
-            read_body(counted, keep).await
+        let (mut content, mut content_bytes) = (Content::new(exchange.request.keep_body, None), 0);
+        let read = loop {
+            match response.next().await {
+                Some(Ok(piece)) => {
+                    content_bytes += piece.len() as u64;
+                    content.push(&piece);
+                }
+                Some(Err(error)) => break Err(payload_error(&error)),
+                None => break Ok(()),
+            }
         };
         // awc takes the end of the connection for the end of any body.
         if self.meter().ended() && !ends_with_connection {
             return Err(HttpError::EndedEarly);
         }
-        let read = read.map_err(|error| payload_error(&error, decode));
-        let is_undecodable = matches!(read, Err(HttpError::UndecodableBody));
-        let (body, body_cut) = if is_undecodable { Default::default() } else { read? };
-        let headers = ResponseHeaders::new(headers);
-        Ok(Response { status, headers, body, body_cut, is_undecodable, content_bytes: content_bytes.get() })
+        read?;
+        let mut response = Response::new(status, ResponseHeaders::new(headers), content, content_bytes);
+        response.decode_body();
+        Ok(response)
     }
 
     fn send_error(&self, error: SendRequestError) -> HttpError {
@@ -136,7 +140,7 @@ impl AwcTransport {
             _ if self.meter().ended() && self.meter().first_byte().is_none() => HttpError::ClosedBeforeResponse,
             _ if self.meter().ended() => HttpError::EndedEarly,
             SendRequestError::Response(ParseError::Io(error)) => HttpError::from_io(&error),
-            SendRequestError::Response(_) => HttpError::InvalidResponse,
+            SendRequestError::Response(_) => ResponseDefect::AwcHead.into(),
             other => HttpError::InvalidRequest(other.to_string().into()),
         }
     }
@@ -207,43 +211,14 @@ fn unreadable<S>(response: &awc::ClientResponse<S>, headers: &HeaderMap, method:
     ends_with_connection.then_some("a response without a length")
 }
 
-/// Reads a body to its end: what is kept of it, and whether it was longer than that.
-async fn read_body<S>(mut body: S, keep: bool) -> Result<(Bytes, bool), PayloadError>
-where
-    S: Stream<Item = Result<Bytes, PayloadError>> + Unpin,
-{
-    let (mut first, mut kept, mut cut) = (Bytes::new(), BytesMut::new(), false);
-    while let Some(chunk) = body.next().await {
-        let mut chunk = chunk?;
-        if !keep {
-            continue;
-        }
-        let room = limits::BODY_KEPT_BYTES_MAX - first.len() - kept.len();
-        cut |= chunk.len() > room;
-        chunk.truncate(room);
-        // Most bodies come in one piece, which is kept without a copy.
-        if first.is_empty() && kept.is_empty() {
-            first = chunk;
-        } else {
-            kept.extend_from_slice(&std::mem::take(&mut first));
-            kept.extend_from_slice(&chunk);
-        }
-    }
-    Ok((if kept.is_empty() { first } else { kept.freeze() }, cut))
-}
-
-fn payload_error(error: &PayloadError, encoded: bool) -> HttpError {
+fn payload_error(error: &PayloadError) -> HttpError {
     match error {
-        PayloadError::EncodingCorrupted => HttpError::UndecodableBody,
         PayloadError::Incomplete(None) => HttpError::EndedEarly,
-        // Sockets, the reader of chunks and the decoder all report in this way.
+        // Sockets and the reader of chunks both report in this way.
         PayloadError::Incomplete(Some(error)) | PayloadError::Io(error) => match error.kind() {
-            ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof if encoded => {
-                HttpError::UndecodableBody
-            }
-            ErrorKind::InvalidInput | ErrorKind::InvalidData => HttpError::InvalidResponse,
+            ErrorKind::InvalidInput | ErrorKind::InvalidData => ResponseDefect::AwcBody.into(),
             _ => HttpError::from_io(error),
         },
-        _ => HttpError::InvalidResponse,
+        _ => ResponseDefect::AwcBody.into(),
     }
 }

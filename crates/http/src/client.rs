@@ -20,7 +20,7 @@ use crate::target::Target;
 use crate::transport::{AnyTransport, Exchange, Transport};
 use crate::watchdog::{Elapsed, Watchdog};
 use crate::websocket::{self, WebSocket};
-use crate::{Method, proxy};
+use crate::{Method, limits, proxy};
 
 /// The HTTP client of one user: its own connections and cookies.
 pub struct Client {
@@ -161,7 +161,7 @@ impl<T: Transport> Session<T> {
         }
     }
 
-    /// One hop, repeated once on a new connection when the server had closed the old one.
+    /// One hop, retried on a new connection when the server had closed the old one or refused the request unseen.
     async fn exchange(
         &mut self,
         request: &Outgoing,
@@ -174,13 +174,16 @@ impl<T: Transport> Session<T> {
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https());
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
         exchange.cookie = self.cookies.header(&exchange);
-        let mut result = self.once(&exchange).await;
-        if result.as_ref().is_err_and(|error| self.may_repeat(error, method)) {
+        let mut retries = 0;
+        let response = loop {
+            let result = self.once(&exchange).await;
             self.connector.meter.end_exchange();
-            result = self.once(&exchange).await;
-        }
-        self.connector.meter.end_exchange();
-        let response = result?;
+            match result {
+                Ok(response) => break response,
+                Err(error) if retries < limits::RETRIES_MAX && self.may_repeat(&error, method) => retries += 1,
+                Err(error) => return Err(error),
+            }
+        };
         if proxy.is_some() && response.status == proxy::CREDENTIALS_WANTED {
             return Err(proxy::refusal(response.status));
         }
@@ -214,9 +217,13 @@ impl<T: Transport> Session<T> {
     }
 
     /// Whether the server hung up on a connection that was kept from before, and nothing can have been done twice: not
-    /// a byte was written, or the method is idempotent and not a byte came back (RFC 9112, section 9.3.1).
+    /// a byte was written, or the method is idempotent and not a byte came back (RFC 9112, section 9.3.1). What a
+    /// server refuses unseen may be retried whatever the connection (RFC 9113, section 8.7).
     fn may_repeat(&self, error: &HttpError, method: &Method) -> bool {
         let meter = &self.connector.meter;
+        if matches!(error, HttpError::RequestRefused(_)) {
+            return true;
+        }
         error.is_hang_up()
             && meter.reused()
             && meter.first_byte().is_none()

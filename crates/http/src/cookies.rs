@@ -4,13 +4,14 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use actix_http::header::HOST;
-use cookie_store::{Cookie, CookieStore};
+use cookie_store::{Cookie, CookieExpiration, CookieStore};
+use jiff::Timestamp;
 use url::Url;
 
+use crate::header_name::HOST;
 use crate::response::ResponseHeaders;
 use crate::transport::Exchange;
-use crate::{HeaderValue, limits};
+use crate::{HeaderValue, cookie_date, limits};
 
 /// The cookies of one user.
 #[derive(Debug, Default)]
@@ -25,8 +26,8 @@ impl Cookies {
         }
         let Some(url) = place(exchange) else { return };
         let jar = self.0.get_or_insert_default();
-        for cookie in cookies {
-            let _ = jar.parse(cookie, &url);
+        for cookie in cookies.take(limits::COOKIES_OF_RESPONSE_MAX).filter_map(|line| parse(line, &url)) {
+            let _ = jar.insert(cookie, &url);
         }
         forget_expired(jar);
         forget_surplus(jar, &url);
@@ -49,8 +50,45 @@ impl Cookies {
             text.push('=');
             text.push_str(value);
         }
-        if text.is_empty() { None } else { HeaderValue::try_from(text).ok() }
+        if text.is_empty() { None } else { HeaderValue::try_from(unescape(text)).ok() }
     }
+}
+
+/// The cookie of a `Set-Cookie` line. One with a control character is ignored: it could not be sent back.
+fn parse(line: &[u8], url: &Url) -> Option<Cookie<'static>> {
+    let (pair, attributes) = line.split_at(memchr::memchr(b';', line).unwrap_or(line.len()));
+    if pair.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t') {
+        return None;
+    }
+    let attributes = String::from_utf8_lossy(attributes);
+    let text = escape(pair) + &attributes;
+    let mut cookie = Cookie::parse(text, url).ok()?;
+    if cookie.max_age().is_none() {
+        cookie.expires = expiration(&attributes);
+    }
+    Some(cookie)
+}
+
+/// The last valid `Expires`. The library knows only a few formats of dates, and keeps a cookie with any other.
+fn expiration(attributes: &str) -> CookieExpiration {
+    let pairs = attributes.rsplit(';').filter_map(|attribute| attribute.split_once('='));
+    let mut dates = pairs.filter(|(name, _)| name.trim().eq_ignore_ascii_case("expires"));
+    dates.find_map(|(_, date)| cookie_date::parse(date)).map_or(CookieExpiration::SessionEnd, |at| {
+        CookieExpiration::from(u64::try_from(at.as_second() - Timestamp::now().as_second()).unwrap_or(0))
+    })
+}
+
+/// Names and values are bytes, but the store holds text and trims Unicode spaces from it. So a byte beyond ASCII is stored
+/// as a private-use character: this one plus the byte.
+const ESCAPE_BASE: u32 = 0xf700;
+
+fn escape(bytes: &[u8]) -> String {
+    let escaped = |byte: u8| char::from_u32(ESCAPE_BASE + u32::from(byte)).unwrap_or_default();
+    bytes.iter().map(|&byte| if byte.is_ascii() { char::from(byte) } else { escaped(byte) }).collect()
+}
+
+fn unescape(text: String) -> Vec<u8> {
+    if text.is_ascii() { text.into_bytes() } else { text.chars().map(|character| character as u8).collect() }
 }
 
 /// Where a request goes, as far as cookies are concerned: to the server that its `Host` header names if it has one, as
@@ -111,6 +149,7 @@ mod tests {
 
     use super::*;
     use crate::Method;
+    use crate::lean::header_block::HeaderBlock;
     use crate::request::Outgoing;
     use crate::target::Target;
 
@@ -159,6 +198,33 @@ mod tests {
         assert!(sent(&cookies, &get("http://two.test/")).is_none(), "a cookie for another server is ignored");
         cookies.keep(&set("a=1; Path=/x; Max-Age=0"), &exchange(&get("http://one.test/x/y")));
         assert!(sent(&cookies, &get("http://one.test/x/z")).is_none());
+    }
+
+    #[test]
+    fn a_date_in_any_format_decides_unless_there_is_a_max_age() {
+        let request = get("http://one.test/");
+        for (line, is_kept) in [
+            ("a=1; expires=Thursday, 1-Jan-1970 00:00:00 UTC", false),
+            ("a=1; Expires=Thu Jan  1 00:00:01 1970; Expires=never", false),
+            ("a=1; Expires=Fri, 31 Dec 9999 23:59:59 +0000", true),
+            ("a=1; Expires=0", true),
+            ("a=1; Max-Age=60; Expires=Thu, 1 Jan 1970 00:00:00 UTC", true),
+        ] {
+            let mut cookies = Cookies::default();
+            cookies.keep(&set("a=0"), &exchange(&request));
+            cookies.keep(&set(line), &exchange(&request));
+            assert_eq!(sent(&cookies, &request).as_deref(), is_kept.then_some("a=1"), "{line}");
+        }
+    }
+
+    #[test]
+    fn cookies_go_back_byte_for_byte_and_a_bad_one_spoils_no_other() {
+        let request = get("http://one.test/");
+        let head =
+            b"HTTP/1.1 200 OK\nSet-Cookie: a=caf\xe9\nSet-Cookie: b=\x01\nSet-Cookie: \xe4=voil\xc3\xa0; X=\xff\n\n";
+        let mut cookies = Cookies::default();
+        cookies.keep(&ResponseHeaders::of_block(HeaderBlock::new(head, false), true), &exchange(&request));
+        assert_eq!(cookies.header(&exchange(&request)).expect("some").as_bytes(), b"a=caf\xe9; \xe4=voil\xc3\xa0");
     }
 
     #[test]

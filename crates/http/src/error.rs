@@ -6,6 +6,8 @@ use std::{fmt, io};
 use akrida_tls::fault;
 use nix::errno::Errno;
 
+use crate::{handshake_error, limits};
+
 /// Why a request has no response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HttpError {
@@ -64,8 +66,8 @@ pub enum HttpError {
     #[error("https is not set up")]
     TlsNotSetUp,
     /// What came back is not HTTP.
-    #[error("invalid HTTP response")]
-    InvalidResponse,
+    #[error("invalid HTTP response: {0}")]
+    InvalidResponse(#[from] ResponseDefect),
     /// A valid response of a kind that this client cannot read.
     #[error("{0} is not supported")]
     Unsupported(&'static str),
@@ -93,6 +95,50 @@ pub enum HttpError {
     /// Any other error of the network.
     #[error("network error: {0}")]
     Io(Box<str>),
+}
+
+/// What is invalid in a response. No text quotes the response, so that like failures are counted together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the texts say it")]
+pub enum ResponseDefect {
+    #[error("the status line does not start with HTTP/")]
+    NotHttp,
+    #[error("the server speaks TLS; use an https URL")]
+    Tls,
+    #[error("binary data instead of a status line; the server may speak only HTTP/2")]
+    Binary,
+    #[error("the version in the status line is not HTTP/1.0 or HTTP/1.1")]
+    Version,
+    #[error("the status code is not a number from 100 to 999")]
+    StatusCode,
+    #[error("header line without a colon")]
+    HeaderWithoutColon,
+    #[error("NUL byte in a header")]
+    NulInHeader,
+    #[error("headers are longer than {} KiB", limits::RESPONSE_HEAD_BYTES_MAX / 1024)]
+    HeadTooLong,
+    #[error("Content-Length is not a valid number")]
+    ContentLength,
+    #[error("conflicting Content-Length values")]
+    ConflictingLengths,
+    #[error("chunked is not the last Transfer-Encoding")]
+    TransferEncoding,
+    #[error("invalid chunk size line")]
+    ChunkSize,
+    #[error("a chunk does not end where its size says")]
+    ChunkEnd,
+    #[error("invalid or overlong trailers after the last chunk")]
+    Trailers,
+    #[error("status 101, but no upgrade was requested")]
+    UnrequestedUpgrade,
+    #[error("more than {} interim (1xx) responses", limits::INTERIM_RESPONSES_MAX)]
+    TooManyInterim,
+    #[error("malformed HTTP/2 frame or header")]
+    Http2,
+    #[error("awc rejects its status line or headers")]
+    AwcHead,
+    #[error("awc rejects the framing of its body")]
+    AwcBody,
 }
 
 /// What the generator's machine ran out of.
@@ -172,10 +218,10 @@ impl HttpError {
         self.generator_fault().is_some()
     }
 
-    /// Whether the peer ended the connection, as it may do with one that was idle, or wants the next request on another.
+    /// Whether the peer ended the connection, as it may do with one that was idle.
     #[must_use]
     pub fn is_hang_up(&self) -> bool {
-        matches!(self, Self::ConnectionReset | Self::ClosedBeforeResponse | Self::RequestRefused(_))
+        matches!(self, Self::ConnectionReset | Self::ClosedBeforeResponse)
     }
 
     /// From an error of a socket.
@@ -200,8 +246,10 @@ impl HttpError {
     #[must_use]
     pub fn from_handshake(error: &io::Error) -> Self {
         match (fault::of_stream(error), error.kind()) {
-            (Some(fault), _) => Self::Tls(fault::text(fault).into()),
-            (None, io::ErrorKind::UnexpectedEof) => Self::Tls("connection closed by peer".into()),
+            (Some(fault), _) => Self::Tls(handshake_error::describe(fault).into()),
+            (None, io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset) => {
+                Self::Tls(format!("connection closed by peer; {}", handshake_error::HANG_UP_CAUSE).into())
+            }
             (None, _) => match Self::from_io(error) {
                 fault @ Self::Generator(_) => fault,
                 other => Self::Tls(other.to_string().into()),

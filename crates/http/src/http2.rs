@@ -5,17 +5,19 @@
 use std::cell::RefCell;
 use std::future::poll_fn;
 use std::io;
+use std::pin::pin;
 
-use actix_http::header::{CONTENT_LENGTH, COOKIE, HOST, HeaderMap, TRANSFER_ENCODING};
+use actix_http::header::{HeaderMap, HeaderName};
 use actix_http::uri::Authority;
 use actix_rt::task::JoinHandle;
 use bytes::Bytes;
-use h2::client::{Builder, SendRequest};
+use h2::client::{Builder, ResponseFuture, SendRequest};
 use h2::{Reason, RecvStream, SendStream};
 
 use crate::connect::UserConnector;
-use crate::error::HttpError;
-use crate::lean::content::{Coding, Content, Kept};
+use crate::error::{HttpError, ResponseDefect};
+use crate::header_name::{CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
+use crate::lean::content::Content;
 use crate::lean::{self, LeanTransport, Usage};
 use crate::meter::Meter;
 use crate::open_connections::Counted;
@@ -24,7 +26,7 @@ use crate::response::{Response, ResponseHeaders};
 use crate::stream::Stream;
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderName, HeaderValue, counts, limits};
+use crate::{HeaderValue, counts, limits};
 
 /// One user's connections.
 pub(super) struct Http2Transport {
@@ -126,28 +128,53 @@ impl Transport for Http2Transport {
         };
         let result = converse(connection.requests.clone(), exchange, meter).await;
         // Streams that are reset leave their connection alone; whatever else is wrong is wrong with the connection.
-        if matches!(result, Ok(_) | Err(HttpError::Http2(_))) {
+        // An upload that was abandoned may have used up the connection's window for good.
+        if matches!(result, Ok((_, Upload::Ended)) | Err(HttpError::Http2(_))) {
             self.put(connection);
         }
-        result
+        result.map(|(response, _)| response)
     }
 }
 
-async fn converse(requests: SendRequest<Bytes>, exchange: &Exchange<'_>, meter: &Meter) -> Result<Response, HttpError> {
+/// What became of the body of a request.
+enum Upload {
+    /// It was sent in full, or the server reset the stream.
+    Ended,
+    /// The response was complete first.
+    Abandoned,
+}
+
+async fn converse(
+    requests: SendRequest<Bytes>,
+    exchange: &Exchange<'_>,
+    meter: &Meter,
+) -> Result<(Response, Upload), HttpError> {
     let failed = |error: h2::Error| failure(&error, meter);
     let body = exchange.request.body.as_ref().filter(|body| exchange.with_body && !body.is_empty());
     let head = head(exchange).map_err(|error| HttpError::InvalidRequest(error.to_string().into()))?;
     let mut requests = requests.ready().await.map_err(failed)?;
     let (response, stream) = requests.send_request(head, body.is_none()).map_err(failed)?;
     meter.on_write(1);
-    let is_sent = match body {
-        Some(body) => send_body(stream, body.clone()).await,
-        None => true,
+    let upload = async {
+        let is_sent = match body {
+            Some(body) => send_body(stream, body.clone()).await,
+            None => true,
+        };
+        if is_sent {
+            meter.on_flushed();
+        }
     };
-    if is_sent {
-        meter.on_flushed();
+    // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
+    let mut download = pin!(receive(response, exchange.request.keep_body, meter));
+    tokio::select! {
+        biased;
+        () = upload => Ok((download.await?, Upload::Ended)),
+        response = &mut download => Ok((response?, Upload::Abandoned)),
     }
-    let (head, content) = response.await.map_err(failed)?.into_parts();
+}
+
+async fn receive(response: ResponseFuture, keep_body: bool, meter: &Meter) -> Result<Response, HttpError> {
+    let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
     let mut headers = HeaderMap::new();
     for (name, value) in &head.headers {
@@ -157,19 +184,12 @@ async fn converse(requests: SendRequest<Bytes>, exchange: &Exchange<'_>, meter: 
             headers.append(name, value);
         }
     }
-    let coding = head.headers.get("content-encoding").map_or(Coding::Identity, |value| Coding::of(value.as_bytes()));
-    let mut kept = if exchange.request.keep_body { Content::new(coding, None) } else { Content::Unwanted };
-    let content_bytes = read_body(content, &mut kept, meter).await?;
+    let mut content = Content::new(keep_body, None);
+    let content_bytes = read_body(body, &mut content, meter).await?;
     meter.on_read(1);
-    let kept = if content_bytes > 0 { kept.finish() } else { Kept::default() };
-    Ok(Response {
-        status: head.status.as_u16(),
-        headers: ResponseHeaders::new(headers),
-        body: kept.bytes.into(),
-        body_cut: kept.cut,
-        is_undecodable: kept.is_undecodable,
-        content_bytes,
-    })
+    let mut response = Response::new(head.status.as_u16(), ResponseHeaders::new(headers), content, content_bytes);
+    response.decode_body();
+    Ok(response)
 }
 
 /// Request line and headers. What speaks of the connection has no place in HTTP/2 (RFC 9113, section 8.2.2).
@@ -185,7 +205,7 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
         let dropped = *name == HOST || *name == CONTENT_LENGTH || *name == TRANSFER_ENCODING;
         if *name == COOKIE {
             own_cookies.push(value.as_bytes());
-        } else if !dropped && !no_place.contains(&name.as_str()) {
+        } else if !dropped && !no_place.iter().any(|other| name.as_str().eq_ignore_ascii_case(other)) {
             request = request.header(name.as_str(), value.as_bytes());
         }
     }
@@ -246,6 +266,7 @@ fn failure(error: &h2::Error, meter: &Meter) -> HttpError {
         };
     }
     match error.reason() {
+        Some(Reason::PROTOCOL_ERROR) if error.is_library() => ResponseDefect::Http2.into(),
         Some(reason) if error.is_reset() => HttpError::Http2(format!("stream reset ({reason:?})").into()),
         Some(reason) => HttpError::Http2(format!("{reason:?}").into()),
         None => HttpError::Http2(error.to_string().into()),

@@ -2,7 +2,7 @@
 //!
 //! One HTTP client a user, behind one interface.
 //!
-//! - [`request`] and [`response`]: what goes out and what comes back
+//! - [`request`] and [`response`]: what goes out and what comes back; [`header_name`]: names as they were written
 //! - [`client`]: what every implementation shares: time-out, redirects, cookies, repeats on a dead connection
 //! - [`transport`]: the interface of an implementation, which does one exchange; there are two, held to the same rules:
 //!   [`lean`] and [`awc_client`]
@@ -40,10 +40,14 @@ pub mod awc_client;
 pub mod client;
 pub mod connect;
 pub mod connection;
+mod cookie_date;
 pub mod cookies;
 pub mod counts;
+mod decompress;
 pub mod dns;
 pub mod error;
+mod handshake_error;
+pub mod header_name;
 pub mod http2;
 pub mod lean;
 pub mod limits;
@@ -63,11 +67,12 @@ pub mod websocket;
 use std::sync::Arc;
 
 pub use actix_http::Method;
-pub use actix_http::header::{HeaderName, HeaderValue};
+pub use actix_http::header::HeaderValue;
 use akrida_scenario::dns::DnsPolicy;
 
 use allowed_hosts::AllowedHost;
 use dns::KnownAddresses;
+pub use header_name::HeaderName;
 
 /// The `User-Agent` of requests that name none.
 pub const USER_AGENT: &str = concat!("akrida/", env!("CARGO_PKG_VERSION"));

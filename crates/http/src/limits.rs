@@ -6,11 +6,20 @@ pub const WEBSOCKET_MESSAGES_KEPT_MAX: usize = 1_024;
 /// Bytes of a response body kept for checks and extractions; the rest is read, counted and dropped.
 pub const BODY_KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// Length of the head of a response, and of the trailers behind a chunked body.
-pub const RESPONSE_HEAD_BYTES_MAX: usize = 64 * 1024;
+/// Length of the head of a response, and of the trailers behind a chunked body: as in curl.
+pub const RESPONSE_HEAD_BYTES_MAX: usize = 300 * 1024;
 
-/// Headers of one response.
-pub const RESPONSE_HEADERS_MAX: usize = 96;
+/// Members of a gzip body, or frames of a Zstandard one; with more, the body counts as truncated.
+pub const COMPRESSED_FRAMES_MAX: usize = 16_384;
+
+/// The window that RFC 9659 allows Zstandard in HTTP. A body within the limit is decoded with a larger one, too.
+pub const ZSTD_WINDOW_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// Retries of a request that the server did not process.
+pub const RETRIES_MAX: u32 = 3;
+
+/// Cookies that are taken from one response.
+pub const COOKIES_OF_RESPONSE_MAX: usize = 1_024;
 
 /// Cookies of one server that a user keeps: as many as browsers do.
 pub const COOKIES_OF_SERVER_MAX: usize = 180;

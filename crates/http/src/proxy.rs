@@ -25,9 +25,9 @@ pub(super) fn refusal(status: u16) -> HttpError {
 
 /// Makes a connection to a proxy one to a server (RFC 9110, section 9.3.6). `host` has brackets around an IPv6 address.
 pub(super) async fn open_tunnel(stream: &mut TcpStream, proxy: &Proxy, host: &str, port: u16) -> Result<(), HttpError> {
-    let authorization = proxy.authorization.as_ref().map(|value| format!("proxy-authorization: {value}\r\n"));
+    let authorization = proxy.authorization.as_ref().map(|value| format!("Proxy-Authorization: {value}\r\n"));
     let request = format!(
-        "CONNECT {host}:{port} HTTP/1.1\r\nhost: {host}:{port}\r\n{}\r\n",
+        "CONNECT {host}:{port} HTTP/1.1\r\nHost: {host}:{port}\r\n{}\r\n",
         authorization.as_deref().unwrap_or_default()
     );
     let broken = |error: std::io::Error| unreachable(HttpError::from_io(&error));

@@ -4,9 +4,12 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
+use akrida_scenario::coding::codings_of;
 use akrida_scenario::response::Headers;
 use bytes::Bytes;
 
+use crate::decompress::decompress;
+use crate::lean::content::Content;
 use crate::lean::header_block::HeaderBlock;
 
 /// A complete response.
@@ -16,7 +19,7 @@ pub struct Response {
     pub status: u16,
     /// The headers.
     pub headers: ResponseHeaders,
-    /// The decoded body as far as it was kept.
+    /// The body as far as it was kept; decoded, unless one of its codings is not supported.
     pub body: Bytes,
     /// Whether the body was longer than what is kept.
     pub body_cut: bool,
@@ -24,6 +27,33 @@ pub struct Response {
     pub(super) is_undecodable: bool,
     /// Length of the whole body as it was sent, before any decoding.
     pub content_bytes: u64,
+}
+
+impl Response {
+    /// A response with its body as it came.
+    #[inline]
+    pub(super) fn new(status: u16, headers: ResponseHeaders, content: Content, content_bytes: u64) -> Self {
+        Self {
+            status,
+            headers,
+            body: content.bytes.into(),
+            body_cut: content.cut,
+            is_undecodable: false,
+            content_bytes,
+        }
+    }
+
+    /// Removes the codings that the headers declare. A body that nobody looks at is not kept, and so not decoded.
+    pub(super) fn decode_body(&mut self) {
+        if self.body.is_empty() {
+            return;
+        }
+        let Some(codings) = codings_of(&self.headers).ok().filter(|codings| !codings.is_empty()) else { return };
+        let decoded = decompress(&codings, &self.body, self.body_cut);
+        self.is_undecodable = decoded.is_none();
+        let decoded = decoded.unwrap_or_default();
+        (self.body, self.body_cut) = (decoded.bytes.into(), decoded.is_truncated);
+    }
 }
 
 /// The headers of a response.
@@ -67,7 +97,7 @@ impl ResponseHeaders {
     /// All headers in order, as text.
     #[must_use]
     pub fn all(&self) -> Vec<(String, String)> {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let text = |bytes: &[u8]| text_of(bytes).into_owned();
         match &self.0 {
             Repr::Map(map) => map.iter().map(|(name, value)| (name.to_string(), text(value.as_bytes()))).collect(),
             Repr::Block { block, .. } => block.all().map(|(name, value)| (text(name), text(value))).collect(),
@@ -91,11 +121,11 @@ impl ResponseHeaders {
         Some(escaped.into())
     }
 
-    /// The values of all `Set-Cookie` headers that are text.
-    pub(super) fn cookies(&self) -> impl Iterator<Item = &str> {
+    /// The values of all `Set-Cookie` headers.
+    pub(super) fn cookies(&self) -> impl Iterator<Item = &[u8]> {
         let may_set = !matches!(self.0, Repr::Block { sets_cookies: false, .. });
         let values = may_set.then(|| self.values(SET_COOKIE.as_str()));
-        values.into_iter().flatten().filter_map(|value| std::str::from_utf8(value).ok())
+        values.into_iter().flatten()
     }
 }
 
@@ -110,7 +140,8 @@ impl Headers for ResponseHeaders {
 
     fn set_cookie(&self, name: &str) -> Option<String> {
         let named = self.cookies().filter_map(|cookie| {
-            let (found, value) = cookie.split(';').next()?.split_once('=')?;
+            let pair = text_of(cookie.split(|byte| *byte == b';').next()?);
+            let (found, value) = pair.split_once('=')?;
             (found.trim() == name).then(|| value.trim().to_owned())
         });
         // A later one replaces an earlier one: servers that renew a session in the same response send both.
@@ -134,7 +165,10 @@ mod tests {
         map.append(SET_COOKIE, HeaderValue::from_static("a=1; Path=/"));
         map.append(SET_COOKIE, HeaderValue::from_static("b=old"));
         map.append(SET_COOKIE, HeaderValue::from_static("b=x=y ;HttpOnly"));
+        map.append(SET_COOKIE, HeaderValue::from_bytes(b"d=caf\xe9").expect("valid"));
         let headers = ResponseHeaders::new(map);
+        assert_eq!(headers.header_values("set-cookie"), ["a=1; Path=/", "b=old", "b=x=y ;HttpOnly", "d=café"]);
+        assert_eq!(headers.set_cookie("d").as_deref(), Some("café"));
         assert_eq!(headers.header("SET-cookie"), Some("a=1; Path=/"));
         assert_eq!(headers.header("missing"), None);
         assert_eq!(headers.set_cookie("b").as_deref(), Some("x=y"));

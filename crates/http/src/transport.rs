@@ -1,6 +1,5 @@
 //! The interface of an HTTP implementation: one request out, one response back.
 
-use actix_http::header;
 use akrida_scenario::connection::{HttpClient, Proxy};
 
 use crate::awc_client::AwcTransport;
@@ -11,7 +10,7 @@ use crate::lean::LeanTransport;
 use crate::request::Outgoing;
 use crate::response::Response;
 use crate::target::Target;
-use crate::{HeaderName, HeaderValue, Method};
+use crate::{HeaderName, HeaderValue, Method, header_name};
 
 /// One exchange: a request, or a hop of one that is being redirected.
 #[derive(Debug)]
@@ -75,11 +74,11 @@ impl Exchange<'_> {
 
     /// Whether a header goes to where the request was redirected to.
     fn sends(&self, name: &HeaderName) -> bool {
-        let describes_body = *name == header::CONTENT_TYPE
-            || *name == header::CONTENT_ENCODING
-            || *name == header::CONTENT_LENGTH
-            || *name == header::TRANSFER_ENCODING;
-        let secret = *name == header::AUTHORIZATION || *name == header::COOKIE || *name == header::HOST;
+        let describes_body = *name == header_name::CONTENT_TYPE
+            || *name == header_name::CONTENT_ENCODING
+            || *name == header_name::CONTENT_LENGTH
+            || *name == header_name::TRANSFER_ENCODING;
+        let secret = *name == header_name::AUTHORIZATION || *name == header_name::COOKIE || *name == header_name::HOST;
         (self.with_body || !describes_body) && (self.with_secrets || !secret)
     }
 }

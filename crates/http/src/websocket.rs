@@ -56,7 +56,7 @@ fn write_opening(out: &mut Vec<u8>, exchange: &Exchange<'_>, key: &str) {
     request_bytes::write_head(out, exchange);
     // In front of the empty line.
     out.truncate(out.len() - 2);
-    let upgrade = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\nsec-websocket-key: ";
+    let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ";
     for part in [upgrade, key, "\r\n\r\n"] {
         out.extend_from_slice(part.as_bytes());
     }
@@ -85,9 +85,9 @@ pub(super) async fn open(
     stream.flush().await.map_err(failed)?;
     meter.on_flushed();
     let mut input = BytesMut::new();
-    let (status, length) = loop {
+    let head = loop {
         if let Some(head) = head::parse(&input, false)? {
-            break (head.status, head.bytes);
+            break head;
         }
         let read = read_more(&mut stream, &mut input).await?;
         meter.on_read(read);
@@ -95,7 +95,7 @@ pub(super) async fn open(
             return Err(if input.is_empty() { HttpError::ClosedBeforeResponse } else { HttpError::EndedEarly });
         }
     };
-    if status != 101 {
+    if head.status != 101 {
         if let Some(observer) = &connector.network.observer
             && let Ok(response) = wire::read_rest(&mut stream, &input).await
         {
@@ -104,9 +104,9 @@ pub(super) async fn open(
             let took = Took { connect: meter.connect(), tls: meter.tls(), first_byte, total: began.elapsed() };
             observer.see(&Event::Receives(&response, took));
         }
-        return Err(HttpError::NoWebSocket(status));
+        return Err(HttpError::NoWebSocket(head.status));
     }
-    let answer = HeaderBlock::new(&input.split_to(length));
+    let answer = HeaderBlock::new(&input.split_to(head.bytes), head.is_folded);
     if answer.values("sec-websocket-accept").next() != Some(&hash_key(key.as_bytes())) {
         return Err(HttpError::InvalidWebSocket);
     }
@@ -119,8 +119,11 @@ impl WebSocket {
     /// Sends a message. It is written when this returns.
     ///
     /// # Errors
-    /// When the connection is gone.
+    /// When the connection is gone, or the server has closed the WebSocket.
     pub async fn send(&mut self, kind: MessageKind, content: &[u8]) -> Result<(), HttpError> {
+        if let Some(error) = &self.ended {
+            return Err(error.clone());
+        }
         let code = match kind {
             MessageKind::Text => OpCode::Text,
             MessageKind::Binary => OpCode::Binary,
@@ -160,6 +163,21 @@ impl WebSocket {
                 Err(error) => return error,
             }
         }
+    }
+
+    /// The same when nobody will ask for a message again. No backlog can hide the end of the connection then.
+    pub async fn keep_discarding(&mut self) -> HttpError {
+        loop {
+            if let Err(error) = self.read().await {
+                return error;
+            }
+        }
+    }
+
+    /// Why nothing more will come, if that is known.
+    #[must_use]
+    pub fn end(&self) -> Option<&HttpError> {
+        self.ended.as_ref()
     }
 
     /// Says goodbye and waits until the peer has done so, or has gone.

@@ -36,13 +36,17 @@ enum Reply {
     CancelBody,
     /// Ends the connection without a word.
     HangUp,
+    /// Answers with this status at once, and neither reads the body nor resets the stream.
+    Early(u16),
+    /// Sends each piece of the body back as it comes.
+    Mirror,
     /// Never answers.
     Silence,
     /// Never reads or writes on the connection again.
     Freeze,
 }
 
-use Reply::{CancelBody, Echo, EchoAndGoAway, Freeze, HangUp, Refuse, Silence};
+use Reply::{CancelBody, Early, Echo, EchoAndGoAway, Freeze, HangUp, Mirror, Refuse, Silence};
 
 /// A server whose `n`-th request gets the `n`-th reply.
 struct Server {
@@ -98,6 +102,20 @@ impl Server {
 }
 
 async fn answer(reply: Reply, line: String, mut body: RecvStream, mut respond: SendResponse<Bytes>) {
+    if let Early(status) = reply {
+        let mut stream =
+            respond.send_response(http::Response::builder().status(status).body(()).unwrap(), false).unwrap();
+        stream.send_data("early".into(), true).unwrap();
+        std::future::pending::<()>().await;
+    }
+    if reply == Mirror {
+        let mut stream = respond.send_response(http::Response::new(()), false).unwrap();
+        while let Some(Ok(piece)) = body.data().await {
+            body.flow_control().release_capacity(piece.len()).unwrap();
+            stream.send_data(piece, false).unwrap();
+        }
+        return stream.send_data(Bytes::new(), true).unwrap();
+    }
     let mut length = 0;
     while let Some(Ok(piece)) = body.data().await {
         length += piece.len();
@@ -116,7 +134,7 @@ async fn answer(reply: Reply, line: String, mut body: RecvStream, mut respond: S
             tokio::time::sleep(Duration::from_millis(20)).await;
             stream.send_reset(Reason::CANCEL);
         }
-        HangUp | Freeze | Silence => std::future::pending().await,
+        HangUp | Freeze | Silence | Early(_) | Mirror => std::future::pending().await,
     }
 }
 
@@ -271,9 +289,24 @@ async fn a_server_that_goes_away_costs_nothing() {
 }
 
 #[actix_rt::test]
-async fn a_refused_request_on_a_new_connection_is_a_failure() {
-    let (found, _) = lines(vec![Refuse], Method::GET, 2).await;
+async fn a_refused_request_is_retried_on_a_new_connection_too_but_not_for_ever() {
+    let retries = akrida_http::limits::RETRIES_MAX as usize;
+    let (found, connections) = lines(vec![Refuse; retries], Method::POST, 1).await;
+    assert_eq!((found, connections), (vec!["200 POST /path 0 x1".to_owned()], retries + 1));
+    let (found, _) = lines(vec![Refuse; retries + 1], Method::GET, 2).await;
     assert_eq!(found, ["HTTP/2: request refused (REFUSED_STREAM) x0", "200 GET /path 0 x1"]);
+}
+
+#[actix_rt::test]
+async fn an_answer_is_taken_during_the_upload() {
+    let server = Server::start(vec![Early(413), Early(200), Mirror]).await;
+    let mut client = client(ConnectionRules::default());
+    let upload = request(&server.url(), Method::POST, Some(2_000_000));
+    assert_eq!(line_of(&client.send(&upload).await), "413 early x1");
+    assert_eq!(line_of(&client.send(&upload).await), "200 early x1");
+    assert_eq!(client.send(&upload).await.result.unwrap().content_bytes, 2_000_000, "the upload goes on meanwhile");
+    assert_eq!(line_of(&client.send(&upload).await), "200 POST /path 2000000 x1");
+    assert_eq!(server.connections.get(), 3, "a connection with an abandoned upload is closed");
 }
 
 #[actix_rt::test]

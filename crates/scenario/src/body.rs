@@ -6,12 +6,10 @@ use regex::bytes::Regex as BytesRegex;
 use scraper::Html;
 
 use crate::charset::{self, Fidelity, Text};
+use crate::coding::codings_of;
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
 use crate::response::{Headers, ResponseView};
-
-/// Values of `Content-Encoding` whose bodies stay as they came.
-const COMPRESSIONS_LEFT: [&str; 3] = ["br", "zstd", "compress"];
 
 /// The first bytes of gzip and of Zstandard.
 const COMPRESSION_MAGIC: [&[u8]; 2] = [b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd"];
@@ -80,16 +78,20 @@ impl<'a> ParsedBody<'a> {
         if self.bytes.is_empty() {
             return None;
         }
-        let coding = self.headers.header("content-encoding").unwrap_or_default().trim();
-        if let Some(coding) = COMPRESSIONS_LEFT.into_iter().find(|known| coding.eq_ignore_ascii_case(known)) {
-            return Some(format!("it is compressed with {coding}; send `Accept-Encoding: gzip`"));
+        if let Err(unsupported) = codings_of(self.headers) {
+            return Some(unsupported.to_string());
         }
         if self.decode().fidelity == Fidelity::Exact {
             return None;
         }
-        let is_compressed = COMPRESSION_MAGIC.iter().any(|magic| self.bytes.starts_with(magic));
-        if is_compressed && (self.is_text() || self.headers.header("content-type").is_none()) {
-            return Some("it is compressed, and Content-Encoding does not declare that".to_owned());
+        let has_magic = COMPRESSION_MAGIC.iter().any(|magic| self.bytes.starts_with(magic));
+        let is_compressed = if self.is_text() {
+            has_magic || is_noise(self.bytes)
+        } else {
+            has_magic && self.headers.header("content-type").is_none()
+        };
+        if is_compressed {
+            return Some("it seems compressed, and Content-Encoding does not declare that".to_owned());
         }
         (self.decode().fidelity == Fidelity::UnknownCharset && self.is_text())
             .then(|| "its charset is not supported".to_owned())
@@ -202,6 +204,13 @@ impl<'a> ParsedBody<'a> {
 #[must_use]
 pub fn without_mark(json: &[u8]) -> &[u8] {
     json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json)
+}
+
+/// Whether bytes look random, as Brotli and deflate do: one in ten is then a control character that no text has.
+fn is_noise(bytes: &[u8]) -> bool {
+    let start = &bytes[..bytes.len().min(1_024)];
+    let controls = start.iter().filter(|byte| matches!(byte, 0x01..=0x08 | 0x0e..=0x1a | 0x1c..=0x1f)).count();
+    controls > 2 && controls > start.len() / 32
 }
 
 fn not_json(error: &serde_json::Error) -> String {

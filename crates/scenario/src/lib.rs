@@ -11,6 +11,7 @@ mod charset;
 pub mod check;
 mod check_text;
 mod class_change;
+pub mod coding;
 pub mod connection;
 pub mod data;
 mod decode;

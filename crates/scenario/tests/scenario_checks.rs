@@ -203,7 +203,7 @@ fn a_negative_check_fails_on_what_was_not_decoded() {
         ),
         (
             typed("text/html", b"\x1f\x8b\x08\x00"),
-            r#"body does not contain "Ungültig", it is compressed, and Content-Encoding does not declare that"#,
+            r#"body does not contain "Ungültig", it seems compressed, and Content-Encoding does not declare that"#,
         ),
     ] {
         assert_eq!(failures("{ body: { not_contains: Ungültig } }", &response), [message]);
@@ -214,7 +214,7 @@ fn a_negative_check_fails_on_what_was_not_decoded() {
 #[test]
 fn a_default_does_not_stand_in_for_what_was_not_read() {
     let cut = Response { cut: true, ..Response::of(BODY) };
-    for response in [&cut, &typed("text/html", b"\x1f\x8b\x08\x00")] {
+    for response in [&cut, &typed("text/html", b"\x1f\x8b\x08\x00"), &typed("text/html", b"\x1b\x03\xf8\x05\x9a\x11")] {
         for from in ["json: $.error", "regex: error", "css: .error"] {
             assert!(extracted(&format!("{{ {from}, default: none }}"), response).is_err(), "{from}");
         }
@@ -275,9 +275,9 @@ fn extractions_take_values_from_everywhere() {
 
 #[test]
 fn a_body_in_a_compression_that_was_not_undone_is_called_compressed() {
-    let headers = Fixed(vec![("Content-Type", "application/json"), ("Content-Encoding", "br")]);
+    let headers = Fixed(vec![("Content-Type", "application/json"), ("Content-Encoding", "gzip, Compress")]);
     let response = Response { headers, ..Response::of(b"\x8b\xff\x03".to_vec()) };
-    let note = "it is compressed with br; send `Accept-Encoding: gzip`";
+    let note = "its coding \"compress\" is not supported; send `Accept-Encoding: gzip`";
     for (check, message) in [
         ("{ json: { $.id: 7 } }", "body is no JSON"),
         ("{ body: one }", "body does not contain \"one\""),
@@ -287,6 +287,10 @@ fn a_body_in_a_compression_that_was_not_undone_is_called_compressed() {
         assert_eq!(failures(check, &response), [format!("{message}, {note}")], "{check}");
     }
     assert_eq!(extracted("{ css: a }", &response), Err(format!("cannot extract v: body is no HTML, {note}")));
+    for (coding, count) in [("UTF-8", 0), ("identity, none", 0), ("gzip, br", 0), ("br,br,br,br,br,br", 1), ("x", 1)] {
+        let response = Response { headers: Fixed(vec![("Content-Encoding", coding)]), ..Response::of("text") };
+        assert_eq!(failures("{ body: { not_contains: one } }", &response).len(), count, "{coding}");
+    }
     let without_body = Response { body: Vec::new(), ..response };
     assert_eq!(failures("{ body: { not_contains: one } }", &without_body), [""; 0]);
 }

@@ -2,10 +2,11 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use actix_http::header::AUTHORIZATION;
 use akrida_http::client::Outcome;
+use akrida_http::header_name::AUTHORIZATION;
 use akrida_http::request::Outgoing;
 use akrida_http::{HeaderName, HeaderValue, Method};
 use akrida_model::stats::recorder::EndpointId;
@@ -127,9 +128,9 @@ impl<'a> HttpRequest<'a> {
         self
     }
 
-    /// Adds a header.
+    /// Adds a header. Its name is sent as it is written.
     pub fn header(mut self, name: &str, value: impl AsRef<str>) -> Self {
-        let header = HeaderName::from_bytes(name.as_bytes()).map_err(|_| format!("invalid header name {name:?}"));
+        let header = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"));
         match header.and_then(|name| Ok((name.clone(), header_value(&name, value.as_ref())?))) {
             Ok(header) => self.headers.push(header),
             Err(problem) => self.problem = Some(problem),
@@ -150,7 +151,7 @@ impl<'a> HttpRequest<'a> {
 
     fn authorization(mut self, value: &str) -> Self {
         self.headers.retain(|(name, _)| *name != AUTHORIZATION);
-        self.header("authorization", value)
+        self.header("Authorization", value)
     }
 
     /// Sends these bytes; `Content-Type` only if a header says so.
@@ -192,7 +193,7 @@ impl<'a> HttpRequest<'a> {
         self
     }
 
-    /// Counts the bytes of the response's body and does not keep them.
+    /// Counts the bytes of the response's body and does not keep them. A check that reads the body fails.
     pub fn discard_body(mut self) -> Self {
         self.keep_body = false;
         self
@@ -263,11 +264,11 @@ impl<'a> HttpRequest<'a> {
     }
 
     fn judge(self, endpoint: EndpointId, outcome: Outcome) -> TaskResult<Response> {
-        let Self { user, statuses, checks, .. } = self;
+        let Self { user, statuses, checks, keep_body, .. } = self;
         let Outcome { result, latency, ended, phases, .. } = outcome;
         let judged = result.map_err(|error| error.to_string()).map(|received| {
-            let response = Response { received, elapsed: latency };
-            let failure = failure_of(&response, &statuses, checks);
+            let response = Response { received, elapsed: latency, is_body_read: false.into() };
+            let failure = failure_of(&response, &statuses, checks, !keep_body && response.received.content_bytes > 0);
             (response, failure)
         });
         let (content_bytes, failure) = match &judged {
@@ -289,7 +290,7 @@ impl fmt::Debug for HttpRequest<'_> {
 }
 
 /// The first thing that is not as it should be.
-fn failure_of(response: &Response, statuses: &[u16], checks: Vec<Check<'_>>) -> Option<String> {
+fn failure_of(response: &Response, statuses: &[u16], checks: Vec<Check<'_>>, is_discarded: bool) -> Option<String> {
     let status = response.status();
     if statuses.is_empty() && status >= 400 {
         return Some(format!("status was {status}"));
@@ -298,7 +299,10 @@ fn failure_of(response: &Response, statuses: &[u16], checks: Vec<Check<'_>>) -> 
         let expected: Vec<String> = statuses.iter().map(u16::to_string).collect();
         return Some(format!("status was {status}, expected {}", expected.join(" or ")));
     }
-    checks.into_iter().find_map(|check| check(response).err())
+    let failure = checks.into_iter().find_map(|check| check(response).err());
+    // It saw nothing, so "no error in the body" would always hold.
+    let is_blind = is_discarded && response.is_body_read.load(Ordering::Relaxed);
+    failure.or_else(|| is_blind.then(|| "a check reads the body, which `discard_body` has discarded".to_owned()))
 }
 
 fn append_pair(encoded: &mut String, name: &str, value: &str) {

@@ -1,6 +1,8 @@
 //! The response to an HTTP request.
 
+use std::borrow::Cow;
 use std::str::Utf8Error;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use akrida_scenario::body::without_mark;
@@ -13,6 +15,7 @@ use serde::de::DeserializeOwned;
 pub struct Response {
     pub(super) received: akrida_http::response::Response,
     pub(super) elapsed: Duration,
+    pub(super) is_body_read: AtomicBool,
 }
 
 impl Response {
@@ -28,6 +31,12 @@ impl Response {
         self.received.headers.header(name)
     }
 
+    /// The value of each line of a header, in order. One that is not UTF-8 is read as Latin-1.
+    #[must_use]
+    pub fn header_values(&self, name: &str) -> Vec<Cow<'_, str>> {
+        self.received.headers.header_values(name)
+    }
+
     /// The value of a cookie that this response sets. It is sent with the next requests by itself.
     #[must_use]
     pub fn cookie(&self, name: &str) -> Option<String> {
@@ -37,6 +46,7 @@ impl Response {
     /// The body, decoded, up to `limits::BODY_KEPT_BYTES_MAX`.
     #[must_use]
     pub fn body(&self) -> &Bytes {
+        self.is_body_read.store(true, Ordering::Relaxed);
         &self.received.body
     }
 
@@ -51,7 +61,7 @@ impl Response {
     /// # Errors
     /// When it is not UTF-8.
     pub fn text(&self) -> Result<&str, Utf8Error> {
-        std::str::from_utf8(&self.received.body)
+        std::str::from_utf8(self.body())
     }
 
     /// The body as JSON.
@@ -59,7 +69,7 @@ impl Response {
     /// # Errors
     /// When it is none, or not of this shape.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, serde_json::Error> {
-        serde_json::from_slice(without_mark(&self.received.body))
+        serde_json::from_slice(without_mark(self.body()))
     }
 
     /// From the start of the request to the last byte, redirects included.

@@ -1,6 +1,6 @@
 //! The chunked transfer coding (RFC 9112, section 7.1), one byte at a time where there are no data.
 
-use crate::error::HttpError;
+use crate::error::{HttpError, ResponseDefect};
 use crate::limits;
 
 /// Where in a chunked body the next byte is.
@@ -70,12 +70,12 @@ impl Chunked {
         self.line_bytes += 1;
         let limit = if self.in_trailers() { limits::RESPONSE_HEAD_BYTES_MAX } else { limits::CHUNK_LINE_BYTES_MAX };
         if self.line_bytes > limit {
-            return Err(HttpError::InvalidResponse);
+            return Err(self.defect().into());
         }
         Ok(match (self.state, byte) {
             (State::SizeFirst | State::Size, b'0'..=b'9' | b'a'..=b'f' | b'A'..=b'F') => {
                 let digit = char::from(byte).to_digit(16).unwrap_or_default();
-                let size = self.left.checked_mul(16).ok_or(HttpError::InvalidResponse)?;
+                let size = self.left.checked_mul(16).ok_or(ResponseDefect::ChunkSize)?;
                 self.left = size + u64::from(digit);
                 State::Size
             }
@@ -97,8 +97,16 @@ impl Chunked {
             (State::Trailer, b'\r') => State::TrailerLf,
             (State::TrailerLf, b'\n') => State::TrailerStart,
             (State::EndLf, b'\n') => State::Done,
-            _ => return Err(HttpError::InvalidResponse),
+            _ => return Err(self.defect().into()),
         })
+    }
+
+    fn defect(&self) -> ResponseDefect {
+        match self.state {
+            _ if self.in_trailers() => ResponseDefect::Trailers,
+            State::DataCr | State::DataLf => ResponseDefect::ChunkEnd,
+            _ => ResponseDefect::ChunkSize,
+        }
     }
 
     fn in_trailers(&self) -> bool {
@@ -150,17 +158,20 @@ mod tests {
             "1;\x01\r\n",
             "0\r\nA: b\n\r\n",
         ] {
-            assert_eq!(decode(body.as_bytes(), 3), Err(HttpError::InvalidResponse), "{body:?}");
+            assert!(matches!(decode(body.as_bytes(), 3), Err(HttpError::InvalidResponse(_))), "{body:?}");
         }
     }
 
     #[test]
     fn lines_are_bounded() {
-        for (start, limit) in [("1;", limits::CHUNK_LINE_BYTES_MAX), ("0\r\nA: ", limits::RESPONSE_HEAD_BYTES_MAX)] {
+        for (start, limit, defect) in [
+            ("1;", limits::CHUNK_LINE_BYTES_MAX, ResponseDefect::ChunkSize),
+            ("0\r\nA: ", limits::RESPONSE_HEAD_BYTES_MAX, ResponseDefect::Trailers),
+        ] {
             let long = format!("{start}{}", "x".repeat(limit));
-            assert_eq!(decode(long.as_bytes(), 1_000), Err(HttpError::InvalidResponse), "{start:?}");
+            assert_eq!(decode(long.as_bytes(), 1_000), Err(defect.into()), "{start:?}");
         }
         let many = format!("0\r\n{}", "A: b\r\n".repeat(limits::RESPONSE_HEAD_BYTES_MAX / 6 + 1));
-        assert_eq!(decode(many.as_bytes(), 1_000), Err(HttpError::InvalidResponse));
+        assert_eq!(decode(many.as_bytes(), 1_000), Err(ResponseDefect::Trailers.into()));
     }
 }

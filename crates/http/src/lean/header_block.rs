@@ -7,9 +7,23 @@ use std::rc::Rc;
 pub(crate) struct HeaderBlock(Rc<[u8]>);
 
 impl HeaderBlock {
-    /// Copies a head.
-    pub(crate) fn new(head: &[u8]) -> Self {
-        Self(head.into())
+    /// Copies a head. Each fold becomes one space (RFC 9112, section 5.2).
+    pub(crate) fn new(head: &[u8], is_folded: bool) -> Self {
+        if !is_folded {
+            return Self(head.into());
+        }
+        let mut unfolded = Vec::with_capacity(head.len());
+        for line in head.split_inclusive(|byte| *byte == b'\n') {
+            if matches!(line, [b' ' | b'\t', ..]) {
+                unfolded.truncate(unfolded.trim_ascii_end().len());
+                unfolded.push(b' ');
+                unfolded.extend_from_slice(line.trim_ascii());
+                unfolded.extend_from_slice(b"\r\n");
+            } else {
+                unfolded.extend_from_slice(line);
+            }
+        }
+        Self(unfolded.into())
     }
 
     /// Whether these bytes begin with the same head.
@@ -46,8 +60,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_folded_value_is_one_line() {
+        let block = HeaderBlock::new(b"HTTP/1.1 200 OK\r\nA: 1; \r\n\t B: 2\r\n \r\nC:\n 3\r\n\r\n", true);
+        assert_eq!(block.all().collect::<Vec<_>>(), [(&b"A"[..], &b"1; B: 2"[..]), (b"C", b"3")]);
+    }
+
+    #[test]
     fn values_are_found_whatever_the_case_and_the_space_around_them() {
-        let block = HeaderBlock::new(b"\r\nHTTP/1.1 200 a: b\r\nA:1\r\nAb: 2\r\na :\t 3 \nEmpty:\r\nC: x:y\r\n\r\n");
+        let block =
+            HeaderBlock::new(b"\r\nHTTP/1.1 200 a: b\r\nA:1\r\nAb: 2\r\na :\t 3 \nEmpty:\r\nC: x:y\r\n\r\n", false);
         let values =
             |name| block.values(name).map(|value| String::from_utf8_lossy(value).into_owned()).collect::<Vec<_>>();
         assert_eq!(values("A"), ["1", "3"]);

@@ -31,8 +31,11 @@ impl KnownHeads {
             return Ok(Some((known.head, known.block.clone())));
         }
         let Some(head) = head::parse(bytes, answers_head)? else { return Ok(None) };
-        let block = HeaderBlock::new(&bytes[..head.bytes]);
-        self.keep(KnownHead { answers_head, head, block: block.clone() });
+        let block = HeaderBlock::new(&bytes[..head.bytes], head.is_folded);
+        // An unfolded block is not the bytes that came.
+        if !head.is_folded {
+            self.keep(KnownHead { answers_head, head, block: block.clone() });
+        }
         Ok(Some((head, block)))
     }
 
@@ -49,6 +52,7 @@ impl KnownHeads {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ResponseDefect;
 
     #[test]
     fn a_head_means_the_same_whether_it_is_known_or_not() {
@@ -67,6 +71,6 @@ mod tests {
         }
         let incomplete = &texts[0].as_bytes()[..20];
         assert!(heads.read(incomplete, false).expect("valid so far").is_none());
-        assert_eq!(heads.read(b"no HTTP\r\n\r\n", false).err(), Some(HttpError::InvalidResponse));
+        assert_eq!(heads.read(b"no HTTP\r\n\r\n", false).err(), Some(ResponseDefect::NotHttp.into()));
     }
 }

@@ -3,8 +3,8 @@
 //! - [`wire`]: writes a request and reads a response on a connection
 //! - [`request_bytes`]: a request as bytes
 //! - [`reader`]: bytes as a response, whatever pieces they come in; it has no socket and no clock. Its parts: [`head`]
-//!   (status line, headers, and what they say about the body), [`known_heads`], [`chunked`], [`content`] (decoded,
-//!   counted, kept), [`gzip`]
+//!   (status line, headers, and what they say about the body), [`known_heads`], [`chunked`], [`content`] (what
+//!   is kept of the body)
 //! - [`header_block`]: headers that are looked up in the bytes they came in
 //! - [`idle`]: connections that wait for the next request
 //!
@@ -13,7 +13,6 @@
 
 pub mod chunked;
 pub mod content;
-pub mod gzip;
 pub mod head;
 pub mod header_block;
 pub mod idle;

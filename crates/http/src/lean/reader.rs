@@ -3,11 +3,11 @@
 use std::cell::RefCell;
 
 use super::chunked::Chunked;
-use super::content::{Content, Kept};
+use super::content::Content;
 use super::head::{self, Framing, Head};
 use super::header_block::HeaderBlock;
 use super::known_heads::KnownHeads;
-use crate::error::HttpError;
+use crate::error::{HttpError, ResponseDefect};
 use crate::limits;
 use crate::response::{Response, ResponseHeaders};
 
@@ -126,16 +126,11 @@ impl<'k> ResponseReader<'k> {
     /// When it is not.
     pub(super) fn finish(self) -> Result<Received, HttpError> {
         let Body { head, block, content, bytes, .. } = self.body.ok_or(HttpError::EndedEarly)?;
-        // An encoded body that is empty is no encoded body.
-        let kept = if bytes > 0 { content.finish() } else { Kept::default() };
-        let response = Response {
-            status: head.status,
-            headers: ResponseHeaders::of_block(block, head.sets_cookies),
-            body: kept.bytes.into(),
-            body_cut: kept.cut,
-            is_undecodable: kept.is_undecodable,
-            content_bytes: bytes,
-        };
+        let headers = ResponseHeaders::of_block(block, head.sets_cookies);
+        let mut response = Response::new(head.status, headers, content, bytes);
+        if head.is_encoded {
+            response.decode_body();
+        }
         Ok(Received { response, reusable: head.keep_alive })
     }
 
@@ -150,11 +145,11 @@ impl<'k> ResponseReader<'k> {
             let rest = &bytes[head.bytes..];
             match head.status {
                 // Nobody asked for another protocol.
-                101 => return Err(HttpError::InvalidResponse),
+                101 => return Err(ResponseDefect::UnrequestedUpgrade.into()),
                 100..=199 => {
                     self.interim += 1;
                     if self.interim > limits::INTERIM_RESPONSES_MAX {
-                        return Err(HttpError::InvalidResponse);
+                        return Err(ResponseDefect::TooManyInterim.into());
                     }
                     bytes = rest;
                 }
@@ -216,8 +211,7 @@ impl Body {
             Framing::Chunked => (End::Chunked(Chunked::new()), None),
             Framing::UntilClose => (End::WithConnection, None),
         };
-        let content = if keep { Content::new(head.coding, expected) } else { Content::Unwanted };
-        Self { head, block, end, content, bytes: 0 }
+        Self { head, block, end, content: Content::new(keep, expected), bytes: 0 }
     }
 }
 
@@ -251,11 +245,11 @@ mod tests {
         let interim = b"HTTP/1.1 103 Hints\r\n\r\n".repeat(limits::INTERIM_RESPONSES_MAX as usize);
         let last = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
         assert_eq!(read(&[&interim, last]), Ok((200, Vec::new(), 0)));
-        assert_eq!(read(&[&interim, &interim[..22], last]), Err(HttpError::InvalidResponse));
+        assert_eq!(read(&[&interim, &interim[..22], last]), Err(ResponseDefect::TooManyInterim.into()));
         let line = b"A: bcdefg\r\n".repeat(100);
         let mut endless: Vec<&[u8]> = vec![b"HTTP/1.1 200 OK\r\n"];
         endless.resize(1_000, &line);
-        assert_eq!(read(&endless), Err(HttpError::InvalidResponse));
+        assert_eq!(read(&endless), Err(ResponseDefect::HeadTooLong.into()));
     }
 
     fn like_a_response() -> impl Strategy<Value = Vec<u8>> {
@@ -265,7 +259,7 @@ mod tests {
             b"HTTP/1.1 100 Continue\r\n\r\n",
             b"Content-Length: 3\r\n",
             b"Transfer-Encoding: chunked\r\n",
-            b"Content-Encoding: deflate\r\n",
+            b"Content-Encoding:\r\n deflate\r\n",
             b"\r\n",
             b"\n\n",
             b"3\r\nabc\r\n",

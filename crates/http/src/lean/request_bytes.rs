@@ -2,9 +2,9 @@
 
 use std::io::Write as _;
 
-use actix_http::header::{CONNECTION, CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
 use actix_http::uri::PathAndQuery;
 
+use crate::header_name::{CONNECTION, CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
 use crate::request::expects_body;
 use crate::transport::Exchange;
 
@@ -18,37 +18,32 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     for part in [exchange.method.as_str().as_bytes(), b" ", scheme, server, path.as_bytes(), b" HTTP/1.1\r\n"] {
         out.extend_from_slice(part);
     }
-    let (mut close, mut has_host) = (false, false);
-    let mut own_cookie: Option<&[u8]> = None;
+    // First, as RFC 9110 asks in section 7.2.
+    match exchange.headers().find(|(name, _)| *name == HOST) {
+        Some((name, value)) => write_header(out, name.as_str(), value.as_bytes()),
+        None => write_header(out, "Host", host),
+    }
+    let mut close = false;
+    let mut jar = exchange.cookie.as_ref();
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {
             // Whether the connection stays open is decided here; a wish to close it is heard.
             close |= value.eq_ignore_ascii_case(b"close");
-        } else if *name == COOKIE && own_cookie.is_none() && exchange.cookie.is_some() {
-            own_cookie = Some(value);
-        } else if *name != CONTENT_LENGTH && *name != TRANSFER_ENCODING {
-            has_host |= *name == HOST;
+        } else if let Some(cookies) = jar.take_if(|_| *name == COOKIE) {
+            write_header(out, name.as_str(), &[value, b"; ", cookies.as_bytes()].concat());
+        } else if *name != HOST && *name != CONTENT_LENGTH && *name != TRANSFER_ENCODING {
             write_header(out, name.as_str(), value);
         }
     }
-    if !has_host {
-        write_header(out, "host", host);
-    }
-    if let Some(cookie) = &exchange.cookie {
-        out.extend_from_slice(b"cookie: ");
-        if let Some(own) = own_cookie {
-            out.extend_from_slice(own);
-            out.extend_from_slice(b"; ");
-        }
-        out.extend_from_slice(cookie.as_bytes());
-        out.extend_from_slice(b"\r\n");
+    if let Some(cookies) = jar {
+        write_header(out, "Cookie", cookies.as_bytes());
     }
     if let Some(authorization) = exchange.proxy.and_then(|proxy| proxy.authorization.as_ref()) {
-        write_header(out, "proxy-authorization", authorization.as_bytes());
+        write_header(out, "Proxy-Authorization", authorization.as_bytes());
     }
     if close {
-        write_header(out, "connection", b"close");
+        write_header(out, "Connection", b"close");
     }
     match exchange.request.body.as_ref().filter(|_| exchange.with_body) {
         Some(body) => write_length(out, body.len()),
@@ -69,5 +64,5 @@ fn write_header(out: &mut Vec<u8>, name: &str, value: &[u8]) {
 
 fn write_length(out: &mut Vec<u8>, bytes: usize) {
     // Writing to a vector cannot fail.
-    let _ = write!(out, "content-length: {bytes}\r\n");
+    let _ = write!(out, "Content-Length: {bytes}\r\n");
 }

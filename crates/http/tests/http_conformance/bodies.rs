@@ -2,9 +2,8 @@
 
 use akrida_http::request::Outgoing;
 use akrida_http::{Method, limits};
-use akrida_scenario::connection::HttpClient;
 
-use super::play::{BOTH, OK, client, play, request};
+use super::play::{BOTH, OK, client, gets, play, request};
 use super::server::{Server, Step, answer, hold};
 
 /// With gzip.
@@ -33,11 +32,25 @@ async fn a_body_is_decoded_if_it_is_kept_and_counted_as_it_came() {
             let outcome = client.send(&Outgoing { keep_body, ..request(server.address, Method::GET) }).await;
             let shape = outcome.result.map(|response| (response.body.len(), response.body_cut, response.content_bytes));
             let expected = match (keep_body, cut_by) {
-                (_, 9) => Err("response body cannot be decoded".to_owned()),
-                (true, _) => Ok((limits::BODY_KEPT_BYTES_MAX, true, coded.len() as u64)),
+                // Decoding stops at the limit, before it meets the missing end.
+                (true, _) => Ok((limits::BODY_KEPT_BYTES_MAX, true, (coded.len() - cut_by) as u64)),
                 (false, _) => Ok((0, false, coded.len() as u64)),
             };
             assert_eq!(shape.map_err(|error| error.to_string()), expected, "{keep_body} {cut_by} on {transport:?}");
+        }
+    }
+}
+
+#[actix_rt::test]
+async fn codings_may_be_stacked_in_one_line_or_several() {
+    let body = compressed(&compressed(b"hello"));
+    for lines in ["gzip, identity, X-GZIP", "gzip\r\nContent-Encoding: gzip"] {
+        for transport in BOTH {
+            let head =
+                format!("HTTP/1.1 200 OK\r\nContent-Encoding: {lines}\r\nContent-Length: {}\r\n\r\n", body.len());
+            let script = vec![Step::Request, Step::Send([head.as_bytes(), &body].concat()), Step::Hold];
+            let (found, _) = play(transport, vec![script], gets::<1>, false).await;
+            assert_eq!(found, [format!("200 hello {}B x1", body.len())], "{lines} on {transport:?}");
         }
     }
 }
@@ -50,8 +63,7 @@ async fn responses_without_a_body_leave_the_connection_usable() {
         let requests =
             |address| [Method::HEAD, Method::GET, Method::GET].map(|method| request(address, method)).to_vec();
         let (lines, connections) = play(transport, scripts, requests, false).await;
-        let first = if transport == HttpClient::Awc { "response body cannot be decoded x1" } else { "200 0B x1" };
-        assert_eq!(lines, [first, "204 0B x1", "200 ok 2B x1"], "{transport:?}");
+        assert_eq!(lines, ["200 0B x1", "204 0B x1", "200 ok 2B x1"], "{transport:?}");
         assert_eq!(connections, [3], "{transport:?}");
     }
 }

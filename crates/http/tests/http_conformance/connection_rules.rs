@@ -122,8 +122,8 @@ async fn a_proxy_is_told_the_server_and_who_asks() {
         }
         let text = String::from_utf8(server.requests.borrow()[0][0].clone()).unwrap();
         assert!(text.starts_with("GET http://no-such-name.invalid:81/a?b HTTP/1.1\r\n"), "{text}");
-        assert!(text.contains("\r\nhost: no-such-name.invalid:81\r\n"), "{text}");
-        assert!(text.contains("\r\nproxy-authorization: Basic dTpw\r\n"), "{text}");
+        assert!(text.contains("\r\nHost: no-such-name.invalid:81\r\n"), "{text}");
+        assert!(text.contains("\r\nProxy-Authorization: Basic dTpw\r\n"), "{text}");
     }
 }
 
@@ -143,7 +143,7 @@ async fn a_proxy_that_gives_no_tunnel_says_why() {
             let line = line_of(&client.send(&to("https://no-such-name.invalid/")).await);
             assert_eq!(line, format!("proxy: {expected} x0"), "a tunnel is no exchange");
             let text = String::from_utf8(server.requests.borrow()[0][0].clone()).unwrap();
-            assert_eq!(text, "CONNECT no-such-name.invalid:443 HTTP/1.1\r\nhost: no-such-name.invalid:443\r\n\r\n");
+            assert_eq!(text, "CONNECT no-such-name.invalid:443 HTTP/1.1\r\nHost: no-such-name.invalid:443\r\n\r\n");
         }
     }
 }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use akrida_http::request::Outgoing;
 use akrida_http::{HeaderName, HeaderValue, Method};
+use akrida_scenario::connection::HttpClient;
 use bytes::Bytes;
 
 use super::play::{BOTH, OK, client, line_of, request};
@@ -52,14 +53,27 @@ async fn both_write_the_same_request() {
     }
 }
 
-/// The lines of a request's head, sorted, but for the date that awc adds, and its body.
+/// The lines of a request's head, sorted and in lower case, but for the date that awc adds, and its body.
 fn canonical(request: &[u8], address: SocketAddr) -> (Vec<String>, Vec<u8>) {
     let end = request.windows(4).position(|four| four == b"\r\n\r\n").unwrap();
-    let head = String::from_utf8(request[..end].to_vec()).unwrap().replace(&address.to_string(), "SERVER");
+    let head =
+        String::from_utf8(request[..end].to_vec()).unwrap().replace(&address.to_string(), "SERVER").to_lowercase();
     let mut lines: Vec<String> =
         head.split("\r\n").map(str::to_owned).filter(|line| !line.starts_with("date: ")).collect();
     lines[1..].sort();
     (lines, request[end + 4..].to_vec())
+}
+
+#[actix_rt::test]
+async fn names_are_sent_as_written_and_host_first() {
+    let server = Server::start(vec![hold(answer(&[OK]))]).await;
+    let headers = [("SOAPAction", "a"), ("x-low", "b"), ("HOST", "own.test")]
+        .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)));
+    let request = Outgoing { headers: Rc::from(headers), ..request(server.address, Method::POST) };
+    assert_eq!(line_of(&client(HttpClient::Builtin).send(&request).await), "200 ok 2B x1");
+    let expected =
+        "POST /path?query HTTP/1.1\r\nHOST: own.test\r\nSOAPAction: a\r\nx-low: b\r\nContent-Length: 0\r\n\r\n";
+    assert_eq!(String::from_utf8_lossy(&server.requests.borrow()[0][0]), expected);
 }
 
 #[actix_rt::test]
@@ -74,7 +88,10 @@ async fn a_wish_to_close_is_sent_and_kept() {
         }
         assert_eq!(server.requests_by_connection(), [1, 1], "{transport:?}");
         let requests = server.requests.take().concat();
-        assert!(String::from_utf8_lossy(&requests[0]).contains("connection: close\r\n"), "{transport:?}");
+        assert!(
+            String::from_utf8_lossy(&requests[0]).to_lowercase().contains("connection: close\r\n"),
+            "{transport:?}"
+        );
     }
 }
 
@@ -99,6 +116,9 @@ async fn a_redirect_stays_on_the_connection() {
         let outcome = client.send(&request(server.address, Method::POST)).await;
         assert_eq!(line_of(&outcome), "200 ok 2B x2", "{transport:?}");
         let second = String::from_utf8(server.requests.borrow()[0][1].clone()).unwrap();
-        assert!(second.starts_with("GET /next HTTP/1.1\r\n") && second.contains("cookie: a=1\r\n"), "{second}");
+        assert!(
+            second.starts_with("GET /next HTTP/1.1\r\n") && second.to_lowercase().contains("cookie: a=1\r\n"),
+            "{second}"
+        );
     }
 }

@@ -33,6 +33,8 @@ impl Case {
     }
 }
 
+const AWC_HEAD: &str = "invalid HTTP response: awc rejects its status line or headers x1";
+
 const CASES: &[Case] = &[
     case("length", "HTTP/1.1 200 OK|Content-Length: 5||hello", "200 hello 5B x1"),
     case("no reason", "HTTP/1.1 404|Content-Length: 0||", "404 0B x1"),
@@ -50,35 +52,59 @@ const CASES: &[Case] = &[
         "200 hello 5B x1",
     )
     .awc("an interim response is not supported x1"),
-    case("other protocol", "HTTP/1.1 101 Switching|Upgrade: x||xyz", "invalid HTTP response x1")
-        .awc("an interim response is not supported x1"),
+    case(
+        "other protocol",
+        "HTTP/1.1 101 Switching|Upgrade: x||xyz",
+        "invalid HTTP response: status 101, but no upgrade was requested x1",
+    )
+    .awc("an interim response is not supported x1"),
     case("no content", "HTTP/1.1 204 None||", "204 0B x1"),
     case("not modified", "HTTP/1.1 304 Same|Content-Length: 5||", "304 0B x1").closes(),
     case("equal lengths", "HTTP/1.1 200 OK|Content-Length: 5|Content-Length: 5||hello", "200 hello 5B x1")
-        .awc("invalid HTTP response x1"),
-    case("two lengths", "HTTP/1.1 200 OK|Content-Length: 5|Content-Length: 6||hello", "invalid HTTP response x1"),
-    case("a signed length", "HTTP/1.1 200 OK|Content-Length: +5||hello", "invalid HTTP response x1"),
+        .awc(AWC_HEAD),
+    case(
+        "two lengths",
+        "HTTP/1.1 200 OK|Content-Length: 5|Content-Length: 6||hello",
+        "invalid HTTP response: conflicting Content-Length values x1",
+    )
+    .awc(AWC_HEAD),
+    case(
+        "a signed length",
+        "HTTP/1.1 200 OK|Content-Length: +5||hello",
+        "invalid HTTP response: Content-Length is not a valid number x1",
+    )
+    .awc(AWC_HEAD),
     case(
         "a length and chunks",
         "HTTP/1.1 200 OK|Content-Length: 5|Transfer-Encoding: chunked||5|hello|0||",
         "200 hello 5B x1",
     ),
-    case("a folded header", "HTTP/1.1 200 OK|A: b| c|Content-Length: 0||", "invalid HTTP response x1"),
-    case("a bad chunk", "HTTP/1.1 200 OK|Transfer-Encoding: chunked||xyz|", "invalid HTTP response x1"),
-    case("another protocol's greeting", "220 ready||", "invalid HTTP response x1"),
+    case("a folded header", "HTTP/1.1 200 OK|A: b| c|Content-Length: 0||", "200 0B x1").awc(AWC_HEAD),
+    case("a control byte", "HTTP/1.1 200 OK|A: b\x01|Content-Length: 0||", "200 0B x1").awc(AWC_HEAD),
+    case(
+        "a bad chunk",
+        "HTTP/1.1 200 OK|Transfer-Encoding: chunked||xyz|",
+        "invalid HTTP response: invalid chunk size line x1",
+    )
+    .awc("invalid HTTP response: awc rejects the framing of its body x1"),
+    case(
+        "another protocol's greeting",
+        "220 ready||",
+        "invalid HTTP response: the status line does not start with HTTP/ x1",
+    )
+    .awc(AWC_HEAD),
     case("nothing", "", "connection closed before the response x1").closes(),
     case("half a head", "HTTP/1.1 200 OK|Conte", "response ended early x1").closes(),
     case("half a body", "HTTP/1.1 200 OK|Content-Length: 5||hel", "response ended early x1").closes(),
     case("half a chunk", "HTTP/1.1 200 OK|Transfer-Encoding: chunked||5|hel", "response ended early x1").closes(),
     case("no last chunk", "HTTP/1.1 200 OK|Transfer-Encoding: chunked||5|hello|", "response ended early x1").closes(),
-    case("unknown coding", "HTTP/1.1 200 OK|Content-Encoding: br|Content-Length: 3||abc", "200 abc 3B x1"),
+    case("unknown coding", "HTTP/1.1 200 OK|Content-Encoding: compress|Content-Length: 3||abc", "200 abc 3B x1"),
     case(
         "not gzip",
         "HTTP/1.1 200 OK|Content-Encoding: gzip|Content-Length: 5||hello",
         "response body cannot be decoded x1",
     ),
-    case("an empty gzip", "HTTP/1.1 200 OK|Content-Encoding: gzip|Content-Length: 0||", "200 0B x1")
-        .awc("response body cannot be decoded x1"),
+    case("an empty gzip", "HTTP/1.1 200 OK|Content-Encoding: gzip|Content-Length: 0||", "200 0B x1"),
     case("nothing but an interim", "HTTP/1.1 100 Continue||", "response ended early x1")
         .closes()
         .awc("an interim response is not supported x1"),
