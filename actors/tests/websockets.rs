@@ -307,6 +307,21 @@ async fn a_conversation_that_the_server_ends_or_breaks_is_a_failure() {
 }
 
 #[actix::test]
+async fn a_connection_that_ends_during_a_wait_fails_at_once() {
+    let backlog = Send(vec![(OpCode::Text, true, "news"); 2 * akrida_http::limits::WEBSOCKET_MESSAGES_KEPT_MAX]);
+    for (script, expected) in [
+        (vec![Close(CloseCode::Normal)], "WebSocket closed by the server (code 1000)"),
+        (vec![Hang], "WebSocket closed by the server"),
+        (vec![backlog, Close(CloseCode::Error)], "WebSocket closed by the server (code 1011)"),
+    ] {
+        for steps in ["[ wait: 1h ]", "[ { repeat: 2, steps: [ wait: 1h, send: a ] } ]"] {
+            let found = failure_of(None, script.clone(), &format!("  steps: {steps}")).await;
+            assert_eq!(found, (vec![(expected.to_owned(), 1)], (2, 1, 1)), "{steps}");
+        }
+    }
+}
+
+#[actix::test]
 async fn a_server_that_leaves_without_a_word_has_closed_the_websocket_over_tls_as_well() {
     let (address, _) = serve(None, vec![say("a"), Hang], true).await;
     let measured = converse("- websocket: /x\n  steps: [ { expect: b } ]", &format!("https://{address}")).await;

@@ -22,10 +22,13 @@ use super::steps::LOOP_INDEX;
 use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
 use crate::limits;
 
+/// The close code of a connection that has served its purpose (RFC 6455, section 7.4.1).
+const NORMAL_CLOSURE: u16 = 1000;
+
 /// A conversation under way.
 struct Conversation {
     socket: WebSocket,
-    /// Where a message is counted that cannot be sent.
+    /// Where a message that cannot be sent, and a lost connection, are counted.
     opening: EndpointId,
     /// How long to wait for a message unless its step says otherwise.
     timeout: Duration,
@@ -65,7 +68,8 @@ impl Runner {
         self.record_exchanged(endpoint, &opened);
         let Ok(socket) = outcome.result else { return program.after_failure() };
         let mut conversation = Conversation { socket, opening: endpoint, timeout: outgoing.timeout, asked: None };
-        let flow = match self.converse(&mut conversation, &program.steps).await {
+        let conversed = self.converse(&mut conversation, &program.steps).await;
+        let flow = match conversed.and_then(|()| self.check_connection(&conversation)) {
             Ok(()) => Flow::Continue,
             Err(Ended::Failed) => program.after_failure(),
             Err(Ended::By(flow)) => flow,
@@ -96,7 +100,9 @@ impl Runner {
                 SocketAction::Group { endpoint, steps } => {
                     Box::pin(self.group_conversing(conversation, *endpoint, steps)).await?;
                 }
-                SocketAction::Other(action) => self.act_beside(conversation, action).await?,
+                SocketAction::Other { action, keeps_messages } => {
+                    self.act_beside(conversation, action, *keeps_messages).await?
+                }
             }
         }
         Ok(())
@@ -149,23 +155,47 @@ impl Runner {
         done
     }
 
-    /// Does what a task does as well. What comes meanwhile is kept, and pings are answered.
-    async fn act_beside(&mut self, conversation: &mut Conversation, action: &Action) -> Result<(), Ended> {
+    /// Does what a task does as well. Meanwhile pings are answered, and messages are kept if a later step expects any.
+    async fn act_beside(
+        &mut self,
+        conversation: &mut Conversation,
+        action: &Action,
+        keeps_messages: bool,
+    ) -> Result<(), Ended> {
         if matches!(action, Action::Request(_)) {
             // What it brings about may be told here before it is answered itself.
             conversation.asked.get_or_insert_with(Instant::now);
         }
+        let socket = &mut conversation.socket;
         let reading = async {
-            // Why it ended is told to whoever waits for a message.
-            conversation.socket.keep_reading().await;
-            std::future::pending::<()>().await;
+            let error = if keeps_messages { socket.keep_reading().await } else { socket.keep_discarding().await };
+            // A wait ends with the connection, since it may outlast the run. Other steps finish; what follows them fails.
+            if matches!(action, Action::Wait(_)) { error } else { std::future::pending().await }
         };
-        let flow = tokio::select! {
+        let result = tokio::select! {
             biased;
-            flow = Box::pin(self.run_steps(std::slice::from_ref(action))) => flow,
-            () = reading => Flow::Continue,
+            flow = Box::pin(self.run_steps(std::slice::from_ref(action))) => Ok(flow),
+            error = reading => Err(error),
         };
-        if flow == Flow::Continue { Ok(()) } else { Err(Ended::By(flow)) }
+        match result {
+            Ok(Flow::Continue) => Ok(()),
+            Ok(flow) => Err(Ended::By(flow)),
+            Err(error) => Err(self.fail_connection(conversation, &error)),
+        }
+    }
+
+    /// Fails if the connection broke during the last steps. A normal close is no failure there: a logout causes one.
+    fn check_connection(&mut self, conversation: &Conversation) -> Result<(), Ended> {
+        match conversation.socket.end() {
+            None | Some(HttpError::WebSocketClosed(Some(NORMAL_CLOSURE))) => Ok(()),
+            Some(error) => Err(self.fail_connection(conversation, error)),
+        }
+    }
+
+    /// Records the end of the connection where no message was awaited, as a failure of the opening.
+    fn fail_connection(&mut self, conversation: &Conversation, error: &HttpError) -> Ended {
+        self.record_failed(conversation.opening, Instant::now(), &error.to_string());
+        Ended::Failed
     }
 
     /// Sends a message. One that cannot be sent is a failure of the opening, for it is no sample of its own.

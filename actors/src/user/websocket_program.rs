@@ -31,7 +31,7 @@ pub(super) enum SocketAction {
     If { condition: Condition, then: Box<[SocketAction]>, otherwise: Box<[SocketAction]> },
     Repeat { times: Times, until: Option<Condition>, steps: Box<[SocketAction]> },
     Group { endpoint: EndpointId, steps: Box<[SocketAction]> },
-    Other(Action),
+    Other { action: Action, keeps_messages: bool },
 }
 
 /// A message that is sent.
@@ -57,7 +57,7 @@ impl WebSocketProgram {
     pub(super) fn compile(compiler: &mut Compiler<'_>, conversation: &WebSocket) -> Self {
         Self {
             opening: RequestProgram::compile(compiler, &conversation.opening),
-            steps: actions(compiler, &conversation.steps),
+            steps: actions(compiler, &conversation.steps, false),
             sets_variables: conversation.sets_variables(),
         }
     }
@@ -68,11 +68,25 @@ impl WebSocketProgram {
     }
 }
 
-fn actions(compiler: &mut Compiler<'_>, steps: &[WebSocketStep]) -> Box<[SocketAction]> {
-    steps.iter().map(|step| action(compiler, step)).collect()
+/// `expects_later` tells whether an `expect` may run after these steps.
+fn actions(compiler: &mut Compiler<'_>, steps: &[WebSocketStep], expects_later: bool) -> Box<[SocketAction]> {
+    let last_expect = steps.iter().rposition(has_expect).unwrap_or(0);
+    steps.iter().enumerate().map(|(at, step)| action(compiler, step, expects_later || at < last_expect)).collect()
 }
 
-fn action(compiler: &mut Compiler<'_>, step: &WebSocketStep) -> SocketAction {
+fn has_expect(step: &WebSocketStep) -> bool {
+    match step {
+        WebSocketStep::Expect(_) => true,
+        WebSocketStep::If { then, otherwise, .. } => then.iter().chain(otherwise).any(has_expect),
+        WebSocketStep::Repeat { steps, .. } | WebSocketStep::Group { steps, .. } => steps.iter().any(has_expect),
+        WebSocketStep::Send(_)
+        | WebSocketStep::SendJson(_)
+        | WebSocketStep::SendBinary(_)
+        | WebSocketStep::Other(_) => false,
+    }
+}
+
+fn action(compiler: &mut Compiler<'_>, step: &WebSocketStep, expects_later: bool) -> SocketAction {
     match step {
         WebSocketStep::Send(text) => SocketAction::Send(OutgoingMessage::Text(text.clone())),
         WebSocketStep::SendJson(value) => SocketAction::Send(OutgoingMessage::Json(value.clone())),
@@ -80,17 +94,21 @@ fn action(compiler: &mut Compiler<'_>, step: &WebSocketStep) -> SocketAction {
         WebSocketStep::Expect(expected) => SocketAction::Expect(Box::new(ExpectProgram::compile(compiler, expected))),
         WebSocketStep::If { condition, then, otherwise } => SocketAction::If {
             condition: condition.clone(),
-            then: actions(compiler, then),
-            otherwise: actions(compiler, otherwise),
+            then: actions(compiler, then, expects_later),
+            otherwise: actions(compiler, otherwise, expects_later),
         },
-        WebSocketStep::Repeat { times, until, steps } => {
-            SocketAction::Repeat { times: compiler.times(times), until: until.clone(), steps: actions(compiler, steps) }
-        }
+        WebSocketStep::Repeat { times, until, steps } => SocketAction::Repeat {
+            times: compiler.times(times),
+            until: until.clone(),
+            steps: actions(compiler, steps, expects_later || has_expect(step)),
+        },
         WebSocketStep::Group { name, steps } => SocketAction::Group {
             endpoint: compiler.recorder.endpoint(&EndpointKey::group(name)),
-            steps: actions(compiler, steps),
+            steps: actions(compiler, steps, expects_later),
         },
-        WebSocketStep::Other(step) => SocketAction::Other(compiler.step(step)),
+        WebSocketStep::Other(step) => {
+            SocketAction::Other { action: compiler.step(step), keeps_messages: expects_later }
+        }
     }
 }
 
