@@ -212,6 +212,9 @@ fn whoever_sends_too_slowly_is_cut_off_and_holds_nobody_up() {
     let leader = Master::leader();
     let began = Instant::now();
     let mut slow: Vec<_> = (0..50).map(|_| connect(&leader.url).unwrap()).collect();
+    // The timeout holds for each request of a connection, not only for its first.
+    slow[0].write_all(b"HEAD /health HTTP/1.1\r\nhost: a\r\n\r\n").unwrap();
+    slow[0].read_exact(&mut [0; 12]).unwrap();
     slow.iter_mut().for_each(|stream| stream.write_all(b"POST /stop HTTP/1.1\r\nhost: a\r\nx-slow: ").unwrap());
     assert_eq!(get(&leader.url, "/api/v1/runs").status, 200);
     assert!(began.elapsed() < WEB_HEAD_WAIT, "others are served meanwhile");
