@@ -236,7 +236,8 @@ fn requests_send_files_whose_names_and_types_may_be_others() {
     assert_eq!(named.collect::<Vec<_>>(), expected);
     for (part, message) in [
         ("{ a: { file: none } }", ".a.file: cannot read \"none\": no such file"),
-        ("{ a: { file: users.csv, content: x } }", ".a: expected one of the keys `content` and `file`"),
+        ("{ a: { file: users.csv, content: x } }", ".a: expected one of the keys `content`, `file` and `base64`"),
+        ("{ a: { base64: 'a!bc' } }", ".a.base64: invalid Base64: Invalid symbol 33, offset 1."),
     ] {
         let problems = problems(&steps(part));
         assert!(problems.len() == 1 && problems[0].ends_with(message), "{problems:?}");

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
@@ -48,12 +50,26 @@ impl<'n> Decoder<'n> {
 
     fn raw_body(&mut self, cursor: &Cursor<'n>) -> Option<Body> {
         match &cursor.node.value {
-            NodeValue::Map(entries) if entries.iter().any(|entry| entry.key == "file") => {
-                let file = self.object(cursor, &BODY_FILE)?.get("file")?;
-                self.sent_file(&file).map(|(_, content)| Body::File(content))
+            NodeValue::Map(entries) if entries.iter().any(|entry| entry.key == "file" || entry.key == "base64") => {
+                let object = self.object(cursor, &BODY_FILE)?;
+                match (object.get("file"), object.get("base64")) {
+                    (Some(file), None) => self.sent_file(&file).map(|(_, content)| Body::File(content)),
+                    (None, Some(text)) => self.base64(&text).map(Body::File),
+                    _ => {
+                        self.problem(cursor, "expected one of the keys `file` and `base64`");
+                        None
+                    }
+                }
             }
             _ => self.template(cursor, "a text or `{ file: NAME }`").map(Body::Raw),
         }
+    }
+
+    /// Bytes that stand in the scenario itself, on one line or several.
+    fn base64(&mut self, cursor: &Cursor<'n>) -> Option<FileContent> {
+        let text = self.text(cursor, "bytes in Base64")?.replace(char::is_whitespace, "");
+        let bytes = BASE64.decode(text).map_err(|error| self.problem(cursor, format!("invalid Base64: {error}")));
+        Some(FileContent(bytes.ok()?.into()))
     }
 
     /// The name of a file that a request sends, and its content.
@@ -97,14 +113,15 @@ impl<'n> Decoder<'n> {
             return Some(Part { name, file_name: None, content_type: None, content: PartContent::Text(content) });
         }
         let object = self.object(cursor, &PART)?;
-        let (content, own_name) = match (object.get("content"), object.get("file")) {
-            (Some(text), None) => (self.template(&text, "a text").map(PartContent::Text), None),
-            (None, Some(file)) => match self.sent_file(&file) {
+        let (content, own_name) = match (object.get("content"), object.get("file"), object.get("base64")) {
+            (Some(text), None, None) => (self.template(&text, "a text").map(PartContent::Text), None),
+            (None, None, Some(text)) => (self.base64(&text).map(PartContent::File), None),
+            (None, Some(file), None) => match self.sent_file(&file) {
                 Some((name, content)) => (Some(PartContent::File(content)), Some(base_name(name))),
                 None => (None, None),
             },
             _ => {
-                self.problem(cursor, "expected one of the keys `content` and `file`");
+                self.problem(cursor, "expected one of the keys `content`, `file` and `base64`");
                 return None;
             }
         };

@@ -82,9 +82,9 @@ tables! {
     /// The value of `auth.basic`.
     BASIC = "basic" ["username" "password"];
     /// A part of `multipart`.
-    PART = "part" ["content" "file" "file_name" "content_type"];
-    /// The value of `body` when it is a file.
-    BODY_FILE = "body_file" ["file"];
+    PART = "part" ["content" "file" "base64" "file_name" "content_type"];
+    /// The value of `body` when it is bytes.
+    BODY_FILE = "body_file" ["file" "base64"];
     /// The value of `check`.
     CHECK = "check" ["status" "header" "body" "regex" "json" "time"];
     /// What `check.header` expects of one header.

@@ -83,7 +83,7 @@ fn bodies_are_checked() {
 "#;
     let expected: &[&str] = &[
         "5:28: users.A.tasks.t[0].form: found a list, expected an object of form fields",
-        "6:38: users.A.tasks.t[1].multipart.a: expected one of the keys `content` and `file`",
+        "6:38: users.A.tasks.t[1].multipart.a: expected one of the keys `content`, `file` and `base64`",
         r#"6:93: users.A.tasks.t[1].multipart.b.content_type: found the text "text", expected a media type such as `text/plain`"#,
         "7:28: users.A.tasks.t[2].json: found the number .inf, expected a finite number, as JSON has no other",
         "8:28: users.A.tasks.t[3].body: found an object, expected a text or `{ file: NAME }`",
