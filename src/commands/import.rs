@@ -6,8 +6,8 @@ use std::process::{Command, Stdio};
 
 use akrida_actors::user::functions;
 use akrida_cluster::verdict::Exit;
-use akrida_import::limits::IMPORT_BYTES_MAX;
-use akrida_import::{ImportOptions, Imported, Tool, decoded, import, locust};
+use akrida_import::limits::{IMPORT_BYTES_MAX, REFERENCED_BYTES_MAX};
+use akrida_import::{ImportOptions, Imported, Tool, decoded, import_with, locust};
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
@@ -33,7 +33,8 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
         static_files: arguments.with_static,
         hosts: arguments.include_host.clone(),
     };
-    let imported = match import(&name, &text, tool, &wishes) {
+    let read_file = |path: &str| read_referenced(&arguments.file.with_file_name(path));
+    let imported = match import_with(&name, &text, tool, &wishes, &read_file) {
         Ok(imported) => imported,
         Err(error) => {
             print_to_stderr(&format!("{error}\n"));
@@ -46,6 +47,12 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
     }
     say(&name, &imported);
     Ok(check(arguments.output.as_deref(), &imported))
+}
+
+/// The text of a file that a description refers to.
+fn read_referenced(path: &Path) -> Result<String, String> {
+    let bytes = read_up_to(path, REFERENCED_BYTES_MAX).map_err(|error| error.to_string())?;
+    decoded(bytes).map_err(|line| format!("line {line} is not UTF-8 text"))
 }
 
 /// What is meant, or what the name says: only a locustfile is no document that tells by itself.

@@ -21,7 +21,7 @@ users:
               limit: "20"
             auth:
               bearer: "{{ token }}"
-      # line 26: no example says what these are, so they are made up: born, tags
+      # line 26: no example, so values are made up for: born, tags
       addPet:
         tags:
           - pets
@@ -36,14 +36,14 @@ users:
               born: 2026-01-01
               tags:
                 - text
-      # line 39: no example says what these are, so they are made up: petId
+      # line 39: no example, so values are made up for: petId
       "GET /pets/{petId}":
         steps:
           - get: /pets/1
             name: "/pets/{petId}"
             auth:
               bearer: "{{ token }}"
-      # line 42: no example says what these are, so they are made up: petId
+      # line 42: no example, so values are made up for: petId
       removePet:
         steps:
           - delete: /pets/1
@@ -51,7 +51,7 @@ users:
             headers:
               X-Reason: sold out
               X-Api-Key: "{{ key }}"
-      # line 57: "bodies.yml#/Photo" is not in this file, what needs it is left out
+      # line 57: cannot resolve "bodies.yml#/Photo": other files are not read here; what needs it is left out
       addPhoto:
         steps:
           - post: /pets/12/photo

@@ -1,20 +1,20 @@
 # Made by 'akrida import' from shop.har (an HTTP archive (HAR)).
 # line 105: 2 requests, this is the first, left out: images, styles, scripts and fonts (--with-static takes them)
 # line 280: a request left out: another host, https://metrics.example (--include-host metrics.example takes it)
-# line 481: a request left out: redirects are followed by themselves
-# line 672: a request left out: a browser asks before it sends to another host (CORS), this is no browser
+# line 672: a request left out: a CORS preflight, which only browsers send
 # line 947: a request left out: a WebSocket; write a `websocket` step for it
-# line 47: `cookie` left out (5 times): users keep the cookies that they get; --with-secrets copies it
+# line 20: cookies that no earlier response sets are left out (--with-secrets copies them): sid
 
 host: https://shop.example
 variables:
-  # It was left out of this file: --with-secrets copies it.
-  password: ""
+  # line 370: the secret `password` is left out: set IMPORT_PASSWORD, or use --with-secrets
+  password: "${IMPORT_PASSWORD:-}"
 users:
   Visitor:
     wait_time: 1s..5s
     headers:
       accept-language: en-GB,en;q=0.9
+      sec-fetch-mode: navigate
       user-agent: Mozilla/5.0 (X11; Linux x86_64) Chrome/131.0.0.0
     tasks:
       recorded:
@@ -25,6 +25,8 @@ users:
                 regex: "input name=csrf value=\"([^\"'<>&\\s]+)"
           - wait: 3.6s
           - post: /login
+            headers:
+              origin: https://shop.example
             form:
               user: ann
               password: "{{ password }}"

@@ -195,6 +195,8 @@ pub(crate) enum Body {
     Form(Vec<(String, String)>),
     Multipart(Vec<Part>),
     Text(String),
+    /// Not UTF-8.
+    Bytes(Vec<u8>),
 }
 
 /// A part of a form with files.
@@ -202,6 +204,8 @@ pub(crate) enum Body {
 pub(crate) struct Part {
     pub(crate) name: String,
     pub(crate) content: String,
+    /// In place of `content`, if that is not UTF-8.
+    pub(crate) bytes: Option<Vec<u8>>,
     pub(crate) file_name: Option<String>,
     pub(crate) content_type: Option<String>,
 }

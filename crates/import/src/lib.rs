@@ -84,6 +84,23 @@ fn lines(problems: &[Problem]) -> String {
 /// # Errors
 /// When the text is broken, which is said with line and column, or holds no requests.
 pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &ImportOptions) -> Result<Imported, ImportError> {
+    import_with(file, text, tool, wishes, &|_| Err("other files are not read here".to_owned()))
+}
+
+/// Gives the text of a file, by its path from the directory of the imported one, or why it cannot be read.
+pub type ReadFile<'a> = dyn Fn(&str) -> Result<String, String> + 'a;
+
+/// As [`import`], with the other files that the `$ref`s of an OpenAPI description name.
+///
+/// # Errors
+/// As [`import`]. A file that cannot be read is a note.
+pub fn import_with(
+    file: &str,
+    text: &str,
+    tool: Option<Tool>,
+    wishes: &ImportOptions,
+    read_file: &ReadFile<'_>,
+) -> Result<Imported, ImportError> {
     let refused = |at, message: String| {
         let mut problems = Problems::of(file);
         problems.add(at, "", message);
@@ -95,14 +112,17 @@ pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &ImportOptions
         let tree = locust::tree(text).map_err(|error| refused(error.at, error.message))?;
         (Tool::Locust, locust::draft(&tree, &mut notes).map_err(nothing)?)
     } else {
-        let document = parse(file, text)?;
+        let mut document = parse(file, text)?;
         let tool = match tool {
             Some(tool) => tool,
             None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
         };
         let (draft, irrelevant) = match tool {
             Tool::Har => (har::draft(&document, wishes, &mut notes), har::IRRELEVANT),
-            Tool::OpenApi => (openapi::draft(&document, &mut notes), openapi::IRRELEVANT),
+            Tool::OpenApi => {
+                let files = openapi::load_files(&mut document, file, text, read_file, &mut notes);
+                (openapi::draft(&document, &files, &mut notes), openapi::IRRELEVANT)
+            }
             // `tool::of` never names Locust, whose files are no documents.
             Tool::Postman | Tool::Locust => (postman::draft(&document, wishes, &mut notes), postman::IRRELEVANT),
         };

@@ -39,12 +39,21 @@ pub(crate) struct Notes {
     list: Vec<Note>,
     seen: BTreeSet<Note>,
     taken: usize,
+    /// Other files, each with the number of lines before its first, in ascending order.
+    files: Vec<(usize, String)>,
 }
 
 impl Notes {
     /// Adds a note, once.
     pub(crate) fn add(&mut self, at: Position, message: impl Into<String>) {
-        self.add_in(None, at, message);
+        let other = self.files.iter().rfind(|(lines_before, _)| at.line > *lines_before).cloned();
+        let (lines_before, file) = other.unzip();
+        self.add_in(file.as_deref(), Position { line: at.line - lines_before.unwrap_or(0), ..at }, message);
+    }
+
+    /// Attributes the positions behind so many lines to another file, whose nodes were moved down by them.
+    pub(crate) fn add_file(&mut self, file: String, lines_before: usize) {
+        self.files.push((lines_before, file));
     }
 
     /// Adds a note about another file than the imported one.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
 
 use crate::Tool;
@@ -130,6 +132,7 @@ fn request(request: Request) -> Yaml {
         Body::Form(fields) => map.put("form", Value::Object(grouped(&fields))),
         Body::Multipart(parts) => map.put("multipart", multipart(parts)),
         Body::Text(text) => map.put("body", text),
+        Body::Bytes(bytes) => map.put("body", json!({ "base64": BASE64.encode(bytes) })),
     }
     let status = request.status.map(|status| ("status".to_owned(), status));
     let checks: serde_json::Map<String, Value> = status.into_iter().chain(request.checks).collect();
@@ -141,12 +144,15 @@ fn request(request: Request) -> Yaml {
 
 fn multipart(parts: Vec<Part>) -> Value {
     let mut by_name: Vec<(String, Vec<Value>)> = Vec::new();
-    for Part { name, content, file_name, content_type } in parts {
+    for Part { name, content, bytes, file_name, content_type } in parts {
         let mut part = serde_json::Map::new();
-        part.insert("content".into(), content.clone().into());
+        match &bytes {
+            Some(bytes) => part.insert("base64".into(), BASE64.encode(bytes).into()),
+            None => part.insert("content".into(), content.clone().into()),
+        };
         part.extend(file_name.map(|name| ("file_name".into(), name.into())));
         part.extend(content_type.map(|kind| ("content_type".into(), kind.into())));
-        let part = if part.len() == 1 { Value::from(content) } else { part.into() };
+        let part = if part.len() == 1 && bytes.is_none() { Value::from(content) } else { part.into() };
         match by_name.iter_mut().find(|(known, _)| *known == name) {
             Some((_, parts)) => parts.push(part),
             None => by_name.push((name, vec![part])),

@@ -1,85 +1,192 @@
-//! Bodies of recorded requests.
+//! Bodies of recorded requests: as `json`, `form` or `multipart` where that sends the same, else as they are.
 
 use serde_json::Value;
-use url::form_urlencoded;
 
-use super::entry::{Recorded, essence};
+use super::entry::{decode_base64, essence, number};
+use super::multipart::{self, RawPart};
+use super::request::{Context, decode_field, is_grouped, parse_fields};
 use crate::draft::{Body, Part};
-use crate::json::{is_too_deep, with_named_texts};
+use crate::json::is_too_deep;
 use crate::node::Node;
-use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 
-/// Makes a template of a value with a name.
-type Translate<'t> = dyn FnMut(&str, &str, &mut Notes) -> String + 't;
+const FORM: &str = "application/x-www-form-urlencoded";
+const MULTIPART: &str = "multipart/form-data";
+
+/// The starts of the media types of files, which are no encodings of fields.
+const FILE_TYPES: &[&str] =
+    &["image/", "audio/", "video/", "application/octet-stream", "application/pdf", "application/zip"];
 
 /// Translates what was sent.
-pub(super) fn of(entry: &Recorded<'_>, data: &Node, notes: &mut Notes, translate: &mut Translate<'_>) -> Body {
-    let media_type = essence(data.str_of("mimeType").or(entry.header("content-type")).unwrap_or_default());
-    let text = data.str_of("text").unwrap_or_default();
-    let fields = data.items_of("params");
-    if data.str_of("encoding").or(data.str_of("_encoding")) == Some("base64") {
-        notes.add(data.at, "the body is left out: it is no text");
+pub(super) fn translate(context: &mut Context<'_>) -> Body {
+    let entry = context.entry;
+    let length = entry.header("content-length").and_then(|length| length.trim().parse::<usize>().ok());
+    let size = length.or_else(|| Some(number(entry.request.field("bodySize")?)? as usize)).filter(|size| *size > 0);
+    let data = entry.request.field("postData");
+    let media_type = entry.header("content-type").or(data.and_then(|data| data.str_of("mimeType")));
+    let media_type = essence(media_type.unwrap_or_default());
+    let text = data.and_then(|data| data.str_of("text")).unwrap_or_default();
+    let params = data.map_or(&[][..], |data| data.items_of("params"));
+    let Some(data) = data.filter(|_| !text.is_empty() || !params.is_empty()) else {
+        // Old versions of Firefox count the head of a GET.
+        if length.is_some_and(|length| length > 0) || size.is_some() && entry.method != "GET" {
+            context.notes.add(entry.at, "the recording does not have the body that was sent");
+        }
         return Body::None;
-    }
-    if media_type == "application/x-www-form-urlencoded" {
-        let pairs: Vec<(String, String)> = if text.is_empty() {
-            fields.iter().map(|field| (decoded(field, "name"), decoded(field, "value"))).collect()
-        } else {
-            form_urlencoded::parse(text.as_bytes()).into_owned().collect()
-        };
-        return Body::Form(
-            pairs
-                .into_iter()
-                .map(|(name, value)| {
-                    let value = translate(&name, &value, notes);
-                    (name, value)
-                })
-                .collect(),
-        );
-    }
-    if media_type == "multipart/form-data" && !fields.is_empty() {
-        return Body::Multipart(fields.iter().map(|field| part(field, notes, translate)).collect());
-    }
+    };
     if text.is_empty() {
-        if entry.request.field("bodySize").and_then(Node::written).is_some_and(|size| !["0", "-1"].contains(&&*size)) {
-            notes.add(data.at, "the recording does not have the body that was sent");
-        }
+        return from_params(context, params, &media_type);
+    }
+    params.iter().for_each(Node::skip);
+    let Some(bytes) = recover_bytes(data, text, size, &media_type) else {
+        context.notes.add(data.at, "the body is left out: invalid base64");
         return Body::None;
+    };
+    if text.contains(char::REPLACEMENT_CHARACTER) {
+        context.notes.add(data.at, "the recorder replaced bytes of the body that are not UTF-8: send it as a file");
+    } else if let Some(length) = length.filter(|length| *length != bytes.len()) {
+        context.notes.add(data.at, format!("the body had {length} bytes, but the recording has {}", bytes.len()));
     }
-    match serde_json::from_str::<Value>(text) {
-        // A text may hold JSON once more, which a scenario takes for a mistake under `json`.
-        Ok(value) if media_type.contains("json") && !value.is_string() && !is_too_deep(&value) => {
-            Body::Json(with_named_texts("", value, &mut |name, text| translate(name, text, notes)))
+    let is_exact = size == Some(bytes.len());
+    let parts = multipart::parse(&bytes).filter(|parts| is_grouped(parts.iter().map(|part| &*part.name)));
+    if let Some(parts) = parts.filter(|_| media_type == MULTIPART) {
+        return Body::Multipart(parts.into_iter().map(|raw| part(context, raw, is_exact)).collect());
+    }
+    match String::from_utf8(bytes) {
+        Ok(text) => from_text(context, &text, &media_type),
+        Err(_) if !context.with_secrets && !is_file_type(&media_type) => {
+            let reason = "it cannot be searched for secrets; --with-secrets copies it";
+            context.notes.add(data.at, format!("the binary body is left out: {reason}"));
+            Body::None
         }
-        _ => Body::Text(literal(text)),
+        Err(error) => take_binary(context, error.into_bytes()).map_or(Body::None, Body::Bytes),
     }
 }
 
-/// Whether a body says this type of itself.
-pub(super) fn says_type(body: &Body, header: &str) -> bool {
-    match body {
-        Body::None | Body::Text(_) => false,
-        Body::Json(_) => essence(header) == "application/json",
-        Body::Form(_) => essence(header) == "application/x-www-form-urlencoded",
-        Body::Multipart(_) => true,
+/// The bytes that were sent. Recorders write those that are not text in base64, or as one character each.
+fn recover_bytes(data: &Node, text: &str, size: Option<usize>, media_type: &str) -> Option<Vec<u8>> {
+    if data.str_of("encoding").or(data.str_of("_encoding")) == Some("base64") {
+        return decode_base64(text);
+    }
+    let is_sent = |bytes: &Vec<u8>| size == Some(bytes.len()) || size != Some(text.len()) && is_file_type(media_type);
+    Some(latin1(text).filter(is_sent).unwrap_or_else(|| text.into()))
+}
+
+fn latin1(text: &str) -> Option<Vec<u8>> {
+    text.chars().map(|character| u8::try_from(character).ok()).collect()
+}
+
+fn is_file_type(media_type: &str) -> bool {
+    FILE_TYPES.iter().any(|start| media_type.starts_with(start)) && !media_type.contains("xml")
+}
+
+/// The bytes, if the scenario has room for them.
+fn take_binary(context: &mut Context<'_>, bytes: Vec<u8>) -> Option<Vec<u8>> {
+    let Some(left) = context.binary_bytes_left.checked_sub(bytes.len()) else {
+        let message = format!("{} bytes of the body are left out, too many for a scenario: use `file`", bytes.len());
+        context.notes.add(context.entry.at, message);
+        return None;
+    };
+    *context.binary_bytes_left = left;
+    Some(bytes)
+}
+
+fn from_text(context: &mut Context<'_>, text: &str, media_type: &str) -> Body {
+    // Scripts send JSON under the media type of a form, too.
+    if media_type == FORM && !text.starts_with(['{', '[', '<']) {
+        return match parse_fields(text) {
+            Some(fields) => Body::Form(context.fields(fields)),
+            None => Body::Text(context.raw_fields(text)),
+        };
+    }
+    // Parsing changes numbers such as 1.10 and those beyond 64 bits, and drops repeated keys.
+    let is_same = |value: &Value| skeleton(&value.to_string()) == skeleton(text);
+    let is_plain = |value: &Value| (value.is_object() || value.is_array()) && !is_too_deep(value) && is_same(value);
+    match serde_json::from_str(text).ok().filter(|value| media_type.contains("json") && is_plain(value)) {
+        Some(value) => Body::Json(json(context, "value", value)),
+        None => Body::Text(context.template("value", text)),
     }
 }
 
-/// A text of a field, which browsers write encoded as it was sent.
-fn decoded(field: &Node, key: &str) -> String {
-    let text = field.str_of(key).unwrap_or_default();
-    let as_name = text.replace('&', "%26").replace('=', "%3D");
-    form_urlencoded::parse(as_name.as_bytes()).next().map_or_else(String::new, |(name, _)| name.into_owned())
+/// JSON without its white space and the contents of its strings.
+fn skeleton(json: &str) -> String {
+    let (mut in_string, mut is_escaped) = (false, false);
+    let is_kept = |character: &char| {
+        in_string ^= *character == '"' && !is_escaped;
+        is_escaped = *character == '\\' && !is_escaped;
+        !in_string && !character.is_whitespace()
+    };
+    json.chars().filter(is_kept).collect()
 }
 
-fn part(field: &Node, notes: &mut Notes, translate: &mut Translate<'_>) -> Part {
-    let name = field.str_of("name").unwrap_or_default().to_owned();
-    let file_name = field.str_of("fileName").map(|path| path.rsplit(['/', '\\']).next().unwrap_or(path));
-    let value = field.str_of("value").unwrap_or_default();
-    if let Some(file) = file_name.filter(|_| value.is_empty()) {
-        notes.add(field.at, format!("the recording does not have the content of the file {:?}", on_one_line(file)));
+fn json(context: &mut Context<'_>, name: &str, value: Value) -> Value {
+    if let Some(expression) = context.correlation.json(context.usage(name, ""), &value, context.notes) {
+        return expression.into();
     }
-    let content_type = field.str_of("contentType").filter(|kind| is_media_type(kind)).map(str::to_owned);
-    Part { content: translate(&name, value, notes), name, file_name: file_name.map(literal), content_type }
+    match value {
+        Value::String(text) => context.template(name, &text).into(),
+        Value::Array(items) => items.into_iter().map(|item| json(context, name, item)).collect(),
+        Value::Object(entries) => {
+            entries.into_iter().map(|(key, item)| (key.clone(), json(context, &key, item))).collect()
+        }
+        other => other,
+    }
+}
+
+/// A body of which the recording has only the fields.
+fn from_params(context: &mut Context<'_>, params: &[Node], media_type: &str) -> Body {
+    let text = |param: &Node, key| param.field(key).and_then(Node::written).unwrap_or_default();
+    if !is_grouped(params.iter().filter_map(|param| param.str_of("name"))) {
+        context.notes.add(context.entry.at, "fields of the body that have the same name are sent next to each other");
+    }
+    if media_type == MULTIPART {
+        let raw = |param: &Node| RawPart {
+            name: text(param, "name"),
+            file_name: param.str_of("fileName").map(|path| path.rsplit(['/', '\\']).next().unwrap_or(path).to_owned()),
+            content_type: param.str_of("contentType").map(str::to_owned),
+            content: text(param, "value").into(),
+        };
+        return Body::Multipart(params.iter().map(|param| part(context, raw(param), false)).collect());
+    }
+    if media_type != FORM && !media_type.is_empty() {
+        let message = format!("the recording has only fields of the {} body: a form is sent", on_one_line(media_type));
+        context.notes.add(context.entry.at, message);
+    }
+    // Chrome lists fields as they were sent, other recorders decode them.
+    let is_encoded = params.iter().flat_map(|param| [text(param, "name"), text(param, "value")]).all(|text| {
+        let is_escape = |rest: &str| rest.get(..2).is_some_and(|hex| u8::from_str_radix(hex, 16).is_ok());
+        text.split('%').skip(1).all(is_escape) && !text.contains([' ', '@', '/', '=', '&']) && text.is_ascii()
+    });
+    let decode = |text: String| if is_encoded { decode_field(&text) } else { text };
+    let fields = params.iter().map(|param| (decode(text(param, "name")), decode(text(param, "value"))));
+    Body::Form(context.fields(fields.collect()))
+}
+
+/// `is_exact`: the size of the body confirms that its bytes are those that were sent.
+fn part(context: &mut Context<'_>, raw: RawPart, is_exact: bool) -> Part {
+    let RawPart { name, file_name, content_type, mut content } = raw;
+    let at = context.entry.at;
+    if content == b"(binary)" || content.is_empty() && !is_exact && file_name.as_ref().is_some_and(|n| !n.is_empty()) {
+        let file = on_one_line(file_name.as_ref().unwrap_or(&name));
+        context.notes.add(at, format!("the recording does not have the content of the file {file:?}"));
+        content.clear();
+    }
+    if !is_exact && content_type.as_deref().is_some_and(is_file_type) {
+        content = std::str::from_utf8(&content).ok().and_then(latin1).unwrap_or(content);
+    }
+    let content_type = content_type.filter(|media_type| is_media_type(media_type));
+    let mut part = Part { file_name: file_name.as_deref().map(literal), content_type, ..Part::default() };
+    match String::from_utf8(content) {
+        Ok(text) => part.content = context.template(&name, &text),
+        Err(error) if file_name.is_some() || context.with_secrets => {
+            part.bytes = take_binary(context, error.into_bytes())
+        }
+        Err(_) => {
+            let field = on_one_line(&name);
+            context
+                .notes
+                .add(at, format!("the binary field {field:?} of the body is sent empty; --with-secrets copies it"));
+        }
+    }
+    Part { name, ..part }
 }

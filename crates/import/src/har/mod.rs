@@ -1,43 +1,159 @@
 //! Recordings of browsers and proxies: HTTP archives, version 1.1 and 1.2.
 //!
 //! What a visitor did becomes one task, in the order of the recording, with the pauses between requests. A browser does more
-//! than a visitor: what it loads for a page by itself, other hosts and redirects are left out.
+//! than a visitor: what it loads for a page by itself, and other hosts, are left out.
 
 mod body;
+mod correlation;
 mod entry;
+mod headers;
+mod multipart;
 mod request;
-mod response_values;
+mod select;
+mod tokens;
 mod value_path;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use akrida_model::document::problem::Position;
 use akrida_model::limits::WAIT_MAX;
 
 use crate::ImportOptions;
-use crate::draft::{Action, Class, Draft, Step, Task, requests_of};
+use crate::draft::{Action, Class, Draft, Step, Task};
 use crate::node::Node;
 use crate::note::Notes;
+use correlation::Producer;
 use entry::Recorded;
-use request::Requests;
+use request::Translator;
+use select::Selection;
 
-/// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
-pub(crate) const IRRELEVANT: &[&str] = &["*"];
+/// Fields that never change what is sent. Those that begin with `_` are a recorder's own measurements.
+pub(crate) const IRRELEVANT: &[&str] = &[
+    "_*",
+    "comment",
+    "log.version",
+    "log.creator",
+    "log.browser",
+    "log.pages",
+    "entries.cache",
+    "entries.connection",
+    "entries.pageref",
+    "entries.response",
+    "entries.serverIPAddress",
+    "entries.timings",
+    "request.bodySize",
+    "request.cookies",
+    "request.headersSize",
+    "request.httpVersion",
+];
 
 /// Shorter pauses are the browser's own.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
 
-/// Why entries are left out, and how many of them.
+/// Makes a scenario of a recording.
+///
+/// # Errors
+/// When no request is left of it.
+pub(crate) fn draft(document: &Node, options: &ImportOptions, notes: &mut Notes) -> Result<Draft, String> {
+    let nodes = document.path(&["log", "entries"]).map_or(&[][..], Node::items);
+    let mut left_out = LeftOut::default();
+    let mut entries: Vec<Recorded<'_>> =
+        nodes.iter().filter_map(|node| Recorded::parse(node).map_err(|why| left_out.add(node, why)).ok()).collect();
+    sort(&mut entries, notes);
+    let Some(server) = select::main_server(&entries) else {
+        return Err(format!("none of the {} entries of the recording is a request over HTTP", nodes.len()));
+    };
+    let selections = select::select(&entries, &server, options);
+    for (entry, selection) in entries.iter().zip(&selections) {
+        selection.excluded.iter().for_each(|why| left_out.add(entry.node, why.clone()));
+    }
+    if let Some(why) = selections.iter().map(|selection| selection.excluded.as_ref()).collect::<Option<Vec<_>>>() {
+        return Err(format!("all requests of the recording are left out; the first: {}", why[0]));
+    }
+    left_out.report(notes);
+    let comments = notes.take();
+    let mut recording = Recording { entries, selections, server, options, unfollowed: BTreeSet::new() };
+    // A trial shows which redirects hold values that later requests need.
+    if recording.selections.iter().any(|selection| selection.next.is_some()) {
+        recording.unfollowed = recording.translate(&mut Notes::default()).1;
+    }
+    let task = Task { name: "recorded".into(), steps: recording.translate(notes).0, ..Task::default() };
+    let class =
+        Class { name: "Visitor".into(), wait_time: Some("1s..5s".into()), tasks: vec![task], ..Class::default() };
+    Ok(Draft { comments, host: Some(recording.server), classes: vec![class], ..Draft::default() })
+}
+
+/// The format leaves the order of entries open. That of requests at about the same time means nothing, and stays.
+fn sort(entries: &mut [Recorded<'_>], notes: &mut Notes) {
+    let is_late = |pair: &&[Recorded<'_>]| pair[0].pause_after(pair[1].started).is_some_and(|gap| gap >= PAUSE_MIN);
+    if let Some(pair) = entries.windows(2).find(is_late).filter(|_| entries.iter().all(|one| one.started.is_some())) {
+        notes
+            .add(pair[1].at, "the entries are not in the order of their times: requests are sent by `startedDateTime`");
+        entries.sort_by_key(|entry| entry.started);
+    }
+}
+
+struct Recording<'a> {
+    entries: Vec<Recorded<'a>>,
+    selections: Vec<Selection>,
+    server: String,
+    options: &'a ImportOptions,
+    /// Entries whose redirects are not followed but sent as steps, because only the last response can be extracted from.
+    unfollowed: BTreeSet<usize>,
+}
+
+impl Recording<'_> {
+    /// The steps, and the entries that should be `unfollowed`.
+    fn translate(&self, notes: &mut Notes) -> (Vec<Step>, BTreeSet<usize>) {
+        let mut translator = Translator::new(&self.server, self.options.secrets);
+        let mut steps = Vec::new();
+        let mut is_done = vec![false; self.entries.len()];
+        let mut quiet_since = None;
+        for (index, entry) in self.entries.iter().enumerate() {
+            if self.selections[index].excluded.is_some() {
+                if !entry.is_static() {
+                    translator.correlation.learn(entry, Producer::LeftOut);
+                }
+                continue;
+            }
+            if is_done[index] {
+                continue;
+            }
+            let chain = select::chain(index, &self.entries, &self.selections);
+            let chain = chain.filter(|chain| !chain.iter().any(|hop| self.unfollowed.contains(hop)));
+            let chain = chain.unwrap_or_else(|| vec![index]);
+            let last = &self.entries[chain[chain.len() - 1]];
+            if let Some(pause) = entry.pause_after(quiet_since).filter(|pause| *pause >= PAUSE_MIN) {
+                steps.push(Step::of(Action::Wait(seconds(pause.min(WAIT_MAX)))));
+            }
+            let request = translator.translate(entry, last, notes);
+            translator.correlation.learn(last, Producer::Step(steps.len()));
+            for pair in chain.windows(2) {
+                translator.correlation.learn(&self.entries[pair[0]], Producer::Redirect(pair[0]));
+                self.entries[pair[1]].node.skip();
+                is_done[pair[1]] = true;
+            }
+            chain.iter().for_each(|hop| translator.cookies.keep(&self.entries[*hop]));
+            steps.push(Step { comments: notes.take(), action: Action::Request(Box::new(request)) });
+            quiet_since = quiet_since.max(last.ended());
+        }
+        translator.cookies.report(notes);
+        translator.correlation.finish(steps)
+    }
+}
+
+/// Why entries are left out: the first of them, and how many.
 #[derive(Default)]
 struct LeftOut(BTreeMap<String, (Position, usize)>);
 
 impl LeftOut {
-    fn count(&mut self, at: Position, why: impl Into<String>) {
-        self.0.entry(why.into()).or_insert((at, 0)).1 += 1;
+    fn add(&mut self, entry: &Node, why: String) {
+        entry.skip();
+        self.0.entry(why).or_insert((entry.at, 0)).1 += 1;
     }
 
-    fn say(self, notes: &mut Notes) {
+    fn report(self, notes: &mut Notes) {
         let mut reasons: Vec<(String, (Position, usize))> = self.0.into_iter().collect();
         reasons.sort_by_key(|(_, (at, _))| *at);
         for (why, (at, count)) in reasons {
@@ -46,92 +162,6 @@ impl LeftOut {
             notes.add(at, format!("{count} left out: {why}"));
         }
     }
-}
-
-/// Makes a scenario of a recording.
-///
-/// # Errors
-/// When no request is left of it.
-pub(crate) fn draft(document: &Node, wishes: &ImportOptions, notes: &mut Notes) -> Result<Draft, String> {
-    let entries = document.path(&["log", "entries"]).map_or(&[][..], Node::items);
-    let mut left_out = LeftOut::default();
-    let recorded: Vec<Recorded<'_>> =
-        entries.iter().filter_map(|node| Recorded::of(node).map_err(|why| left_out.count(node.at, why)).ok()).collect();
-    let Some(host) = first_host(&recorded) else {
-        return Err(format!("none of the {} entries of the recording is a request over HTTP", entries.len()));
-    };
-    let mut requests = Requests::new(host.clone(), wishes.secrets);
-    let mut steps = Vec::new();
-    let mut quiet_since = None;
-    let mut redirected_to = None;
-    for entry in &recorded {
-        if let Some(why) = reason_to_leave_out(entry, &host, wishes, redirected_to.as_ref()) {
-            left_out.count(entry.at, why);
-            if redirected_to.as_ref() == Some(&entry.url) {
-                requests.learn(entry);
-            }
-        } else {
-            if let Some(pause) = entry.pause_after(quiet_since).filter(|pause| *pause >= PAUSE_MIN) {
-                steps.push(Step::of(Action::Wait(seconds(pause.min(WAIT_MAX)))));
-            }
-            let request = requests.translated(entry, notes);
-            steps.push(Step { comments: notes.take(), action: Action::Request(Box::new(request)) });
-            quiet_since = quiet_since.max(entry.ended());
-        }
-        if entry.redirects_to.is_some() || redirected_to.as_ref() == Some(&entry.url) {
-            redirected_to = entry.redirects_to.clone();
-        }
-    }
-    let mut sent = Vec::new();
-    requests_of(&mut steps, &mut sent);
-    for taken in requests.taken() {
-        sent[taken.request].extract.push((taken.variable.clone(), taken.from.clone()));
-    }
-    left_out.say(notes);
-    requests.say(notes);
-    if steps.is_empty() {
-        return Err("the recording has only files that belong to pages; --with-static takes them".to_owned());
-    }
-    let task = Task { name: "recorded".into(), steps, ..Task::default() };
-    let class =
-        Class { name: "Visitor".into(), wait_time: Some("1s..5s".into()), tasks: vec![task], ..Class::default() };
-    let mut draft = Draft { host: Some(host), classes: vec![class], ..Draft::default() };
-    for name in requests.secrets() {
-        draft.needs(name, "It was left out of this file: --with-secrets copies it.");
-    }
-    Ok(draft)
-}
-
-/// The server of the first page, or of the first request if there was no page.
-fn first_host(recorded: &[Recorded<'_>]) -> Option<String> {
-    let is_page = |entry: &&Recorded<'_>| entry.media_type == "text/html" && entry.status < 300;
-    let first = recorded.iter().find(is_page).or_else(|| recorded.iter().find(|entry| !entry.is_static()));
-    first.or(recorded.first()).map(|entry| entry.server())
-}
-
-fn reason_to_leave_out(
-    entry: &Recorded<'_>,
-    host: &str,
-    wishes: &ImportOptions,
-    redirected_to: Option<&url::Url>,
-) -> Option<String> {
-    if entry.is_preflight() {
-        return Some("a browser asks before it sends to another host (CORS), this is no browser".to_owned());
-    }
-    if entry.is_websocket() {
-        return Some("a WebSocket; write a `websocket` step for it".to_owned());
-    }
-    let name = entry.url.host_str().unwrap_or_default();
-    if entry.server() != host && !wishes.hosts.iter().any(|wished| wished == name) {
-        return Some(format!("another host, {} (--include-host {name} takes it)", entry.server()));
-    }
-    if redirected_to == Some(&entry.url) && entry.method == "GET" {
-        return Some("redirects are followed by themselves".to_owned());
-    }
-    if entry.is_static() && !wishes.static_files {
-        return Some("images, styles, scripts and fonts (--with-static takes them)".to_owned());
-    }
-    None
 }
 
 fn seconds(pause: Duration) -> String {

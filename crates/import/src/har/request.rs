@@ -1,194 +1,172 @@
-//! Turns the requests of a recording into steps.
+//! Turns an entry of a recording into a request.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::time::Duration;
 
-use akrida_model::document::problem::Position;
-use akrida_model::secret_names::{is_secret_field, is_secret_header};
+use percent_encoding::percent_decode_str;
 use serde_json::Value;
+use url::form_urlencoded;
 
 use super::body;
-use super::entry::Recorded;
-use super::response_values::{ResponseValues, Taken};
-use crate::draft::{Body, Request};
+use super::correlation::{Correlation, Usage};
+use super::entry::{Recorded, pairs};
+use super::headers::{self, Cookies};
+use crate::draft::{Auth, Body, Request};
+use crate::node::Node;
 use crate::note::Notes;
 use crate::text::{literal, on_one_line};
-
-/// Headers that say how a browser reached the server, and those with which it saves itself an answer.
-const OF_THE_CONNECTION: &[&str] = &[
-    "accept-encoding",
-    "alt-used",
-    "cache-control",
-    "connection",
-    "content-length",
-    "dnt",
-    "host",
-    "if-modified-since",
-    "if-none-match",
-    "keep-alive",
-    "origin",
-    "pragma",
-    "priority",
-    "proxy-connection",
-    "range",
-    "referer",
-    "te",
-    "transfer-encoding",
-    "upgrade-insecure-requests",
-];
 
 /// Longer ones are no names of operations.
 const NAME_BYTES_MAX: usize = 100;
 
+/// A request that took longer gets more than the default timeout, up to the most that a scenario allows.
+const SLOW: Duration = Duration::from_secs(30);
+const TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
+
+/// Bytes of all binary bodies together, which leaves room for the rest in the 4 MiB of a scenario.
+const BINARY_BYTES_MAX: usize = 2 * 1024 * 1024;
+
 /// Translates one request after the other.
-pub(super) struct Requests<'n> {
-    host: String,
+pub(super) struct Translator<'a> {
+    server: &'a str,
     with_secrets: bool,
-    seen: ResponseValues<'n>,
-    /// How many were translated.
-    count: usize,
-    /// Headers that were left out: where first, and how often.
-    headers: BTreeMap<String, (Position, usize)>,
-    /// Variables that stand for what was left out of bodies and queries.
-    secrets: BTreeSet<String>,
+    binary_bytes_left: usize,
+    pub(super) correlation: Correlation,
+    pub(super) cookies: Cookies,
 }
 
-impl<'n> Requests<'n> {
-    pub(super) fn new(host: String, with_secrets: bool) -> Self {
-        Self {
-            host,
-            with_secrets,
-            seen: ResponseValues::default(),
-            count: 0,
-            headers: BTreeMap::new(),
-            secrets: BTreeSet::new(),
-        }
+/// What the parts of one request are translated with.
+pub(super) struct Context<'a> {
+    pub(super) entry: &'a Recorded<'a>,
+    pub(super) correlation: &'a mut Correlation,
+    pub(super) notes: &'a mut Notes,
+    pub(super) with_secrets: bool,
+    pub(super) binary_bytes_left: &'a mut usize,
+}
+
+impl<'a> Translator<'a> {
+    pub(super) fn new(server: &'a str, with_secrets: bool) -> Self {
+        let (correlation, cookies) = Default::default();
+        Self { server, with_secrets, binary_bytes_left: BINARY_BYTES_MAX, correlation, cookies }
     }
 
-    /// The variables in place of secrets.
-    pub(super) fn secrets(&self) -> impl Iterator<Item = &str> {
-        self.secrets.iter().map(String::as_str)
-    }
-
-    /// The variables that translated requests take from their responses.
-    pub(super) fn taken(&self) -> &[Taken<'n>] {
-        self.seen.taken()
-    }
-
-    /// Says which headers are missing.
-    pub(super) fn say(&self, notes: &mut Notes) {
-        for (name, (at, count)) in &self.headers {
-            let hint = if name == "cookie" {
-                "users keep the cookies that they get"
-            } else {
-                "extract a token where it is given"
-            };
-            notes.add(*at, format!("`{name}` left out ({count} times): {hint}; --with-secrets copies it"));
+    /// The request for an entry. `last` is where following its redirects ends, or the entry itself.
+    pub(super) fn translate(&mut self, entry: &Recorded<'_>, last: &Recorded<'_>, notes: &mut Notes) -> Request {
+        let Self { server, with_secrets, binary_bytes_left, correlation, cookies } = self;
+        let mut context = Context { entry, correlation, notes, with_secrets: *with_secrets, binary_bytes_left };
+        let mut request = Request { at: Some(entry.at), method: entry.method.clone(), ..Request::default() };
+        let origin = if entry.server() == *server { String::new() } else { entry.server() };
+        request.url = origin + &path(&mut context);
+        add_query(&mut context, &mut request);
+        request.body = body::translate(&mut context);
+        let name = operation(&request.body).map(|name| literal(&format!("{} {name}", entry.url.path())));
+        request.name = name.or(request.name);
+        headers::add(&mut context, &mut request);
+        cookies.add(&mut context, *with_secrets, &mut request);
+        if !entry.url.username().is_empty() && entry.header("authorization").is_none() {
+            let decode = |text| literal(&percent_decode_str(text).decode_utf8_lossy());
+            let (username, password) = (decode(entry.url.username()), decode(entry.url.password().unwrap_or_default()));
+            request.auth = Some(Auth::Basic { username, password });
         }
-    }
-
-    /// Translates an entry.
-    pub(super) fn translated(&mut self, entry: &Recorded<'n>, notes: &mut Notes) -> Request {
-        let (url, query) = self.url(entry, notes);
-        let mut request = Request { method: entry.method.clone(), url, query, ..Request::default() };
-        if let Some(data) = entry.request.field("postData") {
-            request.body =
-                body::of(entry, data, notes, &mut |name, value, notes| self.value(entry, name, value, notes));
+        request.redirects = last.is_redirect().then_some(false);
+        request.status = Some(last.status).filter(|status| (400..600).contains(status)).map(Value::from);
+        request.timeout = (last.took > SLOW).then(|| format!("{}s", (last.took * 2).min(TIMEOUT_MAX).as_secs()));
+        let label = || on_one_line(&format!("{} {}", last.method, last.url.path()));
+        if last.status == 0 {
+            notes.add(last.at, format!("{} got no response in the recording", label()));
+        } else if last.media_type == "text/event-stream" {
+            notes.add(last.at, format!("{} is a stream of events: it fails at its timeout unless it ends", label()));
         }
-        request.name = operation(&request.body).map(|name| literal(&format!("{} {name}", entry.url.path())));
-        self.add_headers(entry, &mut request, notes);
-        request.status = Some(entry.status).filter(|status| (400..600).contains(status)).map(Value::from);
-        if entry.status == 0 {
-            notes.add(entry.at, format!("{} {} got no answer in the recording", entry.method, entry.url.path()));
-        }
-        self.count += 1;
-        self.learn(entry);
         request
     }
+}
 
-    /// Notes what the last translated request was answered, by itself or where a redirect led.
-    pub(super) fn learn(&mut self, entry: &Recorded<'n>) {
-        if let Some(last) = self.count.checked_sub(1) {
-            self.seen.learn(entry, last);
-        }
+impl Context<'_> {
+    pub(super) fn usage<'u>(&self, name: &'u str, filter: &'u str) -> Usage<'u> {
+        Usage { at: self.entry.at, name, filter }
     }
 
-    /// The path or URL, and the query if it is one of names and values.
-    fn url(&mut self, entry: &Recorded<'n>, notes: &mut Notes) -> (String, Vec<(String, String)>) {
-        let mut url = entry.url.clone();
-        let _ = url.set_username("");
-        let _ = url.set_password(None);
-        let server = if entry.server() == self.host { String::new() } else { entry.server() };
-        let parts = url.path().split('/').map(|part| {
-            let known = self.known(entry, "a part of the path", "id", part, notes);
-            known.unwrap_or_else(|| literal(part))
+    /// The template for the value of a field or header.
+    pub(super) fn template(&mut self, name: &str, value: &str) -> String {
+        self.correlation.template(self.usage(name, ""), value, self.notes)
+    }
+
+    /// The template for a percent-encoded value, which stays as it is written unless a response had it.
+    fn encoded_template(&mut self, name: &str, written: &str, decoded: &str) -> String {
+        let whole = self.correlation.whole(self.usage(name, " | urlencode"), decoded, self.notes);
+        whole.unwrap_or_else(|| self.template(name, written))
+    }
+
+    /// The template for a query or form as it is written.
+    pub(super) fn raw_fields(&mut self, text: &str) -> String {
+        let fields = text.split('&').map(|field| match field.split_once('=') {
+            Some((name, value)) => {
+                format!("{}={}", literal(name), self.encoded_template(&decode_field(name), value, &decode_field(value)))
+            }
+            None => self.template("query", field),
         });
-        let path = format!("{server}{}", parts.collect::<Vec<_>>().join("/"));
-        let is_of_pairs = url.query().is_none_or(|query| query.split('&').all(|pair| pair.contains('=')));
-        if !is_of_pairs {
-            return (format!("{path}?{}", literal(url.query().unwrap_or_default())), Vec::new());
-        }
-        let query = url.query_pairs().map(|(name, value)| {
-            let value = self.value(entry, &name, &value, notes);
-            (name.into_owned(), value)
-        });
-        let query = query.collect();
-        (path, query)
+        fields.collect::<Vec<_>>().join("&")
     }
 
-    /// A value of a query or body as a template: a variable if a response had it, or if it is a secret.
-    fn value(&mut self, entry: &Recorded<'n>, name: &str, value: &str, notes: &mut Notes) -> String {
-        if let Some(template) = self.known(entry, &format!("`{name}`"), name, value, notes) {
-            return template;
-        }
-        if is_secret_field(name) && !self.with_secrets && !value.is_empty() {
-            let variable = self.seen.free_variable(name);
-            let template = format!("{{{{ {variable} }}}}");
-            self.secrets.insert(variable);
-            return template;
-        }
-        literal(value)
+    /// The templates for the values of fields.
+    pub(super) fn fields(&mut self, fields: Vec<(String, String)>) -> Vec<(String, String)> {
+        let translate = |(name, value): (String, String)| {
+            let template = self.template(&name, &value);
+            (name, template)
+        };
+        fields.into_iter().map(translate).collect()
     }
+}
 
-    /// A template in place of a value that an earlier response had. If it cannot be taken from there, that is said.
-    fn known(
-        &mut self,
-        entry: &Recorded<'n>,
-        what: &str,
-        name: &str,
-        value: &str,
-        notes: &mut Notes,
-    ) -> Option<String> {
-        let (before, value) = value.strip_prefix("Bearer ").map_or(("", value), |token| ("Bearer ", token));
-        match self.seen.variable_of(value, name)? {
-            Ok(variable) => Some(format!("{before}{{{{ {variable} }}}}")),
-            Err(source) => {
-                notes.add(entry.at, format!("{what} is a value that the answer to {source} had: `extract` it there"));
-                None
-            }
-        }
+fn path(context: &mut Context<'_>) -> String {
+    let entry = context.entry;
+    // The hash in the name of a script is the same for all users.
+    if entry.is_static() {
+        return literal(entry.url.path());
     }
+    let segments = entry.url.path().split('/').map(|segment| match percent_decode_str(segment).decode_utf8() {
+        Ok(decoded) if decoded != segment => context.encoded_template("id", segment, &decoded),
+        _ => context.template("id", segment),
+    });
+    segments.collect::<Vec<_>>().join("/")
+}
 
-    fn add_headers(&mut self, entry: &Recorded<'n>, request: &mut Request, notes: &mut Notes) {
-        for header in entry.request.items_of("headers") {
-            let (Some(name), Some(value)) = (header.str_of("name"), header.str_of("value")) else { continue };
-            let lower = name.to_lowercase();
-            if lower.starts_with(':') || lower.starts_with("sec-") || OF_THE_CONNECTION.contains(&&*lower) {
-                continue;
-            }
-            if lower == "content-type" && body::says_type(&request.body, value) {
-                continue;
-            }
-            let variable = if lower == "authorization" { "token" } else { name };
-            let known = self.known(entry, &format!("the header `{name}`"), variable, value, notes);
-            if known.is_none() && is_secret_header(name) && !self.with_secrets {
-                self.headers.entry(lower).or_insert((header.at, 0)).1 += 1;
-                continue;
-            }
-            if !request.add_header(name, known.unwrap_or_else(|| literal(value))) {
-                notes.add(header.at, format!("the header {:?} is left out: it is none", on_one_line(name)));
-            }
+/// Puts the query under `query` if that sends the same, else into the URL.
+fn add_query(context: &mut Context<'_>, request: &mut Request) {
+    let entry = context.entry;
+    let listed: Vec<_> = pairs(entry.request, "queryString").map(|(n, v)| (n.to_owned(), v.to_owned())).collect();
+    entry.request.field("queryString").into_iter().for_each(Node::skip);
+    // API clients list the query without having it in the URL.
+    let Some(query) = entry.url.query() else { return request.query = context.fields(listed) };
+    let is_same = |fields: &Vec<(String, String)>| {
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish() == query.replace("%20", "+")
+    };
+    match parse_fields(query).filter(is_same) {
+        Some(fields) => request.query = context.fields(fields),
+        None => {
+            // A name with variables would make a line of the statistics for each of their values.
+            request.name = Some(request.url.replace("{{ ", "[").replace(" }}", "]"));
+            request.url = format!("{}?{}", request.url, context.raw_fields(query));
         }
     }
+}
+
+/// The fields of a query or form, if they mean the same when a scenario sends them by name.
+pub(super) fn parse_fields(text: &str) -> Option<Vec<(String, String)>> {
+    let is_plain = text.split('&').all(|field| field.contains('=')) && percent_decode_str(text).decode_utf8().is_ok();
+    let fields: Vec<(String, String)> = form_urlencoded::parse(text.as_bytes()).into_owned().collect();
+    (is_plain && is_grouped(fields.iter().map(|(name, _)| &**name))).then_some(fields)
+}
+
+/// Whether fields of one name stand together, as a scenario sends them. `a[]=1&b[]=2&a[]=3` may mean pairs.
+pub(super) fn is_grouped<'n>(names: impl Iterator<Item = &'n str>) -> bool {
+    let mut names: Vec<&str> = names.collect();
+    names.dedup();
+    names.iter().collect::<BTreeSet<_>>().len() == names.len()
+}
+
+pub(super) fn decode_field(text: &str) -> String {
+    percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
 
 /// What a request of GraphQL asks for: all of them have one URL.

@@ -2,10 +2,15 @@
 
 use serde_json::{Value, json};
 
+use super::tokens::{is_token_char, words};
+
+/// Occurrences of a value that are tried.
+const OCCURRENCES_MAX: usize = 8;
+
 /// A longer text in front of a value is not what says which one it is.
 const BEFORE_BYTES_MAX: usize = 200;
 
-/// The place of a word, if it can be told from all others.
+/// The place of a word in a body, if it can be told from all others.
 pub(super) fn of(word: &str, body: &str) -> Option<Value> {
     let in_json = serde_json::from_str::<Value>(body).ok().and_then(|body| path(&body, word));
     let by_pattern = || pattern(word, body).map(|pattern| json!({ "regex": pattern }));
@@ -26,20 +31,37 @@ fn path(value: &Value, word: &str) -> Option<String> {
     }
 }
 
-fn member(key: &str) -> String {
+pub(super) fn member(key: &str) -> String {
     let is_plain = key.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
         && key.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
     if is_plain { format!(".{key}") } else { format!("[{}]", Value::from(key)) }
 }
 
 /// A pattern whose group is the word, by what stands in front of it.
-fn pattern(word: &str, body: &str) -> Option<String> {
-    let at = body.find(word)?;
-    let before = &body[begin_of_name(&body[..at])..at];
-    let is_first = !before.is_empty() && body.find(before) == Some(at - before.len());
-    let is_end = |character: char| character.is_whitespace() || "\"'<>&".contains(character);
-    let is_whole = body[at..].split(is_end).next() == Some(word);
-    (is_first && is_whole && before.len() <= BEFORE_BYTES_MAX).then(|| format!("{}([^\"'<>&\\s]+)", escaped(before)))
+pub(super) fn pattern(word: &str, text: &str) -> Option<String> {
+    type Class = (&'static str, fn(char) -> bool);
+    let classes: [Class; 3] = [
+        ("[^\"'<>&\\s]", |one| !one.is_whitespace() && !"\"'<>&".contains(one)),
+        ("[A-Za-z0-9_-]", |one| one.is_ascii_alphanumeric() || "_-".contains(one)),
+        ("[A-Za-z0-9_.~+/=-]", is_token_char),
+    ];
+    text.match_indices(word).take(OCCURRENCES_MAX).find_map(|(at, _)| {
+        let start = text.floor_char_boundary(at.saturating_sub(BEFORE_BYTES_MAX));
+        let before = constant_end(&text[start + begin_of_name(&text[start..at])..at]);
+        let is_first = before.contains(char::is_alphabetic) && text.find(before) == Some(at - before.len());
+        let is_whole = |(_, contains): &&Class| text[at..].split(|one| !contains(one)).next() == Some(word);
+        let (class, _) =
+            classes.iter().find(is_whole).filter(|_| is_first && !text[at + word.len()..].starts_with('%'))?;
+        Some(format!("{}({class}+)", regex::escape(before)))
+    })
+}
+
+/// The end of a text that is the same in each response: without a server's name, other parameters and other tokens.
+fn constant_end(before: &str) -> &str {
+    let parameter = before.rfind(['?', '&']).filter(|_| before.ends_with('='));
+    let path = before.rfind("://").and_then(|scheme| Some(scheme + 3 + before[scheme + 3..].find('/')?));
+    let token = words(before).filter_map(|word| Some(before.rfind(word)? + word.len())).max();
+    &before[[parameter, path, token].into_iter().flatten().max().unwrap_or(0)..]
 }
 
 /// Where the text begins that says what the next value is: its tag, or the name in front of it in a script.
@@ -51,17 +73,6 @@ fn begin_of_name(before: &str) -> usize {
     }
     let name = before.trim_end_matches(['"', '\'', ':', '=', ' ']);
     behind(name.rfind(['"', '\'', '>', '{', ',', ';', '(', ' ', '\t', '\r', '\n']))
-}
-
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        if r"\.+*?()|[]{}^$".contains(character) {
-            escaped.push('\\');
-        }
-        escaped.push(character);
-    }
-    escaped
 }
 
 #[cfg(test)]
@@ -79,7 +90,9 @@ mod tests {
             ("<i>a</i><input name=\"csrf\" value=\"WORD\">", by_pattern("input name=\"csrf\" value=\"")),
             ("<script>var app = {id: 7, \"token\": \"WORD\"}</script>", by_pattern("token\": \"")),
             ("token=WORD&a=1", by_pattern("token=")),
-            ("<a href=/x?a=WORD>", by_pattern(r"a href=/x\?a=")),
+            ("<a href=/x?a=WORD>", by_pattern(r"\?a=")),
+            ("https://a.test/in?code=0a1b2c3d4e5f6a7b8c&state=WORD", by_pattern(r"\&state=")),
+            ("https://a.test/orders/WORD/pay", json!({ "regex": "/orders/([A-Za-z0-9_-]+)" })),
         ] {
             assert_eq!(of(WORD, &body.replace("WORD", WORD)), Some(place), "{body}");
         }

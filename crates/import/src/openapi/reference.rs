@@ -1,5 +1,9 @@
-//! `$ref`: parts of a description that stand elsewhere in it.
+//! `$ref`: parts of a description that stand elsewhere in it, or in its other files.
 
+use percent_encoding::percent_decode_str;
+
+use super::files::Files;
+use super::pattern::Patterns;
 use crate::node::Node;
 use crate::note::Notes;
 
@@ -8,41 +12,54 @@ const REFERENCES_MAX: usize = 16;
 
 /// A description in which references are found.
 pub(super) struct Document<'n> {
+    /// The main file, as it is written.
     pub(super) root: &'n Node,
+    files: &'n Files,
+    pub(super) patterns: Patterns,
 }
 
 impl<'n> Document<'n> {
-    pub(super) fn of(root: &'n Node) -> Self {
-        Self { root }
+    pub(super) fn new(root: &'n Node, files: &'n Files) -> Self {
+        Self { root, files, patterns: Patterns::default() }
     }
 
-    /// What a node says or refers to; `None` if that is not in this file.
-    pub(super) fn resolved<'a>(&self, node: &'a Node, notes: &mut Notes) -> Option<&'a Node>
-    where
-        'n: 'a,
-    {
+    /// A node, or what it refers to; `None`, with a note, if that is not found.
+    pub(super) fn resolve(&self, node: &'n Node, notes: &mut Notes) -> Option<&'n Node> {
         let mut node = node;
         for _ in 0..REFERENCES_MAX {
             let Some(reference) = node.str_of("$ref") else { return Some(node) };
-            let Some(target) = self.target(reference) else {
-                notes.add(node.at, format!("{reference:?} is not in this file, what needs it is left out"));
-                return None;
-            };
-            node = target;
+            // The specification ignores what stands beside a reference.
+            node.skip();
+            node = self.find(reference).map_err(|message| notes.add(node.at, message)).ok()?;
         }
-        notes.add(node.at, "a reference leads in a circle");
+        notes.add(node.at, "circular `$ref`; what needs it is left out");
         None
     }
 
-    /// What a reference such as `#/components/schemas/Pet` names.
-    fn target(&self, reference: &str) -> Option<&'n Node> {
-        let pointer = reference.strip_prefix("#/")?;
-        pointer.split('/').try_fold(self.root, |node, part| {
-            let key = part.replace("~1", "/").replace("~0", "~").replace("%7B", "{").replace("%7D", "}");
-            match key.parse::<usize>() {
-                Ok(place) if !node.items().is_empty() => node.items().get(place),
-                _ => node.field(&key),
-            }
-        })
+    /// What a reference such as `#/components/schemas/Pet` or `pet.yml#/Pet` names.
+    ///
+    /// # Errors
+    /// The note for a reference that leads nowhere.
+    pub(super) fn find(&self, reference: &str) -> Result<&'n Node, String> {
+        let unresolved = |reason: &str| format!("cannot resolve {reference:?}: {reason}; what needs it is left out");
+        let (path, pointer) = reference.split_once('#').unwrap_or((reference, ""));
+        let file = match self.files.get(path) {
+            Some(file) => file.as_ref().map_err(|reason| unresolved(reason))?,
+            None if path.is_empty() => self.root,
+            None => return Err(unresolved("an example cannot refer to a file")),
+        };
+        let pointer = percent_decode_str(pointer).decode_utf8_lossy();
+        let mut keys = pointer.split('/').filter(|key| !key.is_empty());
+        let target = keys.try_fold(file, |node, key| match key.parse::<usize>() {
+            Ok(index) if !node.items().is_empty() => node.items().get(index),
+            _ => node.field(&key.replace("~1", "/").replace("~0", "~")),
+        });
+        target.ok_or_else(|| unresolved("the file has no such key"))
     }
+}
+
+/// The name of what a reference leads to: its last key, or the name of its file.
+pub(super) fn name_of(reference: &str) -> &str {
+    let last = reference.rsplit('/').next().unwrap_or(reference);
+    if reference.contains('#') { last } else { last.rsplit_once('.').map_or(last, |(stem, _)| stem) }
 }

@@ -1,62 +1,79 @@
 //! Credentials that operations ask for: the scenario gets variables for them, without values.
 
+use super::parameters::{add_cookie, is_header};
 use super::reference::Document;
-use crate::draft::{Action, Auth, Draft, Request, Task};
-use crate::node::Node;
+use crate::draft::{Auth, Draft, Request};
+use crate::node::{Entry, Node};
 use crate::note::Notes;
 use crate::text::identifier;
 
 const FILL_IN: &str = "The description asks for it: put a value here.";
 
-/// Notes what cannot be translated of what a description asks of all operations, before the first of them.
-pub(super) fn of_all(document: &Document<'_>, draft: &mut Draft, notes: &mut Notes) {
-    apply(document, document.root, draft, &mut Request::default(), notes);
+/// The security schemes of a description.
+pub(super) struct Security<'d, 'n> {
+    pub(super) document: &'d Document<'n>,
 }
 
-/// What an operation asks for, or what all are asked for if it says nothing.
-pub(super) fn of_operation(
-    document: &Document<'_>,
-    operation: &Node,
-    draft: &mut Draft,
-    task: &mut Task,
-    notes: &mut Notes,
-) {
-    let Some(Action::Request(request)) = task.steps.first_mut().map(|step| &mut step.action) else { return };
-    let says = if operation.field("security").is_some() { operation } else { document.root };
-    apply(document, says, draft, request, notes);
-}
+impl<'n> Security<'_, 'n> {
+    /// Applies the first requirement of an operation, or else of the description, whose schemes can all be sent.
+    pub(super) fn apply(&self, operation: &'n Node, draft: &mut Draft, request: &mut Request, notes: &mut Notes) {
+        let requirements = operation.field("security").or(self.document.root.field("security"));
+        let requirements = requirements.map_or(&[][..], Node::items);
+        let is_supported = |requirement: &&Node| {
+            let (mut draft, mut request, mut notes) = Default::default();
+            requirement.entries().iter().all(|needed| self.add(needed, &mut draft, &mut request, &mut notes))
+        };
+        let chosen = requirements.iter().find(is_supported).or(requirements.first());
+        for needed in chosen.map_or(&[][..], Node::entries) {
+            if !self.add(needed, draft, request, notes) {
+                let supported = "supported are basic, bearer, apiKey, oauth2 and openIdConnect";
+                notes.add(needed.at, format!("security scheme {:?} is left out: {supported}", needed.key));
+            }
+        }
+    }
 
-/// Applies the first of the alternatives.
-fn apply(document: &Document<'_>, says: &Node, draft: &mut Draft, request: &mut Request, notes: &mut Notes) {
-    for needed in says.items_of("security").first().map_or(&[][..], Node::entries) {
-        let scheme = document.root.path(&["components", "securitySchemes", &needed.key]);
-        let Some(scheme) = scheme.and_then(|scheme| document.resolved(scheme, notes)) else { continue };
+    /// False if the scheme is not defined or cannot be sent.
+    fn add(&self, needed: &Entry, draft: &mut Draft, request: &mut Request, notes: &mut Notes) -> bool {
+        let mut resolve = |node: Option<&'n Node>| self.document.resolve(node?, notes);
+        let components = resolve(self.document.root.field("components"));
+        let schemes = components.and_then(|all| all.field("securitySchemes"));
+        let schemes = resolve(schemes.or(self.document.root.field("securityDefinitions")));
+        let Some(scheme) = resolve(schemes.and_then(|schemes| schemes.field(&needed.key))) else { return false };
         let variable = identifier(&needed.key);
         let template = format!("{{{{ {variable} }}}}");
-        let name = scheme.str_of("name").unwrap_or_default().to_owned();
-        let http = scheme.str_of("scheme").unwrap_or_default().to_lowercase();
-        match (scheme.str_of("type").unwrap_or_default(), scheme.str_of("in").unwrap_or_default()) {
-            ("http", _) if http == "basic" => {
+        let name = scheme.str_of("name").unwrap_or_default();
+        let detail = scheme.str_of("scheme").or(scheme.str_of("in")).unwrap_or_default().to_lowercase();
+        match (scheme.str_of("type").unwrap_or_default(), &*detail) {
+            ("http", "basic") | ("basic", _) => {
                 draft.needs("username", FILL_IN);
                 draft.needs("password", FILL_IN);
                 let (username, password) = ("{{ username }}".to_owned(), "{{ password }}".to_owned());
                 request.auth = Some(Auth::Basic { username, password });
-                continue;
+                return true;
             }
-            ("http", _) if http == "bearer" => request.auth = Some(Auth::Bearer(template)),
-            ("oauth2" | "openIdConnect", _) => request.auth = Some(Auth::Bearer(template)),
-            ("apiKey", "query") => request.query.push((name, template)),
-            ("apiKey", "cookie") => {
-                let _ = request.add_header("Cookie", format!("{name}={template}"));
-            }
-            ("apiKey", _) => {
-                let _ = request.add_header(&name, template);
-            }
-            (kind, _) => {
-                notes.add(scheme.at, format!("credentials of the type {kind:?} {http:?} are left out"));
-                continue;
-            }
+            ("http", "bearer") | ("oauth2" | "openIdConnect", _) => request.auth = Some(Auth::Bearer(template)),
+            ("apiKey", _) => match scheme.str_of("in") {
+                Some("query") => {
+                    request.query.retain(|(known, _)| known != name);
+                    request.query.push((name.to_owned(), template));
+                }
+                Some("cookie") if add_cookie(request, &format!("{name}={template}")) => {}
+                Some("header") if request.add_header(name, template.clone()) => {}
+                _ => return false,
+            },
+            _ => return false,
         }
         draft.needs(&variable, FILL_IN);
+        true
+    }
+}
+
+/// Many descriptions have `Authorization` as a parameter, in place of a security scheme.
+pub(super) fn apply_parameter(parameters: &[&Node], draft: &mut Draft, request: &mut Request) {
+    let is_required = parameters.iter().any(|one| is_header(one, "authorization") && one.is_set("required"));
+    let is_set = request.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization"));
+    if is_required && !is_set && request.auth.is_none() {
+        request.headers.push(("Authorization".to_owned(), "{{ authorization }}".to_owned()));
+        draft.needs("authorization", FILL_IN);
     }
 }

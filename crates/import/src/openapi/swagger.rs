@@ -1,41 +1,17 @@
-//! Descriptions in the version before OpenAPI 3, Swagger 2.0: what they say is put where OpenAPI 3 has it.
-//!
-//! Everything else stays in its place, so that references lead to where they did.
+//! Swagger 2.0, the version before OpenAPI 3: its servers and operations are rewritten as OpenAPI 3 has them, with the
+//! positions of the source.
 
 use akrida_model::document::problem::Position;
 
-use super::METHODS;
+use super::parameters::{collect, is_header};
 use super::reference::Document;
 use crate::node::{Entry, Node, NodeValue};
 use crate::note::Notes;
 
-/// The same description as OpenAPI 3 would have it, with the places of the source.
-pub(super) fn upgraded(root: &Node, notes: &mut Notes) -> Node {
-    let document = Document::of(root);
-    let mut entries = without(root, &["paths"]);
-    let paths = root.field("paths").map_or(&[][..], Node::entries);
-    let paths = paths.iter().map(|path| renewed(path, item(&document, &path.node, notes))).collect();
-    entries.push(entry("paths", root.at, NodeValue::Map(paths)));
-    if let Some(url) = server(root) {
-        let server = NodeValue::Map(vec![entry("url", root.at, NodeValue::Text(url))]);
-        entries.push(entry("servers", root.at, NodeValue::List(vec![Node::new(root.at, server)])));
-    }
-    let schemes = root.field("securityDefinitions").map_or(&[][..], Node::entries);
-    let schemes = NodeValue::Map(schemes.iter().map(|scheme| renewed(scheme, security(&scheme.node))).collect());
-    entries.push(entry("components", root.at, NodeValue::Map(vec![entry("securitySchemes", root.at, schemes)])));
-    Node::new(root.at, NodeValue::Map(entries))
-}
-
-fn entry(key: &str, at: Position, value: NodeValue) -> Entry {
-    Entry { key: key.to_owned(), at, node: Node::new(at, value) }
-}
-
-fn renewed(old: &Entry, node: Node) -> Entry {
-    Entry { key: old.key.clone(), at: old.at, node }
-}
-
-fn without(node: &Node, keys: &[&str]) -> Vec<Entry> {
-    node.entries().iter().filter(|entry| !keys.contains(&&*entry.key)).cloned().collect()
+/// An object with the `servers` of a description.
+pub(super) fn servers(root: &Node) -> Node {
+    let server = server(root).map(|url| map(root.at, vec![text("url", root.at, &url)]));
+    map(root.at, vec![entry("servers", Node::new(root.at, NodeValue::List(server.into_iter().collect())))])
 }
 
 /// Where requests go: a whole address, or the path in front of all others.
@@ -52,73 +28,75 @@ fn server(root: &Node) -> Option<String> {
     Some(format!("{scheme}://{host}{path}"))
 }
 
-fn security(scheme: &Node) -> Node {
-    if scheme.str_of("type") != Some("basic") {
-        return scheme.clone();
-    }
-    let text = |key: &str, value: &str| entry(key, scheme.at, NodeValue::Text(value.to_owned()));
-    Node::new(scheme.at, NodeValue::Map(vec![text("type", "http"), text("scheme", "basic")]))
-}
-
-/// What stands under a path. Its parameters go to each of its operations, as one of them may be the body.
-fn item(document: &Document<'_>, item: &Node, notes: &mut Notes) -> Node {
-    let mut entries = without(item, &["parameters"]);
-    for operation in entries.iter_mut().filter(|entry| METHODS.contains(&&*entry.key)) {
-        operation.node = self::operation(document, item, &operation.node, notes);
-    }
-    Node::new(item.at, NodeValue::Map(entries))
-}
-
-fn operation(document: &Document<'_>, item: &Node, operation: &Node, notes: &mut Notes) -> Node {
-    let mut parameters: Vec<Node> = Vec::new();
-    let mut fields: Vec<Entry> = Vec::new();
-    let mut body: Option<&Node> = None;
-    for parameter in operation.items_of("parameters").iter().chain(item.items_of("parameters")) {
-        let Some(parameter) = document.resolved(parameter, notes) else { continue };
+/// An object with the `parameters` and the `requestBody` of an operation, those of its path included.
+pub(super) fn inputs<'n>(document: &Document<'n>, item: &'n Node, operation: &'n Node, notes: &mut Notes) -> Node {
+    let at = operation.at;
+    let (mut parameters, mut fields, mut body) = (Vec::new(), Vec::new(), None);
+    for parameter in collect(document, item, operation, notes) {
+        // Its other keys are those of a schema.
+        parameter.skip();
         match parameter.str_of("in") {
-            Some("body") => body = body.or_else(|| parameter.field("schema")),
-            Some("formData") => fields.extend(field(parameter)),
-            _ => parameters.push(with_schema(parameter)),
+            Some("body") => body = body.or(Some(parameter)),
+            Some("formData") => fields.push(parameter),
+            _ => parameters.push(map(parameter.at, [style(parameter), parameter.entries().to_vec()].concat())),
         }
     }
-    let says = if operation.field("consumes").is_some() { operation } else { document.root };
-    let mut consumed: Vec<&str> = says.items_of("consumes").iter().filter_map(Node::str).collect();
-    let schema = if fields.is_empty() {
-        consumed.retain(|media_type| !media_type.contains("form"));
+    let consumes = operation.field("consumes").or(document.root.field("consumes"));
+    let mut consumed: Vec<&str> = consumes.map_or(&[][..], Node::items).iter().filter_map(Node::str).collect();
+    let content_type = parameters.iter().find(|parameter| is_header(parameter, "content-type"));
+    consumed.extend(content_type.and_then(|header| header.str_of("default")).filter(|_| consumed.is_empty()));
+    let media = if fields.is_empty() {
+        consumed.retain(|media_type| !media_type.contains("form-") || consumes.is_some_and(|c| c.items().len() == 1));
         consumed.extend(consumed.is_empty().then_some("application/json"));
-        body.cloned()
+        body.map(|body| map(body.at, body.entries().to_vec()))
     } else {
-        let has_file = fields.iter().any(|field| field.node.str_of("type") == Some("file"));
+        let has_file = fields.iter().any(|field| field.str_of("type") == Some("file"));
         let is_multipart = has_file || consumed.contains(&"multipart/form-data");
         consumed = vec![if is_multipart { "multipart/form-data" } else { "application/x-www-form-urlencoded" }];
-        let properties = entry("properties", operation.at, NodeValue::Map(fields));
-        Some(Node::new(operation.at, NodeValue::Map(vec![properties])))
+        Some(form(at, &fields))
     };
-    let mut entries = without(operation, &["parameters"]);
-    entries.push(entry("parameters", operation.at, NodeValue::List(parameters)));
-    if let Some(schema) = schema {
-        let schema = Entry { key: "schema".to_owned(), at: schema.at, node: schema };
-        let offered =
-            consumed.iter().map(|media_type| entry(media_type, schema.at, NodeValue::Map(vec![schema.clone()])));
-        let content = entry("content", schema.at, NodeValue::Map(offered.collect()));
-        entries.push(entry("requestBody", schema.at, NodeValue::Map(vec![content])));
-    }
-    Node::new(operation.at, NodeValue::Map(entries))
+    let content = |media: Node| map(at, consumed.iter().map(|media_type| entry(media_type, media.clone())).collect());
+    let body = media.map(|media| entry("requestBody", map(at, vec![entry("content", content(media))])));
+    let parameters = entry("parameters", Node::new(at, NodeValue::List(parameters)));
+    map(at, body.into_iter().chain([parameters]).collect())
 }
 
-/// A parameter whose type stands beside its name, and now under `schema`, too.
-fn with_schema(parameter: &Node) -> Node {
-    let mut entries = without(parameter, &["schema"]);
-    entries.push(Entry { key: "schema".to_owned(), at: parameter.at, node: parameter.clone() });
-    Node::new(parameter.at, NodeValue::Map(entries))
+/// The media type object of a form.
+fn form(at: Position, fields: &[&Node]) -> Node {
+    let by_name = |make: fn(&Node) -> Node| {
+        map(at, fields.iter().filter_map(|field| Some(entry(field.str_of("name")?, make(field)))).collect())
+    };
+    let required = fields.iter().filter(|field| field.is_set("required")).filter_map(|field| field.field("name"));
+    let required = Node::new(at, NodeValue::List(required.cloned().collect()));
+    let schema = map(at, vec![entry("properties", by_name(Node::clone)), entry("required", required)]);
+    map(at, vec![entry("schema", schema), entry("encoding", by_name(|field| map(field.at, style(field))))])
 }
 
-/// A field of a form as a property.
-fn field(parameter: &Node) -> Option<Entry> {
-    let mut entries = parameter.entries().to_vec();
-    if parameter.str_of("type") == Some("file") {
-        entries.insert(0, entry("format", parameter.at, NodeValue::Text("binary".to_owned())));
+/// `style` and `explode` for the `collectionFormat` of an array.
+fn style(parameter: &Node) -> Vec<Entry> {
+    if parameter.str_of("type") != Some("array") {
+        return Vec::new();
     }
-    let node = Node::new(parameter.at, NodeValue::Map(entries));
-    Some(Entry { key: parameter.str_of("name")?.to_owned(), at: parameter.at, node })
+    let format = parameter.str_of("collectionFormat").unwrap_or("csv");
+    let style = match format {
+        "csv" | "multi" => None,
+        "ssv" => Some("spaceDelimited"),
+        "tsv" => Some("tabDelimited"),
+        "pipes" => Some("pipeDelimited"),
+        unknown => Some(unknown),
+    };
+    let explode = entry("explode", Node::new(parameter.at, NodeValue::Bool(format == "multi")));
+    style.map(|style| text("style", parameter.at, style)).into_iter().chain([explode]).collect()
+}
+
+fn map(at: Position, entries: Vec<Entry>) -> Node {
+    Node::new(at, NodeValue::Map(entries))
+}
+
+fn entry(key: &str, node: Node) -> Entry {
+    Entry { key: key.to_owned(), at: node.at, node }
+}
+
+fn text(key: &str, at: Position, value: &str) -> Entry {
+    entry(key, Node::new(at, NodeValue::Text(value.to_owned())))
 }

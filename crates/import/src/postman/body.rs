@@ -86,8 +86,8 @@ fn part(field: &Node, import: &mut Import<'_>, notes: &mut Notes) -> Part {
         let path = source.unwrap_or("file");
         let file = path.rsplit(['/', '\\']).next().unwrap_or(path);
         notes.add(field.at, format!("the content of the file {:?} is left out", on_one_line(path)));
-        return Part { name, content: String::new(), file_name: Some(literal(file)), content_type };
+        return Part { name, file_name: Some(literal(file)), content_type, ..Part::default() };
     }
     let value = field.field("value").and_then(Node::written).unwrap_or_default();
-    Part { content: import.value(&name, &value, field.at, notes), name, file_name: None, content_type }
+    Part { content: import.value(&name, &value, field.at, notes), name, content_type, ..Part::default() }
 }

@@ -138,7 +138,7 @@ impl Redactor {
             self.field(name, is_secret_name(name), value);
         }
         match &mut request.body {
-            Body::None => {}
+            Body::None | Body::Bytes(_) => {}
             Body::Json(value) => self.json("", false, value),
             Body::Form(fields) => {
                 fields.iter_mut().for_each(|(name, value)| self.field(name, is_secret_name(name), value))

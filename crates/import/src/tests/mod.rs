@@ -1,8 +1,10 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "tests")]
 
 mod har;
+mod har_requests;
 mod locustfile;
 mod openapi;
+mod openapi_requests;
 mod postman;
 mod secrets;
 
@@ -112,7 +114,7 @@ fn what_is_broken_or_unknown_is_named_with_its_place() {
         ("{\n  \"log\": { \"entries\": [,] }\n}", "file:2:24: not valid JSON: expected value"),
         ("openapi: 3.0.0\npaths:\n\t/: {}\n", "file:3:2: not valid YAML"),
         ("{ \"swagger\": \"2.0\" }", "no operations under `paths`"),
-        ("openapi: 3.0.0\npaths: { /a: { $ref: a.yml } }", "they are in other files"),
+        ("openapi: 3.0.0\npaths: { /a: { $ref: a.yml } }", "cannot resolve \"a.yml\""),
         ("{ \"_postman_variable_scope\": \"environment\" }", "export the collection instead"),
         ("{ \"collection\": { \"item\": [] } }", "what stands under `collection`"),
         ("{ \"log\": { \"entries\": [] } }", "none of the 0 entries"),

@@ -1,0 +1,145 @@
+//! The headers and cookies of recorded requests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use akrida_model::document::problem::Position;
+
+use super::entry::Recorded;
+use super::request::Context;
+use crate::draft::{Body, Request};
+use crate::note::Notes;
+use crate::text::{literal, on_one_line};
+
+/// Headers that belong to one connection, or that the client derives from the request.
+const OF_THE_CONNECTION: &[&str] = &[
+    "alt-used",
+    "connection",
+    "content-length",
+    "expect",
+    "http2-settings",
+    "keep-alive",
+    "proxy-authorization",
+    "proxy-connection",
+    "te",
+    "transfer-encoding",
+    "upgrade",
+];
+
+/// Headers that describe the client, by the start of their names: their values never come from a response.
+const OF_THE_CLIENT: &[&str] = &["accept", "content-type", "host", "origin", "sec-", "user-agent"];
+
+/// Cookies that a note names.
+const NAMED_COOKIES_MAX: usize = 8;
+
+/// Adds the headers of an entry, but for its cookies, to a request that has its body.
+pub(super) fn add(context: &mut Context<'_>, request: &mut Request) {
+    let entry = context.entry;
+    for (name, (at, value)) in merge(entry) {
+        let lower = name.to_lowercase();
+        let is_derived = match &*lower {
+            "host" | ":authority" => is_own_host(entry, &value),
+            "content-type" => is_implied(&request.body, &value),
+            // WebPageTest lists the request line.
+            _ => lower.starts_with(':') || lower.contains(" /") || lower == "cookie",
+        };
+        if is_derived || OF_THE_CONNECTION.contains(&&*lower) {
+            continue;
+        }
+        let (scheme, credentials) = value.split_at(value.find(' ').map_or(0, |space| space + 1));
+        let template = match &*lower {
+            "referer" => context.correlation.template_of_known(&value),
+            "authorization" => literal(scheme) + &context.template("token", credentials),
+            _ if OF_THE_CLIENT.iter().any(|start| lower.starts_with(start)) => literal(&value),
+            _ => context.template(name, &value),
+        };
+        if !request.add_header(if lower == ":authority" { "Host" } else { name }, template) {
+            let message = format!("the header {:?} is left out: invalid name, or not ASCII", on_one_line(name));
+            context.notes.add(at, message);
+        }
+    }
+    let media_type = entry.request.path(&["postData", "mimeType"]).and_then(|node| node.str()).unwrap_or_default();
+    let has_body = !matches!(request.body, Body::None);
+    if has_body && entry.header("content-type").is_none() && !media_type.is_empty() {
+        let is_sent = is_implied(&request.body, media_type) || request.add_header("Content-Type", literal(media_type));
+        if !is_sent {
+            context.notes.add(entry.at, "`Content-Type` is left out: invalid `mimeType`");
+        }
+    }
+}
+
+/// The headers in their order, with the values of one name as a list.
+fn merge<'n>(entry: &Recorded<'n>) -> Vec<(&'n str, (Position, String))> {
+    let mut merged: Vec<(&str, (Position, String))> = Vec::new();
+    let mut indexes = BTreeMap::new();
+    for header in entry.request.items_of("headers") {
+        let Some(name) = header.str_of("name") else { continue };
+        let value = header.field("value").and_then(|value| value.written()).unwrap_or_default().trim().to_owned();
+        let index = *indexes.entry(name.to_lowercase()).or_insert(merged.len());
+        match merged.get_mut(index) {
+            None => merged.push((name, (header.at, value))),
+            Some((_, (_, known))) if *known != value => *known = format!("{known}, {value}"),
+            Some(_) => {}
+        }
+    }
+    merged
+}
+
+fn is_own_host(entry: &Recorded<'_>, host: &str) -> bool {
+    let named = url::Url::parse(&format!("{}://{host}", entry.url.scheme()));
+    named.is_ok_and(|named| named.origin() == entry.url.origin())
+}
+
+/// Whether a body sends this `Content-Type` by itself.
+fn is_implied(body: &Body, media_type: &str) -> bool {
+    match body {
+        Body::None | Body::Text(_) | Body::Bytes(_) => false,
+        Body::Json(_) => media_type == "application/json",
+        Body::Form(_) => media_type == "application/x-www-form-urlencoded",
+        Body::Multipart(_) => true,
+    }
+}
+
+/// Tells the cookies that a user of the scenario gets from responses from those that only the browser had.
+#[derive(Default)]
+pub(super) struct Cookies {
+    set: BTreeSet<String>,
+    left_out: BTreeSet<String>,
+    first_left_out: Option<Position>,
+}
+
+impl Cookies {
+    /// Remembers what the response to a request that is sent sets.
+    pub(super) fn keep(&mut self, entry: &Recorded<'_>) {
+        self.set.extend(entry.cookies_set().into_iter().map(|(name, _)| name.to_owned()));
+    }
+
+    /// Adds the cookies that no response has set, or leaves them out as secrets.
+    pub(super) fn add(&mut self, context: &mut Context<'_>, with_secrets: bool, request: &mut Request) {
+        let at = context.entry.at;
+        let mut own = context.entry.cookies_sent();
+        own.retain(|(name, _)| !self.set.contains(*name));
+        if own.is_empty() {
+            return;
+        }
+        if with_secrets {
+            let pair = |(name, value): &(&str, &str)| format!("{}={}", literal(name), context.template(name, value));
+            if !request.add_header("Cookie", own.iter().map(pair).collect::<Vec<_>>().join("; ")) {
+                context.notes.add(at, "`Cookie` is left out: it is not ASCII");
+            }
+        } else {
+            self.first_left_out.get_or_insert(at);
+            self.left_out.extend(own.iter().map(|(name, _)| on_one_line(name)));
+        }
+    }
+
+    pub(super) fn report(&self, notes: &mut Notes) {
+        let Some(at) = self.first_left_out else { return };
+        let mut names: Vec<&str> = self.left_out.iter().take(NAMED_COOKIES_MAX).map(|name| &**name).collect();
+        names.extend((self.left_out.len() > NAMED_COOKIES_MAX).then_some("…"));
+        let names = names.join(", ");
+        notes.add(
+            at,
+            format!("cookies that no earlier response sets are left out (--with-secrets copies them): {names}"),
+        );
+    }
+}

@@ -1,0 +1,188 @@
+//! Finds the values in a response that look as if they had been made for one visitor.
+
+use std::sync::LazyLock;
+
+use percent_encoding::percent_decode_str;
+use regex::Regex;
+use serde_json::{Value, json};
+
+use super::entry::Recorded;
+use super::value_path::member;
+
+/// Shorter words are in responses by chance, unless their name shows what they are.
+const TOKEN_BYTES_MIN: usize = 16;
+const NAMED_TOKEN_BYTES_MIN: usize = 6;
+const ID_BYTES_MIN: usize = 3;
+
+/// Parts of the names of values against forged or repeated requests.
+const CSRF_NAMES: &[&str] = &["authenticity", "csrf", "eventvalidation", "requestverification", "viewstate", "xsrf"];
+
+/// Parts of the names of other tokens.
+const TOKEN_NAMES: &[&str] = &["cursor", "etag", "nonce", "session", "ticket", "token"];
+
+/// Response headers that hold nothing that a client sends back, by the start of their names.
+const INERT_HEADERS: &[&str] =
+    &["access-control", "alt-svc", "content-security", "content-type", "nel", "report", "server", "set-cookie", "via"];
+
+/// Where a value stands in a response.
+pub(super) enum Place {
+    /// Somewhere in the body; as `extract` has it, if no pattern finds it.
+    Body(Option<Value>),
+    /// Somewhere in a header: its name and value.
+    InHeader(String, String),
+    /// As `extract` has it.
+    Exact(Value),
+    /// The id of what the request created, as `extract` has it, and whether it is a number there. It is too short to
+    /// be recognised in other places than those of ids.
+    Id(Value, bool),
+    /// A cookie's name, and the filters that decode it.
+    Cookie(String, String),
+}
+
+/// The values of a response with their places, the most reliable place first.
+pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, Place)> {
+    let mut found = Vec::new();
+    let has_created = entry.method == "POST" && entry.status < 400;
+    match serde_json::from_str::<Value>(body) {
+        Ok(value) => {
+            in_json("", &value, &mut found);
+            if has_created {
+                ids(&value, "$", &mut found);
+            }
+        }
+        Err(_) => in_form_fields(body, &mut found),
+    }
+    for (name, value) in entry.cookies_set().into_iter().filter(|(name, value)| is_named_token(name, value)) {
+        found.push((value.to_owned(), Place::Cookie(name.to_owned(), String::new())));
+        let escapes = ["%3D", "%2B", "%2F", "%3A", "%7C"].into_iter().filter(|escape| value.contains(escape));
+        let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+        let filters: String = escapes.map(|escape| format!(" | replace('{escape}', '{}')", decode(escape))).collect();
+        found.extend((!filters.is_empty()).then(|| (decode(value), Place::Cookie(name.to_owned(), filters))));
+    }
+    found.extend(words(body).map(|word| (word.to_owned(), Place::Body(None))));
+    for (name, value) in entry.response_headers() {
+        let name = name.to_lowercase();
+        if INERT_HEADERS.iter().any(|start| name.starts_with(start)) {
+            continue;
+        }
+        if is_named_token(&name, value) && !value.contains([' ', ':']) {
+            found.push((value.to_owned(), Place::Exact(json!({ "header": name }))));
+        }
+        found.extend(words(value).map(|word| (word.to_owned(), Place::InHeader(name.clone(), value.to_owned()))));
+        let last = value.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
+        if has_created && name == "location" && last.len() >= ID_BYTES_MIN && last.parse::<u64>().is_ok() {
+            found.push((last.to_owned(), Place::Id(json!({ "header": name, "regex": r"(\d+)/?$" }), false)));
+        }
+    }
+    found
+}
+
+fn in_json(key: &str, value: &Value, found: &mut Vec<(String, Place)>) {
+    match value {
+        Value::String(text) if is_named_token(key, text) => found.push((text.clone(), Place::Body(None))),
+        Value::Array(items) => items.iter().for_each(|item| in_json(key, item, found)),
+        Value::Object(entries) => entries.iter().for_each(|(key, item)| in_json(key, item, found)),
+        _ => {}
+    }
+}
+
+/// The ids outside of lists: those in them belong to what was searched for, not to what was created.
+fn ids(value: &Value, path: &str, found: &mut Vec<(String, Place)>) {
+    for (key, item) in value.as_object().into_iter().flatten() {
+        let path = format!("{path}{}", member(key));
+        let text = item.as_str().map(str::to_owned).or(item.as_u64().map(|number| number.to_string()));
+        let is_id = |text: &String| text.len() >= ID_BYTES_MIN && text.contains(|one: char| one.is_ascii_digit());
+        match text.filter(|text| is_id_name(key) && is_id(text)) {
+            Some(text) => found.push((text, Place::Id(path.into(), item.is_number()))),
+            None => ids(item, &path, found),
+        }
+    }
+}
+
+/// The values of `<input>` and `<meta>`, which may have character references, and their attributes in any order.
+fn in_form_fields(html: &str, found: &mut Vec<(String, Place)>) {
+    static TAG: LazyLock<Regex> = LazyLock::new(|| Regex::new("<(?i-u:(input|meta))[^<>]*>").expect("valid"));
+    static ATTRIBUTE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"([A-Za-z-]+)=(?:"([^"]*)"|'([^']*)'|([^ \n>]*))"#).expect("valid"));
+    let mut seen = std::collections::BTreeSet::new();
+    for tag in TAG.captures_iter(html) {
+        let attribute = |wanted: &str| {
+            let groups = ATTRIBUTE.captures_iter(&tag[0]).find(|groups| groups[1].eq_ignore_ascii_case(wanted))?;
+            Some(decode_references(groups.iter().skip(2).flatten().next()?.as_str()))
+        };
+        let element = tag[1].to_lowercase();
+        let key = if element == "meta" { "content" } else { "value" };
+        let (Some(name), Some(value)) = (attribute("name"), attribute(key)) else { continue };
+        let selector = format!("{element}[name={}]", Value::from(&*name));
+        if seen.insert(selector.clone()) && is_named_token(&name, &value) {
+            found.push((value, Place::Body(Some(json!({ "css": selector, "attribute": key })))));
+        }
+    }
+}
+
+fn decode_references(text: &str) -> String {
+    let mut parts = text.split('&');
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |decoded, part| {
+        let reference = part.split_once(';').and_then(|(name, rest)| {
+            let code = match name.strip_prefix('#') {
+                Some(number) => match number.strip_prefix(['x', 'X']) {
+                    Some(hex) => u32::from_str_radix(hex, 16).ok()?,
+                    None => number.parse().ok()?,
+                },
+                None => [("amp", 38), ("quot", 34), ("lt", 60), ("gt", 62)].iter().find(|(known, _)| *known == name)?.1,
+            };
+            Some((char::from_u32(code)?, rest))
+        });
+        let (character, rest) = reference.unwrap_or(('&', part));
+        format!("{decoded}{character}{rest}")
+    })
+}
+
+/// The tokens in a text: whole words, and the random parts of paths and parameters.
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
+    let runs = text.split(|character| !is_token_char(character)).filter(|run| run.len() >= TOKEN_BYTES_MIN);
+    runs.flat_map(|run| {
+        let value = run.trim_end_matches('=').find('=').map(|at| &run[at + 1..]);
+        let whole = Some(value.unwrap_or(run)).filter(|word| is_token(word) && !word.starts_with("//"));
+        let parts = run.split(['/', '=', '.']).filter(move |part| Some(*part) != whole && is_random(part));
+        whole.into_iter().chain(parts)
+    })
+}
+
+pub(super) fn is_token_char(character: char) -> bool {
+    character.is_ascii_alphanumeric() || "-_.~+/=".contains(character)
+}
+
+/// Long, and of letters and digits: a session, a signature, an id.
+fn is_token(word: &str) -> bool {
+    word.len() >= TOKEN_BYTES_MIN
+        && word.bytes().any(|byte| byte.is_ascii_digit())
+        && word.bytes().any(|byte| byte.is_ascii_alphabetic())
+}
+
+/// A token that is no slug such as `the-best-of-2025`.
+fn is_random(word: &str) -> bool {
+    let is_mixed =
+        |part: &str| part.len() >= 8 && part.contains(char::is_numeric) && part.contains(char::is_alphabetic);
+    is_token(word) && (word.split(['-', '_']).any(is_mixed) || word.split('-').map(str::len).eq([8, 4, 4, 4, 12]))
+}
+
+fn is_named_token(name: &str, value: &str) -> bool {
+    let name = name.to_lowercase();
+    let has_name = is_csrf_name(&name) || TOKEN_NAMES.iter().any(|part| name.contains(part));
+    let is_word = !value.contains(char::is_whitespace) && !value.contains("://");
+    let is_plain = value.len() < TOKEN_BYTES_MIN && value.chars().all(|one| one.is_alphabetic() || one == '_');
+    is_word && (is_token(value) || has_name && value.len() >= NAMED_TOKEN_BYTES_MIN && !is_plain)
+}
+
+pub(super) fn is_csrf_name(name: &str) -> bool {
+    let name = name.to_lowercase();
+    name == "_token" || CSRF_NAMES.iter().any(|part| name.contains(part))
+}
+
+/// `id`, `order_id`, `orderId`; not `paid`.
+pub(super) fn is_id_name(name: &str) -> bool {
+    let name = name.trim_end_matches(['s', '[', ']']);
+    name == "id" || ["_id", "-id", "Id", "ID"].iter().any(|end| name.ends_with(end))
+}

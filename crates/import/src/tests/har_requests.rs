@@ -1,0 +1,162 @@
+use serde_json::{Value, json};
+
+use super::*;
+
+const TOKEN: &str = "a1b2c3d4e5f60718293a4b5c";
+
+/// An entry for `METHOD URL`, with values at paths such as `response.status`. Headers are given as objects.
+fn entry(line: &str, changes: Value) -> Value {
+    let (method, url) = line.split_once(' ').expect("a method");
+    let url = if url.starts_with('/') { format!("http://a.test{url}") } else { url.to_owned() };
+    let mut entry = json!({ "request": { "method": method, "url": url }, "response": { "status": 200 } });
+    for (path, value) in changes.as_object().into_iter().flatten() {
+        let pairs = value.as_object().filter(|_| path.ends_with("headers"));
+        let pairs =
+            pairs.map(|pairs| pairs.iter().map(|(name, value)| json!({ "name": name, "value": value })).collect());
+        *path.split('.').fold(&mut entry, |node, key| &mut node[key]) = pairs.unwrap_or_else(|| value.clone());
+    }
+    entry
+}
+
+fn redirect(line: &str, status: u16, location: &str) -> Value {
+    entry(line, json!({ "response.status": status, "response.headers": { "Location": location } }))
+}
+
+fn post(media_type: &str, text: &str) -> Value {
+    entry("POST /", json!({ "request.postData": { "mimeType": media_type, "text": text } }))
+}
+
+/// The steps, and the notes.
+fn translate(entries: &[Value]) -> (Value, String) {
+    let made = imported("a.har", &json!({ "log": { "entries": entries } }).to_string(), &ImportOptions::default());
+    let notes = made.notes.iter().map(|note| format!("{}\n", note.message)).collect();
+    let scenario = crate::parse("made.yml", &made.scenario).expect("YAML").json();
+    (scenario["users"]["Visitor"]["tasks"]["recorded"]["steps"].clone(), notes)
+}
+
+#[test]
+fn redirects_are_followed_as_far_as_the_recording_did() {
+    let (steps, _) = translate(&[
+        redirect("GET http://old.test/", 301, "http://a.test/"),
+        entry("GET /", json!({ "response.content.mimeType": "text/html" })),
+        redirect("POST /a", 307, "/a/"),
+        redirect("GET /b", 302, "/gone#top"),
+        entry("POST /a/", json!({})),
+        entry("GET /gone", json!({ "response.status": 404 })),
+        redirect("GET /out", 302, "http://other.test/"),
+        entry("GET http://other.test/", json!({})),
+        redirect("GET /unfollowed", 302, "/nowhere"),
+    ]);
+    let expected = json!([
+        { "get": "/" },
+        { "post": "/a" },
+        { "get": "/b", "check": { "status": 404 } },
+        { "get": "/out", "redirects": false },
+        { "get": "/unfollowed", "redirects": false },
+    ]);
+    assert_eq!(steps, expected);
+}
+
+#[test]
+fn a_redirect_whose_value_is_needed_later_is_a_step() {
+    let entries = [redirect("POST /orders", 303, "/orders/4711"), entry("GET /orders/4711", json!({}))];
+    assert_eq!(translate(&entries).0, json!([{ "post": "/orders" }]));
+    let (steps, notes) = translate(&[&entries[..], &[entry("POST /orders/4711/pay", json!({}))]].concat());
+    let extract = json!({ "id": { "header": "location", "regex": r"(\d+)/?$" } });
+    let expected = json!([
+        { "post": "/orders", "redirects": false, "extract": extract },
+        { "get": "/orders/{{ id }}" },
+        { "post": "/orders/{{ id }}/pay" },
+    ]);
+    assert_eq!((steps, &*notes), (expected, ""));
+}
+
+#[test]
+fn what_the_browser_did_by_itself_is_left_out_and_listed() {
+    for (line, changes, note) in [
+        ("GET /a", json!({ "_fromCache": "disk" }), "cache"),
+        ("GET /a", json!({ "_fetchType": "Memory Cache" }), "cache"),
+        ("GET /a", json!({ "response.status": 307, "response.statusText": "Internal Redirect" }), "cache"),
+        ("GET /a", json!({ "response._error": "net::ERR_BLOCKED_BY_CLIENT" }), "blocked"),
+        ("CONNECT /", json!({}), "tunnel"),
+        ("GET /a.woff2", json!({ "response.content.mimeType": "application/octet-stream" }), "fonts"),
+        ("GET /favicon.ico", json!({ "response.status": 404, "response.content.mimeType": "text/html" }), "images"),
+        ("GET /a", json!({ "_fromCache": "disk", "request.unknown": 1 }), "cache"),
+    ] {
+        let (steps, notes) = translate(&[entry("GET /", json!({})), entry(line, changes)]);
+        assert!(
+            steps == json!([{ "get": "/" }]) && notes.contains(note) && notes.lines().count() == 1,
+            "{steps} {notes}"
+        );
+    }
+}
+
+#[test]
+fn a_token_is_extracted_wherever_a_response_had_it() {
+    let body = |text: &str| json!({ "response.content.text": text.replace("TOKEN", TOKEN) });
+    let encoded = "eyJpZCI6ICJhMWIyYzNkNGU1ZjYwNzE4MjkzYTRiNWMifQ==";
+    for (response, from) in [
+        (json!({ "response.content": { "text": encoded, "encoding": "base64" } }), json!("$.id")),
+        (json!({ "response.headers": { "X-Next": TOKEN } }), json!({ "header": "x-next" })),
+        (body("<a href=\"/jobs/TOKEN/log\">"), json!({ "regex": "a href=\"/jobs/([A-Za-z0-9_-]+)" })),
+        (
+            body("<input value=a><input value=TOKEN name=t>"),
+            json!({ "css": "input[name=\"t\"]", "attribute": "value" }),
+        ),
+    ] {
+        let (steps, notes) = translate(&[entry("GET /", response), post("text/xml", &format!("<job>{TOKEN}</job>"))]);
+        assert_eq!(steps[0]["extract"], json!({ "value": from }));
+        assert_eq!((&steps[1]["body"], &*notes), (&json!("<job>{{ value }}</job>"), ""));
+    }
+}
+
+#[test]
+fn a_short_id_is_extracted_only_for_ids_and_keeps_its_type() {
+    let created = entry("POST /carts", json!({ "response.content.text": r#"{"cart": {"id": 500}}"# }));
+    let (steps, _) = translate(&[created, post("application/json", r#"{"cart_id": 500, "id": "500", "price": 500}"#)]);
+    assert_eq!(steps[0]["extract"], json!({ "cart_id": "$.cart.id" }));
+    assert_eq!(steps[1]["json"], json!({ "cart_id": "{{ cart_id }}", "id": "{{ cart_id | string }}", "price": 500 }));
+}
+
+#[test]
+fn a_token_that_cannot_be_extracted_is_listed() {
+    let sent = entry("POST /", json!({ "request.headers": { "X-Csrf": TOKEN } }));
+    let page = entry("GET /", json!({}));
+    let foreign = entry("GET http://other.test/", json!({ "response.content.text": format!("[\"{TOKEN}\"]") }));
+    assert!(translate(std::slice::from_ref(&sent)).1.contains("`X-Csrf` looks like a token"));
+    assert!(translate(&[page, foreign, sent]).1.contains("came in the response to GET /: that request is left out"));
+}
+
+#[test]
+fn what_parsing_would_change_is_sent_as_it_was_recorded() {
+    let form = "application/x-www-form-urlencoded";
+    for (media_type, text) in [
+        ("application/json", r#"{"a": 1, "a": 2}"#),
+        (form, "a[]=1&b[]=2&a[]=3"),
+        (form, "name=J%FCrgen"),
+        (form, r#"{"a":"b=c"}"#),
+    ] {
+        let expected = json!([{ "post": "/", "headers": { "Content-Type": media_type }, "body": text }]);
+        assert_eq!(translate(&[post(media_type, text)]).0, expected);
+    }
+    for url in ["/?a=1;b=2", "/?a=%FC", "/?new&a=1", "/?ids=1,2"] {
+        assert_eq!(translate(&[entry(&format!("GET {url}"), json!({}))]).0, json!([{ "get": url, "name": "/" }]));
+    }
+}
+
+#[test]
+fn a_body_that_is_not_sent_as_it_was_is_listed() {
+    let binary = json!({ "mimeType": "application/x-protobuf", "text": "/9j/4A==", "encoding": "base64" });
+    let file = json!({ "mimeType": "multipart/form-data", "params": [{ "name": "a", "fileName": "a.jpg" }] });
+    for (changes, note) in [
+        (json!({ "request.bodySize": 9 }), "does not have the body"),
+        (json!({ "request.postData.text": "ab", "request.headers": { "Content-Length": "9" } }), "had 9 bytes"),
+        (json!({ "request.postData.text": "\u{fffd}PNG" }), "replaced bytes"),
+        (json!({ "request.postData": binary }), "cannot be searched for secrets"),
+        (json!({ "request.postData": file }), "content of the file \"a.jpg\""),
+        (json!({ "request.trailers": ["a"] }), "`request.trailers` is not translated"),
+    ] {
+        let (_, notes) = translate(&[entry("POST /", changes)]);
+        assert!(notes.contains(note), "{note}: {notes}");
+    }
+}
