@@ -1,5 +1,6 @@
 //! The body of a response, read as text, JSON or HTML at most once however many checks and extractions look at it.
 
+use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use regex::bytes::Regex as BytesRegex;
@@ -10,6 +11,8 @@ use crate::coding::codings_of;
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
 use crate::response::{Headers, ResponseView};
+
+const INVALID_BYTES_NOTE: &str = ", but bytes that are invalid in its charset may hide it";
 
 /// The first bytes of gzip and of Zstandard.
 const COMPRESSION_MAGIC: [&[u8]; 2] = [b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd"];
@@ -81,12 +84,13 @@ impl<'a> ParsedBody<'a> {
         if let Err(unsupported) = codings_of(self.headers) {
             return Some(unsupported.to_string());
         }
-        if self.decode().fidelity == Fidelity::Exact {
+        // Valid UTF-8 is no accident, whereas a charset such as Latin-1 decodes any bytes.
+        if matches!(self.decode(), Text { text: Cow::Borrowed(_), fidelity: Fidelity::Exact }) {
             return None;
         }
         let has_magic = COMPRESSION_MAGIC.iter().any(|magic| self.bytes.starts_with(magic));
         let is_compressed = if self.is_text() {
-            has_magic || is_noise(self.bytes)
+            has_magic || is_noise(self.text())
         } else {
             has_magic && self.headers.header("content-type").is_none()
         };
@@ -123,7 +127,12 @@ impl<'a> ParsedBody<'a> {
         let has_ascii_parts = |text: &str| needle.split(|c: char| !c.is_ascii()).all(|part| text.contains(part));
         let may_hide = (*fidelity != Fidelity::Exact && has_ascii_parts(text))
             || (text.bytes().take(4).any(|byte| byte == 0) && has_ascii_parts(&text.replace('\0', "")));
-        may_hide.then(|| ", but bytes that are invalid in its charset may hide it".to_owned())
+        may_hide.then(|| INVALID_BYTES_NOTE.to_owned())
+    }
+
+    /// The same for a path, pattern or selector that found nothing: beyond ASCII, invalid bytes may hide its match.
+    pub(super) fn doubt_about_query(&self, query: &str) -> Option<&'static str> {
+        (!query.is_ascii() && self.decode().fidelity != Fidelity::Exact).then_some(INVALID_BYTES_NOTE)
     }
 
     /// The body as JSON.
@@ -207,10 +216,10 @@ pub fn without_mark(json: &[u8]) -> &[u8] {
 }
 
 /// Whether bytes look random, as Brotli and deflate do: one in ten is then a control character that no text has.
-fn is_noise(bytes: &[u8]) -> bool {
-    let start = &bytes[..bytes.len().min(1_024)];
-    let controls = start.iter().filter(|byte| matches!(byte, 0x01..=0x08 | 0x0e..=0x1a | 0x1c..=0x1f)).count();
-    controls > 2 && controls > start.len() / 32
+fn is_noise(text: &str) -> bool {
+    let start = || text.chars().take(1_024);
+    let controls = start().filter(|c| matches!(c, '\x01'..='\x08' | '\x0e'..='\x1a' | '\x1c'..='\x1f')).count();
+    controls > 2 && controls > start().count() / 32
 }
 
 fn not_json(error: &serde_json::Error) -> String {

@@ -208,6 +208,9 @@ fn check_json(
     let path = query.source();
     let found = body.find(query)?;
     if let JsonExpectation::Absent = expected {
+        if let (None, Some(note)) = (&found, body.doubt_about_query(path)) {
+            return Err(format!("{path} found nothing{note}"));
+        }
         return found.map_or(Ok(()), |value| Err(format!("{path} was {}, expected nothing", shortened(&value))));
     }
     let value = found.ok_or_else(|| format!("{path} found nothing"))?;

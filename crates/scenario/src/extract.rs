@@ -93,6 +93,13 @@ impl Extract {
             ExtractFrom::Status => Ok(Value::from(response.status)),
         };
         match (found, &self.default) {
+            // The reason quotes what was looked for.
+            (Err(reason), Some(_))
+                if self.from.reads_body()
+                    && let Some(note) = body.doubt_about_query(&reason) =>
+            {
+                Err(cut_text(&format!("cannot extract {}: {reason}{note}", self.variable), ERROR_TEXT_CHARS_MAX))
+            }
             (Ok(value), _) => Ok(value),
             // A default stands for "it is not there", which is not known of a body that was not read in full.
             (Err(_), Some(default)) if !self.from.reads_body() || body.is_seen_whole() => Ok(default.clone()),

@@ -202,7 +202,7 @@ fn a_negative_check_fails_on_what_was_not_decoded() {
             r#"body does not contain "Ungültig", its charset is not supported"#,
         ),
         (
-            typed("text/html", b"\x1f\x8b\x08\x00"),
+            typed("text/html; charset=iso-8859-1", b"\x1f\x8b\x08\x00"),
             r#"body does not contain "Ungültig", it seems compressed, and Content-Encoding does not declare that"#,
         ),
     ] {
@@ -220,6 +220,16 @@ fn a_default_does_not_stand_in_for_what_was_not_read() {
         }
         assert_eq!(extracted("{ header: x-none, default: 1 }", response), Ok(json!(1)));
     }
+}
+
+#[test]
+fn a_query_beyond_ascii_proves_no_absence_among_invalid_bytes() {
+    let response = typed("application/json; charset=utf-8", b"{\"ung\xfcltig\": true}");
+    let note = "but bytes that are invalid in its charset may hide it";
+    let check = "{ json: { $.ungültig: { exists: false }, $.error: { exists: false } } }";
+    assert_eq!(failures(check, &response), [format!("$.ungültig found nothing, {note}")]);
+    assert!(extracted("{ regex: ungültig, default: 0 }", &response).is_err_and(|reason| reason.ends_with(note)));
+    assert_eq!(extracted("{ regex: error, default: 0 }", &response), Ok(json!(0)));
 }
 
 #[test]
