@@ -29,8 +29,8 @@ pub(crate) fn decompress(codings: &[Coding], body: &[u8], is_truncated: bool) ->
     let result = match last {
         // An encoded body that is empty is no encoded body.
         _ if body.is_empty() => Ok(()),
+        Coding::Gzip | Coding::Deflate if has_zlib_header(body) => output.inflate(ZlibDecoder::new(body), &body[2..]),
         Coding::Gzip => gunzip(body, &mut output),
-        Coding::Deflate if has_zlib_header(body) => output.fill(ZlibDecoder::new(body)),
         // Against the standard, but IIS and PHP have done it for decades.
         Coding::Deflate => output.fill(DeflateDecoder::new(body)),
         Coding::Brotli => unbrotli(body, &mut output),
@@ -56,12 +56,29 @@ impl Decoded {
         self.bytes.truncate(BODY_KEPT_BYTES_MAX);
         read.map(drop)
     }
+
+    /// As [`Self::fill`] for a wrapper around the deflate stream `raw`. Like curl, it accepts a missing checksum; the
+    /// stream itself has to be complete.
+    fn inflate(&mut self, wrapper: impl Read, raw: &[u8]) -> io::Result<()> {
+        let start = self.bytes.len();
+        match self.fill(wrapper) {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                self.bytes.truncate(start);
+                self.fill(DeflateDecoder::new(raw))
+            }
+            result => result,
+        }
+    }
 }
 
 /// One member after the other, as urllib3 does; what follows them and is none is padding.
 fn gunzip(mut input: &[u8], output: &mut Decoded) -> io::Result<()> {
     for _ in 0..COMPRESSED_FRAMES_MAX {
-        output.fill(GzDecoder::new(&mut input))?;
+        // It reads the header at once.
+        let member = GzDecoder::new(&mut input);
+        member.header().ok_or(io::ErrorKind::InvalidData)?;
+        let raw = **member.get_ref();
+        output.inflate(member, raw)?;
         if output.is_truncated || !input.starts_with(GZIP_MAGIC) {
             return Ok(());
         }
@@ -161,7 +178,7 @@ mod tests {
         ] {
             let whole = Decoded { bytes: TEXT.to_vec(), is_truncated: false };
             assert_eq!(decompress(codings, &body, false), Some(whole), "{codings:?}");
-            let start = &body[..body.len() - 3];
+            let start = &body[..body.len().max(15) - 10];
             assert_eq!(decompress(codings, start, false), None, "{codings:?}");
             assert!(decompress(codings, start, true).is_some_and(|decoded| decoded.is_truncated), "{codings:?}");
             assert_eq!(decompress(codings, b"<html>not compressed</html>", false), None, "{codings:?}");
@@ -172,6 +189,11 @@ mod tests {
     fn frames_follow_each_other_and_are_checked() {
         let bytes = |coding, body: &[u8]| decompress(&[coding], body, false).map(|decoded| decoded.bytes);
         assert_eq!(bytes(Gzip, &[gzip(TEXT), vec![0; 16]].concat()).as_deref(), Some(TEXT));
+        let (member, zlib) = (gzip(TEXT), all(ZlibEncoder::new(TEXT, Compression::fast())));
+        assert_eq!(bytes(Gzip, &member[..member.len() - 8]).as_deref(), Some(TEXT), "no checksum");
+        assert_eq!(bytes(Deflate, &zlib[..zlib.len() - 4]).as_deref(), Some(TEXT), "no checksum");
+        assert_eq!(bytes(Gzip, &[&member[..member.len() - 8], &[0; 8]].concat()), None, "a wrong checksum");
+        assert_eq!(bytes(Gzip, &zlib).as_deref(), Some(TEXT), "the wrong wrapper");
         assert_eq!(bytes(Zstandard, &ZSTD.repeat(2)), Some(TEXT.repeat(2)));
         assert_eq!(bytes(Zstandard, &[&ZSTD[..ZSTD.len() - 4], &[0; 4]].concat()), None, "a wrong checksum");
         assert_eq!(bytes(Zstandard, &zstd_run(27, 2)), Some(vec![b'a'; 256 * 1024]), "a large window");

@@ -25,7 +25,6 @@ enum State {
     DataLf,
     TrailerStart,
     Trailer,
-    TrailerLf,
     EndLf,
     Done,
 }
@@ -93,10 +92,10 @@ impl Chunked {
                 State::SizeFirst
             }
             (State::TrailerStart, b'\r') => State::EndLf,
-            (State::TrailerStart | State::Trailer, b'\t' | 0x20..=0x7e | 0x80..) => State::Trailer,
-            (State::Trailer, b'\r') => State::TrailerLf,
-            (State::TrailerLf, b'\n') => State::TrailerStart,
-            (State::EndLf, b'\n') => State::Done,
+            // Nobody looks at trailers, so they may hold anything that a header may.
+            (State::TrailerStart | State::EndLf, b'\n') => State::Done,
+            (State::Trailer, b'\n') => State::TrailerStart,
+            (State::TrailerStart | State::Trailer, 1..) => State::Trailer,
             _ => return Err(self.defect().into()),
         })
     }
@@ -110,7 +109,7 @@ impl Chunked {
     }
 
     fn in_trailers(&self) -> bool {
-        matches!(self.state, State::TrailerStart | State::Trailer | State::TrailerLf | State::EndLf)
+        matches!(self.state, State::TrailerStart | State::Trailer | State::EndLf)
     }
 }
 
@@ -131,7 +130,8 @@ mod tests {
 
     #[test]
     fn data_are_the_same_in_whatever_pieces_they_come() {
-        let body = b"4\r\nWiki\r\n06 ;a=\"b\"\r\npedia \r\nE;x\r\nin \r\n\r\nchunks.\r\n0\r\nA: b\r\nC: d\r\n\r\nnext";
+        let body =
+            b"4\r\nWiki\r\n06 ;a=\"b\"\r\npedia \r\nE;x\r\nin \r\n\r\nchunks.\r\n0\r\nA: \x01\n b\r\nC: d\r\n\r\nnext";
         for piece in 1..=body.len() {
             let (data, unused, done) = decode(body, piece).expect("valid");
             assert_eq!((data.as_slice(), done), (b"Wikipedia in \r\n\r\nchunks.".as_slice(), true), "{piece}");
@@ -153,10 +153,9 @@ mod tests {
             "1\n",
             "1\r\nab",
             "1\r\na\n",
-            "0\r\n\n",
             "10000000000000000\r\n",
             "1;\x01\r\n",
-            "0\r\nA: b\n\r\n",
+            "0\r\nA: \0\r\n\r\n",
         ] {
             assert!(matches!(decode(body.as_bytes(), 3), Err(HttpError::InvalidResponse(_))), "{body:?}");
         }

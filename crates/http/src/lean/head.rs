@@ -152,7 +152,7 @@ impl Fields {
                 for coding in value.split(|byte| *byte == b',').map(<[u8]>::trim_ascii) {
                     let is_chunked = coding.eq_ignore_ascii_case(b"chunked");
                     match self.transfer {
-                        _ if coding.is_empty() => continue,
+                        _ if coding.is_empty() || coding.eq_ignore_ascii_case(b"identity") => continue,
                         Some(true) if is_chunked => self.is_chunked_twice = true,
                         Some(true) => return Err(ResponseDefect::TransferEncoding),
                         _ => self.is_encoded |= !is_chunked,
@@ -204,6 +204,7 @@ mod tests {
             ("HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked", Framing::Chunked),
             ("HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip", Framing::UntilClose),
             ("HTTP/1.1 200 OK\r\nTransfer-Encoding: identity\r\nContent-Length: 5", Framing::Length(5)),
+            ("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked, identity", Framing::Chunked),
             ("HTTP/1.1 200 OK", Framing::UntilClose),
             ("HTTP/1.1 204 None\r\nContent-Length: 5", Framing::Length(0)),
             ("HTTP/1.1 304 Same\r\nTransfer-Encoding: chunked", Framing::Length(0)),
