@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, maturin and zig
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, maturin and zig
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -25,6 +25,7 @@ readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
+readonly NEWMAN_VERSION=6.2.1
 readonly MATURIN_VERSION=1.17.0
 readonly ZIG_VERSION=0.17.1
 readonly TOOLS="$PWD/target/tools"
@@ -142,6 +143,14 @@ install_schemathesis() {
   "$python/bin/pip" install --quiet --disable-pip-version-check "schemathesis==$SCHEMATHESIS_VERSION"
 }
 
+# Postman's own runner, with which imported collections are compared.
+install_newman() {
+  local prefix="$TOOLS/newman"
+  if [[ "$("$prefix/node_modules/.bin/newman" --version 2>/dev/null)" == "$NEWMAN_VERSION" ]]; then return; fi
+  mkdir -p "$prefix"
+  npm install --prefix "$prefix" --silent --ignore-scripts --no-audit --no-fund --save-exact "newman@$NEWMAN_VERSION"
+}
+
 check_toolchain() {
   local command
   for command in 'rustc' 'cargo' 'cargo fmt' 'cargo clippy'; do
@@ -174,5 +183,6 @@ if "$is_full"; then
   install_cargo_deny
   install_cargo_deb
   install_schemathesis
+  install_newman
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
 fi

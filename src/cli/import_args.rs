@@ -25,6 +25,9 @@ pub struct ImportArgs {
     /// Of a recording, take the requests to this host too; may be given several times
     #[arg(long, value_name = "HOST")]
     pub include_host: Vec<String>,
+    /// Of a Postman collection, take variables from this exported environment or globals; may be given several times
+    #[arg(short, long, value_name = "FILE")]
+    pub environment: Vec<PathBuf>,
     /// The Python that reads a locustfile, or its virtual environment [env: AKRIDA_PYTHON]; it runs nothing of the file
     #[arg(long, value_name = "PATH")]
     pub python: Option<PathBuf>,

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use akrida_actors::user::functions;
 use akrida_cluster::verdict::Exit;
 use akrida_import::limits::{IMPORT_BYTES_MAX, REFERENCED_BYTES_MAX};
-use akrida_import::{ImportOptions, Imported, Tool, decoded, import_with, locust};
+use akrida_import::{ImportOptions, Imported, SourceFile, Tool, decoded, import_with, locust};
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
@@ -32,6 +32,7 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
         secrets: arguments.with_secrets,
         static_files: arguments.with_static,
         hosts: arguments.include_host.clone(),
+        environments: arguments.environment.iter().map(|path| read_text(path)).collect::<anyhow::Result<_>>()?,
     };
     let read_file = |path: &str| read_referenced(&arguments.file.with_file_name(path));
     let imported = match import_with(&name, &text, tool, &wishes, &read_file) {
@@ -53,6 +54,13 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
 fn read_referenced(path: &Path) -> Result<String, String> {
     let bytes = read_up_to(path, REFERENCED_BYTES_MAX).map_err(|error| error.to_string())?;
     decoded(bytes).map_err(|line| format!("line {line} is not UTF-8 text"))
+}
+
+fn read_text(path: &Path) -> anyhow::Result<SourceFile> {
+    let name = path.display().to_string();
+    let bytes = read_up_to(path, IMPORT_BYTES_MAX).with_context(|| format!("{name} cannot be read"))?;
+    let text = decoded(bytes).map_err(|line| anyhow!("{name}:{line}: not UTF-8 text"))?;
+    Ok(SourceFile { name, text })
 }
 
 /// What is meant, or what the name says: only a locustfile is no document that tells by itself.

@@ -8,6 +8,7 @@ mod http2;
 pub(crate) mod load_balancers;
 mod locust;
 mod operations;
+mod postman;
 mod proxy;
 mod test_servers;
 mod truth;

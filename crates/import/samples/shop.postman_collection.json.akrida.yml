@@ -2,16 +2,14 @@
 
 host: https://api.shop.example/v1
 variables:
-  # A response gives it its value.
+  # line 59: the secret `password` is left out: set IMPORT_PASSWORD, or use --with-secrets
+  password: "${IMPORT_PASSWORD:-}"
   token: ""
-  # It was left out of this file: --with-secrets copies it.
-  password: ""
-  # The collection does not say its value: it is perhaps one of an environment.
-  currency: ""
-  baseUrl: https://api.shop.example/v1/
   customer_id: "42"
-  # It was left out of this file: --with-secrets copies it.
-  apiKey: ""
+  # line 38: the secret `apiKey` is left out: set IMPORT_APIKEY, or use --with-secrets
+  apiKey: "${IMPORT_APIKEY:-}"
+  # line 179: `currency` has no value: give it one in the scenario, or import with --environment FILE
+  currency: "{{ '{{' }}currency}}"
 users:
   Visitor:
     wait_time: 1s..5s
@@ -19,7 +17,6 @@ users:
     tasks:
       Log in:
         steps:
-          # line 75: the value of `password` is left out: --with-secrets copies it
           - post: /login
             name: Log in
             headers:
@@ -32,15 +29,13 @@ users:
               token: $.token
       Orders:
         steps:
-          - get: "/customers/{{ customer_id }}/orders"
+          - get: "/customers/{{ customer_id }}/orders?page=1"
             name: List
-            query:
-              page: "1"
             auth:
               bearer: "{{ token }}"
           - group: Invoices
             steps:
-              # line 155: the content of the file "C:\\Users\\ann\\invoice 1.pdf" is left out
+              # line 155: the content of the file "invoice 1.pdf" is left out: write `file: NAME`
               - post: /invoices
                 name: Upload
                 headers:

@@ -44,6 +44,17 @@ pub struct ImportOptions {
     pub static_files: bool,
     /// Hosts whose requests are taken too, beside the first page's.
     pub hosts: Vec<String>,
+    /// Environments and globals of Postman. A later one overrides an earlier one.
+    pub environments: Vec<SourceFile>,
+}
+
+/// A file that is read beside the imported one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SourceFile {
+    /// Its name in messages.
+    pub name: String,
+    /// Its content.
+    pub text: String,
 }
 
 /// A scenario that was made from a file.
@@ -118,17 +129,22 @@ pub fn import_with(
             None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
         };
         let (draft, irrelevant) = match tool {
-            Tool::Har => (har::draft(&document, wishes, &mut notes), har::IRRELEVANT),
+            Tool::Har => (har::draft(&document, wishes, &mut notes).map_err(nothing)?, har::IRRELEVANT),
             Tool::OpenApi => {
                 let files = openapi::load_files(&mut document, file, text, read_file, &mut notes);
-                (openapi::draft(&document, &files, &mut notes), openapi::IRRELEVANT)
+                (openapi::draft(&document, &files, &mut notes).map_err(nothing)?, openapi::IRRELEVANT)
             }
             // `tool::of` never names Locust, whose files are no documents.
-            Tool::Postman | Tool::Locust => (postman::draft(&document, wishes, &mut notes), postman::IRRELEVANT),
+            Tool::Postman | Tool::Locust => {
+                (postman::draft(file, &document, &wishes.environments, &mut notes)?, postman::IRRELEVANT)
+            }
         };
         unread::report(&document, irrelevant, &mut notes);
-        (tool, draft.map_err(nothing)?)
+        (tool, draft)
     };
+    if tool != Tool::Postman && !wishes.environments.is_empty() {
+        return Err(nothing(format!("--environment needs a Postman collection, and this is {}", tool.name())));
+    }
     // Locustfiles and examples of descriptions are source code, which is copied as it is.
     if matches!(tool, Tool::Har | Tool::Postman) && !wishes.secrets {
         secret::redact(&mut draft, &mut notes);

@@ -45,7 +45,7 @@ pub(crate) fn of(document: &Node) -> Result<Tool, String> {
     } else if has("requests") && has("order") {
         Err("this is a Postman collection of format 1: export it as v2.1".into())
     } else if has("_postman_variable_scope") {
-        Err("this is an environment of Postman, export the collection instead".into())
+        Err("this is a Postman environment: import the collection, and name this file with --environment".into())
     } else {
         Err("this is neither a HAR (`log.entries`), nor OpenAPI (`openapi`, `swagger`), nor a Postman collection (`info`, `item`)"
             .into())

@@ -1,47 +1,93 @@
-//! Translates the credentials of a collection or request.
+//! Translates the credentials of a request, or those that it inherits.
 
-use super::Import;
+use super::variables::Place;
+use super::{Import, text_of};
 use crate::draft::{Auth, Request};
 use crate::node::Node;
-use crate::note::Notes;
+use crate::secret::is_secret_name;
+use crate::text::on_one_line;
 
-/// Credentials that are kept as such.
-pub(super) fn of(item: &Node, import: &mut Import<'_>, notes: &mut Notes) -> Option<Auth> {
-    let auth = item.field("auth")?;
-    let kind = auth.str_of("type").unwrap_or_default();
-    let mut secret = |name: &str| {
-        let value = value_of(auth, kind, name);
-        // An empty name is no secret field, so say it with one.
-        import.value(if name == "username" { "username" } else { "password" }, &value, auth.at, notes)
-    };
-    match kind {
-        "basic" => Some(Auth::Basic { username: secret("username"), password: secret("password") }),
-        "bearer" => Some(Auth::Bearer(secret("token"))),
-        "oauth2" => Some(Auth::Bearer(secret("accessToken"))),
-        "noauth" | "apikey" | "" => None,
-        _ => {
-            notes.add(auth.at, format!("credentials of the type {kind:?} are left out"));
-            None
+impl Import<'_> {
+    pub(super) fn add_credentials(&mut self, node: &Node, request: &mut Request) {
+        let holders =
+            self.levels.iter().map(|level| level.node).filter(|item| item.peek("request").is_none()).chain([node]);
+        // Those of other types are left over, and those of outer levels are replaced.
+        let blocks = holders.filter_map(|holder| holder.peek("auth")).inspect(|auth| auth.skip());
+        let Some(auth) = blocks.filter(|auth| !["", "inherit"].contains(&&*text_of(auth, "type"))).last() else {
+            return;
+        };
+        let kind = text_of(auth, "type");
+        let setting = |name: &str| setting(auth, &kind, name);
+        let text = |name: &str| setting(name).unwrap_or_default();
+        match &*kind {
+            "noauth" => {}
+            "basic" => {
+                let [username, password] =
+                    ["username", "password"].map(|name| self.template(&text(name), Place::Text, auth));
+                set_auth(request, Auth::Basic { username, password });
+            }
+            "bearer" => self.add_token("Bearer", &text("token"), auth, request),
+            "oauth2" if text("accessToken").is_empty() => {
+                self.notes
+                    .add(auth.at, "OAuth 2.0 has no access token: request one in `on_start`, and send it with `auth`");
+            }
+            "oauth2" if text("addTokenTo") == "queryParams" => {
+                self.add_parameter("access_token", &text("accessToken"), auth, request)
+            }
+            "oauth2" => {
+                let prefix = setting("headerPrefix").unwrap_or_else(|| "Bearer".to_owned());
+                self.add_token(prefix.trim(), &text("accessToken"), auth, request);
+            }
+            "apikey" if text("key").is_empty() => self.notes.add(auth.at, "the API key is left out: it has no name"),
+            "apikey" if text("in") == "query" => self.add_parameter(&text("key"), &text("value"), auth, request),
+            "apikey" => {
+                let name = self.name_of_field(&text("key"), auth);
+                let template = self.key_template(&name, &text("value"), Place::Text, auth);
+                request.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(&name));
+                self.append_header(request, &name, template, auth);
+            }
+            _ => self.notes.add(auth.at, format!("credentials of the type {:?} are left out", on_one_line(&kind))),
         }
+    }
+
+    fn add_token(&mut self, prefix: &str, token: &str, auth: &Node, request: &mut Request) {
+        // A login that inherits the credentials comes before its token: Postman sends no header then.
+        if self.variables.resolve(token).is_empty() {
+            self.variables.record_empty_credentials(token, auth.at);
+        } else if prefix == "Bearer" {
+            set_auth(request, Auth::Bearer(self.template(token, Place::Text, auth)));
+        } else {
+            let template = self.template(format!("{prefix} {token}").trim_start(), Place::Text, auth);
+            request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("authorization"));
+            self.append_header(request, "Authorization", template, auth);
+        }
+    }
+
+    /// Puts a parameter at the end of the query, in place of those of its name.
+    fn add_parameter(&mut self, name: &str, value: &str, auth: &Node, request: &mut Request) {
+        let name = self.name_of_field(name, auth);
+        let (base, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
+        let others = query.split('&').filter(|pair| !pair.is_empty() && pair.split('=').next() != Some(&name));
+        let others: String = others.map(|pair| format!("{pair}&")).collect();
+        let value = self.key_template(&name, value, Place::Url, auth);
+        request.url = crate::text::address(&format!("{base}?{others}{}={value}", crate::text::literal(&name))).0;
+    }
+
+    /// An API key, which is a secret whatever its name is.
+    fn key_template(&mut self, name: &str, value: &str, place: Place, auth: &Node) -> String {
+        let value = if is_secret_name(name) { value.to_owned() } else { self.variables.declare_secret(value, auth.at) };
+        self.template(&value, place, auth)
     }
 }
 
-/// An API key, which is a header or a parameter of the query.
-pub(super) fn add_key(item: &Node, request: &mut Request, import: &mut Import<'_>, notes: &mut Notes) {
-    let Some(auth) = item.field("auth").filter(|auth| auth.str_of("type") == Some("apikey")) else { return };
-    let name = value_of(auth, "apikey", "key");
-    let value = import.value("api_key", &value_of(auth, "apikey", "value"), auth.at, notes);
-    if value_of(auth, "apikey", "in") == "query" {
-        request.query.push((name, value));
-    } else {
-        let _ = request.add_header(&name, value);
-    }
+fn set_auth(request: &mut Request, auth: Auth) {
+    request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("authorization"));
+    request.auth = Some(auth);
 }
 
 /// A setting: of a list of keys and values in format 2.1, of an object in 2.0.
-fn value_of(auth: &Node, kind: &str, name: &str) -> String {
-    let Some(settings) = auth.field(kind) else { return String::new() };
-    let in_list = settings.items().iter().find(|setting| setting.str_of("key") == Some(name));
-    let value = in_list.and_then(|setting| setting.field("value")).or_else(|| settings.field(name));
-    value.and_then(Node::written).unwrap_or_default()
+fn setting(auth: &Node, kind: &str, name: &str) -> Option<String> {
+    let settings = auth.field(kind)?;
+    let listed = settings.items().iter().rfind(|setting| setting.str_of("key") == Some(name));
+    listed.and_then(|setting| setting.field("value")).or_else(|| settings.field(name))?.written()
 }

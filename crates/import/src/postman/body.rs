@@ -1,93 +1,168 @@
-//! Translates the bodies of a collection's requests.
+//! Translates the bodies of a collection's requests, with the `Content-Type` that Postman gives them.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::Import;
-use crate::draft::{Body, Part};
-use crate::json::{is_too_deep, with_named_texts, with_texts};
+use super::variables::Place;
+use super::{Import, enabled, text_of};
+use crate::draft::{Body, Part, Request};
+use crate::json::{is_too_deep, with_texts};
 use crate::node::Node;
-use crate::note::Notes;
 use crate::text::{is_media_type, literal, on_one_line};
 
-/// Translates a body.
-pub(super) fn of(body: &Node, import: &mut Import<'_>, notes: &mut Notes) -> Body {
-    if body.is_set("disabled") {
-        return Body::None;
-    }
-    let mode = body.str_of("mode").unwrap_or_default();
-    let Some(content) = body.field(mode) else { return Body::None };
-    let sent =
-        |list: &Node| -> Vec<Node> { list.items().iter().filter(|field| !field.is_set("disabled")).cloned().collect() };
-    match mode {
-        "raw" => raw(content.str().unwrap_or_default(), body, import, notes),
-        "urlencoded" => Body::Form(
-            sent(content)
-                .iter()
-                .map(|field| {
-                    let name = field.str_of("key").unwrap_or_default();
-                    let value = field.field("value").and_then(Node::written).unwrap_or_default();
-                    (name.to_owned(), import.value(name, &value, field.at, notes))
-                })
-                .collect(),
-        ),
-        "formdata" => Body::Multipart(sent(content).iter().map(|field| part(field, import, notes)).collect()),
-        "graphql" => {
-            let query = content.str_of("query").unwrap_or_default();
-            let variables = content.str_of("variables").and_then(|text| serde_json::from_str(text).ok());
-            let value = json!({ "query": query, "variables": variables.unwrap_or(Value::Null) });
-            Body::Json(with_texts(value, &mut |text| import.variables.template(text, body.at, notes)))
-        }
-        _ => {
-            notes.add(body.at, format!("a body of the kind {mode:?} is left out"));
-            Body::None
+const JSON: &str = "application/json";
+
+impl Import<'_> {
+    pub(super) fn add_body(&mut self, body: &Node, request: &mut Request) {
+        let mode = body.str_of("mode").unwrap_or_default();
+        // What the other modes held is left over.
+        body.entries().iter().filter(|entry| entry.key != mode).for_each(|entry| entry.node.skip());
+        let Some(content) = body.peek(mode) else { return };
+        let fields: Vec<&Node> = enabled(content.items()).collect();
+        match mode {
+            "raw" => self.add_raw(content, body, request),
+            "graphql" => {
+                let text = self.graphql(content);
+                self.add_text(&text, JSON, content, request);
+            }
+            "urlencoded" | "formdata" if fields.is_empty() => {}
+            "urlencoded" => {
+                request.body = Body::Form(fields.into_iter().map(|field| self.field(field)).collect());
+                remove_content_type_unless(request, |value| value.starts_with("application/x-www-form-urlencoded;"));
+            }
+            "formdata" => {
+                request.body = Body::Multipart(fields.into_iter().flat_map(|field| self.parts(field)).collect());
+                remove_content_type_unless(request, |_| false);
+            }
+            "file" => {
+                content.skip();
+                self.notes.add(content.at, "the body is a file, which is left out: write `body: { file: NAME }`");
+            }
+            _ => {}
         }
     }
-}
 
-fn raw(text: &str, body: &Node, import: &mut Import<'_>, notes: &mut Notes) -> Body {
-    if text.is_empty() {
-        return Body::None;
-    }
-    let language = body.path(&["options", "raw", "language"]).and_then(Node::str);
-    match serde_json::from_str::<Value>(text) {
-        // What is JSON without its variables being set is a tree of texts with variables in them.
-        Ok(value @ (Value::Object(_) | Value::Array(_)))
-            if language.is_none_or(|language| language == "json") && !is_too_deep(&value) =>
-        {
-            Body::Json(with_named_texts("", value, &mut |name, text| quoted(import.value(name, text, body.at, notes))))
+    fn add_raw(&mut self, content: &Node, body: &Node, request: &mut Request) {
+        let text = content.written().unwrap_or_else(|| content.json().to_string());
+        let language = body.path(&["options", "raw", "language"]).and_then(Node::str);
+        let is_json_type = |value: &str| {
+            value.strip_prefix("application/").is_some_and(|rest| rest.starts_with("json") || rest.contains("+json"))
+        };
+        let is_json =
+            language.map_or_else(|| content_type(request).is_some_and(is_json_type), |language| language == "json");
+        let media_type = match language {
+            Some("json") => JSON,
+            Some("xml") => "application/xml",
+            Some("html") => "text/html",
+            Some("javascript") => "application/javascript",
+            _ => "text/plain",
+        };
+        if !text.is_empty() {
+            self.add_text(&if is_json { strip_comments(&text) } else { text }, media_type, content, request);
         }
-        _ => Body::Text(import.variables.template(text, body.at, notes)),
+    }
+
+    /// Makes a text the body: as a tree if that sends the same JSON, since people can edit it then.
+    fn add_text(&mut self, text: &str, default_type: &str, node: &Node, request: &mut Request) {
+        let is_json = content_type(request).unwrap_or(default_type).contains("json");
+        let escapes = |text: &str| text.matches(['"', '\\']).count();
+        // Postman inserts values as they are, where a tree would escape them.
+        let tree = is_json
+            .then(|| exact_tree(text))
+            .flatten()
+            .filter(|_| escapes(&self.variables.resolve(text)) == escapes(text));
+        if let Some(tree) = tree {
+            request.body = Body::Json(with_texts(tree, &mut |text| self.template(text, Place::JsonString, node)));
+            remove_content_type_unless(request, |value| value != JSON);
+            return;
+        }
+        request.body = Body::Text(self.template(text, Place::Text, node));
+        if content_type(request).is_none() {
+            request.headers.push(("Content-Type".to_owned(), default_type.to_owned()));
+        }
+    }
+
+    /// The JSON of a GraphQL request. Its variables are a text, which may be JSON only once references are replaced.
+    fn graphql(&self, content: &Node) -> String {
+        let mut members = Vec::new();
+        for key in ["query", "operationName"] {
+            if let Some(text) = content.str_of(key) {
+                let resolved = self.variables.resolve(text);
+                let needs_escapes =
+                    resolved.matches(['"', '\\', '\n']).count() > text.matches(['"', '\\', '\n']).count();
+                members.push(format!("\"{key}\":{}", Value::from(if needs_escapes { &resolved } else { text })));
+            }
+        }
+        let variables =
+            content.field("variables").map(|node| node.str().map_or_else(|| node.json().to_string(), str::to_owned));
+        members.extend(variables.filter(|text| !text.is_empty()).map(|text| format!("\"variables\":{text}")));
+        format!("{{{}}}", members.join(","))
+    }
+
+    fn field(&mut self, field: &Node) -> (String, String) {
+        (self.name_of_field(&text_of(field, "key"), field), self.template(&text_of(field, "value"), Place::Text, field))
+    }
+
+    fn parts(&mut self, field: &Node) -> Vec<Part> {
+        let content_type = field.str_of("contentType").filter(|kind| is_media_type(kind)).map(str::to_owned);
+        if field.str_of("type") != Some("file") {
+            field.peek("src").into_iter().for_each(Node::skip);
+            let (name, content) = self.field(field);
+            return vec![Part { name, content, content_type, ..Part::default() }];
+        }
+        let name = self.name_of_field(&text_of(field, "key"), field);
+        let mut paths: Vec<&str> =
+            field.str_of("src").into_iter().chain(field.items_of("src").iter().filter_map(Node::str)).collect();
+        paths.extend(paths.is_empty().then_some(""));
+        let parts = paths.into_iter().map(|path| {
+            let file_name = path.rsplit(['/', '\\']).next().filter(|name| !name.is_empty()).unwrap_or("file");
+            let message =
+                format!("the content of the file {:?} is left out: write `file: NAME`", on_one_line(file_name));
+            self.notes.add(field.at, message);
+            Part {
+                name: name.clone(),
+                file_name: Some(literal(file_name)),
+                content_type: content_type.clone(),
+                ..Part::default()
+            }
+        });
+        parts.collect()
     }
 }
 
-/// A template in the place of a text: alone, an expression keeps its type, and what stood in quotes is a text.
-fn quoted(template: String) -> String {
-    let number =
-        ["now() // 1000", "random_int(0, 1000)"].into_iter().find(|made| template == format!("{{{{ {made} }}}}"));
-    number.map_or(template, |made| format!("{{{{ ({made}) | string }}}}"))
+fn content_type(request: &Request) -> Option<&str> {
+    request.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type")).map(|(_, value)| &**value)
 }
 
-/// What Postman says of a body that is text, unless a header does.
-pub(super) fn media_type(body: &Node) -> Option<&'static str> {
-    match body.path(&["options", "raw", "language"])?.str()? {
-        "json" => Some("application/json"),
-        "xml" => Some("application/xml"),
-        "html" => Some("text/html"),
-        "text" => Some("text/plain"),
-        _ => None,
-    }
+fn remove_content_type_unless(request: &mut Request, is_kept: impl Fn(&str) -> bool) {
+    request.headers.retain(|(name, value)| !name.eq_ignore_ascii_case("content-type") || is_kept(value));
 }
 
-fn part(field: &Node, import: &mut Import<'_>, notes: &mut Notes) -> Part {
-    let name = field.str_of("key").unwrap_or_default().to_owned();
-    let content_type = field.str_of("contentType").filter(|kind| is_media_type(kind)).map(str::to_owned);
-    if field.str_of("type") == Some("file") {
-        let source = field.field("src").and_then(|source| source.str().or_else(|| source.items().first()?.str()));
-        let path = source.unwrap_or("file");
-        let file = path.rsplit(['/', '\\']).next().unwrap_or(path);
-        notes.add(field.at, format!("the content of the file {:?} is left out", on_one_line(path)));
-        return Part { name, file_name: Some(literal(file)), content_type, ..Part::default() };
+/// The object or list of a text, if writing it gives the same text but for white space: no number is rounded, and no
+/// repeated key is lost. Keys are no templates.
+fn exact_tree(text: &str) -> Option<Value> {
+    let tree: Value = serde_json::from_str(text).ok()?;
+    let compact = |text: &str| text.split_whitespace().collect::<String>();
+    let is_exact = (tree.is_object() || tree.is_array()) && compact(&tree.to_string()) == compact(text);
+    let has_plain_keys = !with_texts(tree.clone(), &mut |_| String::new()).to_string().contains("{{");
+    (is_exact && has_plain_keys && !is_too_deep(&tree)).then_some(tree)
+}
+
+/// JSON without `//` and `/* */` comments.
+fn strip_comments(text: &str) -> String {
+    let mut stripped = String::with_capacity(text.len());
+    let (mut rest, mut is_in_string, mut is_escaped) = (text, false, false);
+    while let Some(character) = rest.chars().next() {
+        let mut bytes = character.len_utf8();
+        if !is_in_string && rest.starts_with("//") {
+            bytes = rest.find(['\r', '\n']).unwrap_or(rest.len());
+        } else if !is_in_string && rest.starts_with("/*") {
+            bytes = rest[2..].find("*/").map_or(rest.len(), |end| end + 4);
+        } else {
+            stripped.push(character);
+            is_in_string ^= character == '"' && !is_escaped;
+            is_escaped = character == '\\' && !is_escaped;
+        }
+        rest = &rest[bytes..];
     }
-    let value = field.field("value").and_then(Node::written).unwrap_or_default();
-    Part { content: import.value(&name, &value, field.at, notes), name, content_type, ..Part::default() }
+    stripped
 }

@@ -1,170 +1,170 @@
 //! Collections of Postman, formats 2.0 and 2.1.
 //!
-//! A collection runs in its order, so its users do: each folder and each request at the top is a task. Scripts are JavaScript:
-//! what most of them do is translated, and the rest is named.
+//! A collection runs in its order, so its users do: each folder and each request at the top is a task. What is sent is
+//! what newman, Postman's own runner, sends.
 
 mod auth;
 mod body;
+mod dynamic;
+mod environment;
+mod request;
 mod script;
+mod server;
 mod url;
 mod variables;
 
-use std::collections::BTreeSet;
-
-use akrida_model::document::problem::Position;
-use akrida_model::http_token::is_token;
-use akrida_model::secret_names::is_secret_field;
-use serde_json::Value;
-
-use crate::ImportOptions;
-use crate::draft::{Action, Body, Class, Draft, Request, Step, Task, Variable};
+use crate::draft::{Action, Class, Draft, Step, Task};
 use crate::node::Node;
 use crate::note::Notes;
 use crate::task_names::TaskNames;
-use crate::text::{identifier, literal, on_one_line};
-use script::Script;
-use variables::Variables;
+use crate::{ImportError, SourceFile, unread};
+use script::{Outcome, Script};
+use variables::{Place, Scope, Variables};
 
 /// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
-pub(crate) const IRRELEVANT: &[&str] = &["*"];
-
-/// What is said of a variable without its value.
-const LEFT_OUT: &str = "It was left out of this file: --with-secrets copies it.";
+pub(crate) const IRRELEVANT: &[&str] = &[
+    "_*",
+    "body.options",
+    "description",
+    "header.name",
+    "header.type",
+    "header.warning",
+    "id",
+    "info",
+    "name",
+    "query.equals",
+    "query.type",
+    // Saved examples.
+    "response",
+    "script.type",
+    "system",
+    "uid",
+    "urlencoded.type",
+    "uuid",
+    "variable.type",
+];
 
 /// Folders in folders.
 const DEPTH_MAX: usize = 16;
 
-/// Makes a scenario of a collection.
+/// Makes a scenario of a collection and its environments.
 ///
 /// # Errors
-/// When it has no requests.
-pub(crate) fn draft(collection: &Node, wishes: &ImportOptions, notes: &mut Notes) -> Result<Draft, String> {
-    let mut import = Import { wishes, variables: Variables::default(), kept: BTreeSet::new() };
-    let mut draft = Draft::default();
-    for variable in collection.items_of("variable") {
-        let name = variable.str_of("key").or(variable.str_of("id")).unwrap_or_default();
-        let value = variable.field("value").and_then(Node::written).unwrap_or_default();
-        let is_secret = is_secret_field(name) || variable.str_of("type") == Some("secret");
-        let is_left_out = is_secret && !value.is_empty() && !wishes.secrets;
-        let template = if is_left_out { String::new() } else { import.variables.template(&value, variable.at, notes) };
-        if !is_left_out && import.variables.is_made_anew(name, &value, &template) {
-            continue;
-        }
-        let comment = is_left_out.then(|| LEFT_OUT.to_owned());
-        let name = identifier(name);
-        if !draft.variables.iter().any(|variable| variable.name == name) {
-            draft.variables.push(Variable { name, value: template.into(), comment, ..Variable::default() });
-        }
+/// When it has no requests, or an environment is none.
+pub(crate) fn draft(
+    file: &str,
+    collection: &Node,
+    environments: &[SourceFile],
+    notes: &mut Notes,
+) -> Result<Draft, ImportError> {
+    let mut import = Import { variables: Variables::default(), notes, levels: Vec::new() };
+    import.variables.define(collection.items_of("variable"), Scope::Collection, None);
+    for file in environments {
+        environment::define(file, &mut import.variables, import.notes)?;
     }
-    scripts(collection, "the collection", Script::untranslated, notes);
-    draft.comments = notes.take();
+    let comments = import.notes.take();
+    import.levels.push(Level::of(collection));
     let (mut tasks, mut names) = (Vec::new(), TaskNames::default());
     for item in collection.items_of("item") {
-        let name = name_of(item);
-        let steps = import.steps(item, collection, 0, notes);
+        let steps = import.steps(item);
         // What is said of a part without requests is said of the next one.
         if !steps.is_empty() {
-            tasks.push(Task { comments: notes.take(), name: names.take(&name), steps, ..Task::default() });
+            tasks.push(Task {
+                comments: import.notes.take(),
+                name: names.take(&name_of(item)),
+                steps,
+                ..Task::default()
+            });
         }
     }
     if tasks.is_empty() {
-        return Err("the collection has no requests".to_owned());
+        return Err(ImportError::Nothing {
+            file: file.to_owned(),
+            reason: "the collection has no requests".to_owned(),
+        });
     }
-    for (name, is_left_out) in import.variables.used() {
-        if import.kept.contains(name) {
-            draft.needs(name, "A response gives it its value.");
-            continue;
-        }
-        let of_an_environment = "The collection does not say its value: it is perhaps one of an environment.";
-        draft.needs(name, if is_left_out { LEFT_OUT } else { of_an_environment });
-    }
-    draft.host = url::common_server(&mut tasks, &draft.variables);
+    let host = server::take_common(&mut tasks, &mut import.variables);
+    let variables = import.variables.into_used(import.notes);
     let class =
         Class { name: "Visitor".into(), wait_time: Some("1s..5s".into()), sequential: true, tasks, ..Class::default() };
-    draft.classes = vec![class];
+    let mut draft = Draft { comments, host, variables, classes: vec![class], ..Draft::default() };
     draft.gather_auth();
     Ok(draft)
 }
 
-/// What translating needs at hand.
-struct Import<'w> {
-    wishes: &'w ImportOptions,
-    variables: Variables,
-    /// Variables whose values are taken from responses.
-    kept: BTreeSet<String>,
+/// The collection, a folder or a request. What is in it inherits its credentials, settings and scripts.
+struct Level<'n> {
+    node: &'n Node,
+    scripts: Vec<Script>,
 }
 
-impl Import<'_> {
-    /// The steps of a request or folder. Without credentials of its own it has those of `outer`.
-    fn steps(&mut self, item: &Node, outer: &Node, depth: usize, notes: &mut Notes) -> Vec<Step> {
-        let shown = format!("{:?}", on_one_line(&name_of(item)));
-        if let Some(node) = item.field("request") {
-            let script = scripts(item, &shown, Script::after_request, notes);
-            let mut request = self.request(item, notes);
-            request.status = script.status.map(Value::from);
-            for (name, path) in script.kept {
-                let name = identifier(name);
-                request.extract.retain(|(known, _)| *known != name);
-                request.extract.push((name.clone(), path.into()));
-                self.kept.insert(name);
-            }
-            let says_auth = if node.field("auth").is_some() { node } else { outer };
-            request.auth = auth::of(says_auth, self, notes);
-            auth::add_key(says_auth, &mut request, self, notes);
-            return vec![Step { comments: notes.take(), action: Action::Request(Box::new(request)) }];
-        }
-        scripts(item, &shown, Script::untranslated, notes);
-        if depth >= DEPTH_MAX {
-            notes.add(item.at, "folders nest too deep, this one is left out");
+impl<'n> Level<'n> {
+    fn of(node: &'n Node) -> Self {
+        Self { node, scripts: Script::all_of(node) }
+    }
+}
+
+/// Translates the items of a collection in the order in which they run.
+struct Import<'n> {
+    variables: Variables,
+    notes: &'n mut Notes,
+    /// From the collection to the current item.
+    levels: Vec<Level<'n>>,
+}
+
+impl<'n> Import<'n> {
+    /// The steps of a request or folder.
+    fn steps(&mut self, item: &'n Node) -> Vec<Step> {
+        if self.levels.len() > DEPTH_MAX {
+            self.notes.add(item.at, format!("folders nest more than {DEPTH_MAX} deep: this item is left out"));
+            item.skip();
             return Vec::new();
         }
-        let outer = if item.field("auth").is_some() { item } else { outer };
+        self.levels.push(Level::of(item));
+        let steps = match item.field("request") {
+            Some(request) => self.request_steps(item, request),
+            None => item.items_of("item").iter().flat_map(|inner| self.inner_steps(inner)).collect(),
+        };
+        self.levels.pop();
+        steps
+    }
+
+    fn inner_steps(&mut self, item: &'n Node) -> Vec<Step> {
+        let steps = self.steps(item);
+        if item.peek("request").is_some() || steps.is_empty() {
+            return steps;
+        }
+        vec![Step::of(Action::Group(name_of(item).replace("{{", "{").replace("}}", "}"), steps))]
+    }
+
+    fn request_steps(&mut self, item: &Node, node: &'n Node) -> Vec<Step> {
+        let mut outcome = Outcome::default();
+        let mut steps = self.run_scripts(true, &mut outcome);
+        let request = self.request(node, &name_of(item), &outcome.headers);
+        let after = self.run_scripts(false, &mut outcome);
+        let Some(mut request) = request else {
+            item.skip();
+            return steps;
+        };
+        outcome.apply(&mut request);
+        unread::report(item, IRRELEVANT, self.notes);
+        steps.push(Step { comments: self.notes.take(), action: Action::Request(Box::new(request)) });
+        steps.extend(after);
+        steps
+    }
+
+    /// The steps of the scripts before or after the current request. Those of the collection run first.
+    fn run_scripts(&mut self, is_before_request: bool, outcome: &mut Outcome) -> Vec<Step> {
         let mut steps = Vec::new();
-        for inner in item.items_of("item") {
-            let found = self.steps(inner, outer, depth + 1, notes);
-            if inner.field("request").is_some() || found.is_empty() {
-                steps.extend(found);
-            } else {
-                steps.push(Step::of(Action::Group(name_of(inner), found)));
-            }
+        let scripts = self.levels.iter().flat_map(|level| &level.scripts);
+        for script in scripts.filter(|script| script.is_before_request == is_before_request) {
+            script.translate(&mut steps, outcome, &mut self.variables, self.notes);
         }
         steps
     }
 
-    fn request(&mut self, item: &Node, notes: &mut Notes) -> Request {
-        let name = Some(literal(&name_of(item)));
-        let Some(node) = item.field("request").filter(|node| node.str().is_none()) else {
-            // A request that is nothing but a URL.
-            let text = item.str_of("request").unwrap_or_default();
-            let (url, query) = self.url_of_text(text, item.at, notes);
-            return Request { method: "GET".into(), name, url, query, ..Request::default() };
-        };
-        let (url, query) = self.url(node.field("url").unwrap_or(node), notes);
-        let method = node.str_of("method").filter(|method| is_token(method)).unwrap_or("GET").to_uppercase();
-        let body = node.field("body").map(|body| body::of(body, self, notes)).unwrap_or_default();
-        let mut request = Request { method, name, url, query, body, ..Request::default() };
-        for header in node.items_of("header").iter().filter(|header| !header.is_set("disabled")) {
-            let (Some(name), Some(value)) = (header.str_of("key"), header.str_of("value")) else { continue };
-            let value = self.variables.template(value, header.at, notes);
-            if !request.add_header(name.trim(), value) {
-                notes.add(header.at, format!("the header {:?} is left out: it is none", on_one_line(name)));
-            }
-        }
-        let says_type = request.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-        if let (Body::Text(_), false) = (&request.body, says_type) {
-            let media_type = node.field("body").and_then(body::media_type);
-            request.headers.extend(media_type.map(|media_type| ("Content-Type".to_owned(), media_type.to_owned())));
-        }
-        request
-    }
-
-    /// The value of a field as a template: secrets that are no variables yet become ones.
-    fn value(&mut self, name: &str, value: &str, at: Position, notes: &mut Notes) -> String {
-        if is_secret_field(name) && !value.is_empty() && !value.contains("{{") && !self.wishes.secrets {
-            notes.add(at, format!("the value of `{name}` is left out: --with-secrets copies it"));
-            return self.variables.left_out(name, value);
-        }
-        self.variables.template(value, at, notes)
+    fn template(&mut self, text: &str, place: Place, node: &Node) -> String {
+        self.variables.template(text, place, node.at, self.notes)
     }
 }
 
@@ -173,29 +173,19 @@ fn name_of(item: &Node) -> String {
     if name.trim().is_empty() { "request".to_owned() } else { name }
 }
 
-/// What the scripts of an item do after it, as `translate` has it. Names what is left of them.
-fn scripts<'n>(
-    item: &'n Node,
-    of: &str,
-    translate: impl Fn(&[&'n str]) -> Script<'n>,
-    notes: &mut Notes,
-) -> Script<'n> {
-    let mut translated = Script::default();
-    for event in item.items_of("event") {
-        let script = event.field("script").and_then(|script| script.field("exec"));
-        let lines: Vec<&str> = script.map_or(vec![], |script| match script.str() {
-            Some(text) => text.lines().collect(),
-            None => script.items().iter().filter_map(Node::str).collect(),
-        });
-        let is_before = event.str_of("listen") == Some("prerequest");
-        let Script { kept, status, rest } = if is_before { Script::untranslated(&lines) } else { translate(&lines) };
-        if let Some(first) = rest.first() {
-            let when = if is_before { "before" } else { "after" };
-            let more = if rest.len() > 1 { " …" } else { "" };
-            notes.add(event.at, format!("a script {when} {of} is not translated: {}{more}", on_one_line(first)));
+/// The items of a list that are not switched off.
+fn enabled(list: &[Node]) -> impl Iterator<Item = &Node> {
+    list.iter().filter(|item| {
+        // Environments have `enabled`.
+        let is_disabled = item.is_set("disabled") || item.peek("enabled").and_then(Node::bool) == Some(false);
+        if is_disabled {
+            item.skip();
         }
-        translated.kept.extend(kept);
-        translated.status = status.or(translated.status);
-    }
-    translated
+        !is_disabled
+    })
+}
+
+/// A string, number or boolean under a key; empty if there is none.
+fn text_of(node: &Node, key: &str) -> String {
+    node.peek(key).and_then(Node::written).unwrap_or_default()
 }

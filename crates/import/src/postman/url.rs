@@ -1,101 +1,125 @@
-//! URLs of a collection: a text, or an object of their parts.
+//! URLs of a collection: a string, or an object of their parts.
+//!
+//! The query stays in the URL: Postman sends it as it is written, with the escapes that it has.
 
-use akrida_model::document::problem::Position;
-use url::Url;
-
-use super::Import;
-use crate::draft::{Task, Variable, requests_of_task};
+use super::variables::{Place, find_reference, name_in};
+use super::{Import, enabled, text_of};
 use crate::node::Node;
-use crate::note::Notes;
 use crate::text::{address, on_one_line};
 
 impl Import<'_> {
-    /// The URL without its query, and the query.
-    pub(super) fn url(&mut self, node: &Node, notes: &mut Notes) -> (String, Vec<(String, String)>) {
-        let Some(raw) = node.str().or(node.str_of("raw")) else {
-            notes.add(node.at, "a request without a URL: `raw` is missing");
-            return ("/".to_owned(), Vec::new());
-        };
-        let mut raw = raw.to_owned();
-        // `/users/:id` with a value for `id`.
-        for variable in node.items_of("variable") {
-            let name = variable.str_of("key").or(variable.str_of("id")).unwrap_or_default();
-            let value = variable.field("value").and_then(Node::written).filter(|value| !value.is_empty());
-            let value = value.unwrap_or_else(|| format!("{{{{{name}}}}}"));
-            let parts = raw.split('/').map(|part| match part.strip_prefix(':') {
-                Some(rest) if rest == name => value.clone(),
-                Some(rest) if rest.strip_prefix(name).is_some_and(|rest| rest.starts_with('?')) => {
-                    format!("{value}{}", &rest[name.len()..])
-                }
-                _ => part.to_owned(),
-            });
-            raw = parts.collect::<Vec<_>>().join("/");
+    /// The URL as a template, if there is a valid one.
+    pub(super) fn url(&mut self, node: &Node) -> Option<String> {
+        let text = node.str().map_or_else(|| self.join_parts(node), str::to_owned);
+        let text = text.trim().split('#').next().unwrap_or_default();
+        let mut text = self.insert_path_variables(text, node);
+        let resolved = self.variables.resolve(&text);
+        match find_reference(&resolved, 0).filter(|reference| reference.start == 0) {
+            // So the URL is a path, and -H names the server.
+            Some(reference) => self.variables.leave_empty(name_in(&resolved, &reference)),
+            None if resolved.is_empty() || resolved.starts_with('/') || has_scheme(&resolved) => {}
+            None => text.insert_str(0, "http://"),
         }
-        if node.field("query").is_none() {
-            return self.url_of_text(&raw, node.at, notes);
+        let (url, is_valid) = address(&self.template(&text, Place::Url, node));
+        if !is_valid {
+            let shown = akrida_model::url_credentials::without_login(text.split('?').next().unwrap_or_default());
+            self.notes.add(node.at, format!("the request is left out: invalid URL {:?}", on_one_line(&shown)));
         }
-        let (url, _) = self.url_of_text(raw.split('?').next().unwrap_or_default(), node.at, notes);
-        let mut query = Vec::new();
-        for pair in node.items_of("query").iter().filter(|pair| !pair.is_set("disabled")) {
-            let name = pair.str_of("key").unwrap_or_default();
-            let value = pair.field("value").and_then(Node::written).unwrap_or_default();
-            if !name.is_empty() {
-                query.push((name.to_owned(), self.value(name, &value, pair.at, notes)));
-            }
-        }
-        (url, query)
+        is_valid.then_some(url)
     }
 
-    /// The same of a text.
-    pub(super) fn url_of_text(
-        &mut self,
-        text: &str,
-        at: Position,
-        notes: &mut Notes,
-    ) -> (String, Vec<(String, String)>) {
-        let (text, query) = text.trim().split_once('?').unwrap_or((text.trim(), ""));
-        let pairs = query.split('&').filter(|pair| !pair.is_empty());
-        let query = pairs
-            .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
-            .map(|(name, value)| (name.to_owned(), self.value(name, value, at, notes)));
-        let query = query.collect();
-        // Postman adds the scheme where there is none.
-        let begins = ["http://", "https://", "/", "{{"].iter().any(|begin| text.to_lowercase().starts_with(begin));
-        let whole = if begins { text.to_owned() } else { format!("http://{text}") };
-        let (url, is_url) = address(&self.variables.template(&whole, at, notes));
-        if !is_url {
-            notes.add(at, format!("{:?} is no URL", on_one_line(text)));
-            return ("/".to_owned(), query);
+    /// Postman takes the parts. `raw` only stands in for them in files without a `host`.
+    fn join_parts(&mut self, node: &Node) -> String {
+        let raw = node.str_of("raw").unwrap_or_default();
+        let (raw_base, raw_query) = raw.split_once('?').map_or((raw, None), |(base, query)| (base, Some(query)));
+        let [protocol, port] = ["protocol", "port"].map(|key| text_of(node, key));
+        let (host, path) = (join(node.field("host"), "."), join(node.field("path"), "/"));
+        let query = node.field("query").map(|query| enabled(query.items()).map(parameter).collect::<Vec<_>>());
+        node.field("hash");
+        if host.is_empty() {
+            let query = query.map(|pairs| pairs.join("&")).or(raw_query.map(str::to_owned)).unwrap_or_default();
+            return if query.is_empty() { raw_base.to_owned() } else { format!("{raw_base}?{query}") };
         }
-        (url, query)
+        if query.is_none() && raw_query.is_some_and(|query| !query.is_empty()) {
+            self.notes.add(node.at, "the query in `raw` is left out, as Postman does: it is missing under `query`");
+        }
+        let login = node.field("auth").map(|auth| format!("{}:{}@", text_of(auth, "user"), text_of(auth, "password")));
+        let mut url =
+            if protocol.is_empty() { protocol } else { format!("{}://", protocol.trim_end_matches([':', '/'])) };
+        url.extend(login.into_iter().chain([host]));
+        if !port.is_empty() {
+            url.extend([":", &port]);
+        }
+        if node.peek("path").is_some_and(|list| !path.is_empty() || !list.items().is_empty()) {
+            url.extend(["/", if node.str_of("path").is_some() { path.trim_start_matches('/') } else { &path }]);
+        }
+        if let Some(pairs) = query.filter(|pairs| !pairs.is_empty()) {
+            url.extend(["?", &pairs.join("&")]);
+        }
+        url
+    }
+
+    /// Gives `/users/:id` the value of `id`.
+    fn insert_path_variables(&mut self, text: &str, node: &Node) -> String {
+        let variables: Vec<(String, String)> = enabled(node.items_of("variable"))
+            .map(|variable| {
+                (
+                    text_of(variable, if variable.peek("key").is_some() { "key" } else { "id" }),
+                    text_of(variable, "value"),
+                )
+            })
+            .collect();
+        let (path, query) = text.split_at(text.find('?').unwrap_or(text.len()));
+        let segments = path.split('/').map(|segment| {
+            let Some(rest) = segment.strip_prefix(':').filter(|rest| !rest.is_empty()) else {
+                return segment.to_owned();
+            };
+            let (name, extension) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
+            match variables.iter().rfind(|(known, value)| known == name && !value.is_empty()) {
+                Some((_, value)) => format!("{}{extension}", escape(value, &['#', '?'])),
+                None => {
+                    self.notes.add(node.at, format!("the path variable `:{}` has no value", on_one_line(name)));
+                    segment.to_owned()
+                }
+            }
+        });
+        segments.collect::<Vec<_>>().join("/") + query
     }
 }
 
-/// Takes the server that all requests begin with from them: a URL, or a variable whose value is one.
-pub(super) fn common_server(tasks: &mut [Task], variables: &[Variable]) -> Option<String> {
-    let mut requests = Vec::new();
-    tasks.iter_mut().for_each(|task| requests_of_task(task, &mut requests));
-    let first = requests.first()?.url.clone();
-    let (prefix, host) = if first.starts_with("{{") {
-        let prefix = &first[..first.find("}}")? + 2];
-        let name = prefix.trim_matches(['{', '}', ' ']);
-        let value = variables.iter().find(|variable| variable.name == name)?.value.as_str()?;
-        (prefix.to_owned(), value.trim_end_matches('/').to_owned())
-    } else {
-        let server = Url::parse(&first).ok()?.origin().ascii_serialization();
-        (server.clone(), server)
-    };
-    let is_server = Url::parse(&host)
-        .is_ok_and(|url| matches!(url.scheme(), "http" | "https") && url.query().is_none() && url.fragment().is_none());
-    let rest_of = |url: &str| {
-        url.strip_prefix(&prefix).filter(|rest| rest.is_empty() || rest.starts_with('/')).map(str::to_owned)
-    };
-    if !is_server || host.contains("{{") || !requests.iter().all(|request| rest_of(&request.url).is_some()) {
-        return None;
+fn has_scheme(url: &str) -> bool {
+    url.split_once("://").is_some_and(|(scheme, _)| !scheme.contains(['/', '?']))
+}
+
+/// A host or path, which is a string or a list of segments.
+fn join(node: Option<&Node>, separator: &str) -> String {
+    let Some(node) = node else { return String::new() };
+    let segments = node.items().iter().map(|segment| segment.written().unwrap_or_else(|| text_of(segment, "value")));
+    node.written().unwrap_or_else(|| segments.collect::<Vec<_>>().join(separator))
+}
+
+fn parameter(node: &Node) -> String {
+    let name = escape(&text_of(node, "key"), &['&', '#', '=']);
+    node.peek("value")
+        .and_then(Node::written)
+        .map_or(name.clone(), |value| format!("{name}={}", escape(&value, &['&', '#'])))
+}
+
+/// Percent-encodes these characters and control characters, outside of references.
+fn escape(text: &str, reserved: &[char]) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    let mut start = 0;
+    while start < text.len() {
+        let reference = find_reference(text, start).unwrap_or(text.len()..text.len());
+        for character in text[start..reference.start].chars() {
+            if reserved.contains(&character) || character.is_ascii_control() {
+                escaped.push_str(&format!("%{:02X}", u32::from(character)));
+            } else {
+                escaped.push(character);
+            }
+        }
+        start = reference.end;
+        escaped.push_str(&text[reference]);
     }
-    for request in requests {
-        let rest = rest_of(&request.url).unwrap_or_default();
-        request.url = if rest.is_empty() { "/".to_owned() } else { rest };
-    }
-    Some(host)
+    escaped
 }

@@ -1,97 +1,367 @@
-//! Translates `{{ … }}` of Postman into templates.
+//! The variables of Postman in their scopes, and `{{name}}` as templates.
+//!
+//! Requests are translated in the order in which they run, so this knows at each use what scripts have set before.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use akrida_model::document::problem::Position;
 
-use crate::draft::unique;
+use super::dynamic;
+use crate::draft::{Variable, unique_identifier};
+use crate::node::Node;
 use crate::note::Notes;
-use crate::text::{identifier, literal};
+use crate::text::{literal, on_one_line};
 
-/// The variables that a collection uses.
+/// The references that are followed for one text. Values may refer to each other in a circle.
+const EXPANSIONS_MAX: usize = 100;
+
+/// A narrower scope, which comes later here, hides the wider ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Scope {
+    #[default]
+    Globals,
+    Collection,
+    Environment,
+    Local,
+}
+
+/// What is known about the type of a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ValueType {
+    Text,
+    Integer,
+    Float,
+    /// A string or a number.
+    Scalar,
+    Any,
+}
+
+impl ValueType {
+    /// The type of a value that has either.
+    pub(super) fn merge(self, other: Self) -> Self {
+        match (self, other) {
+            _ if self == other => self,
+            (Self::Any, _) | (_, Self::Any) => Self::Any,
+            _ => Self::Scalar,
+        }
+    }
+
+    /// Code that is rendered as JavaScript writes the value: `true`, where a template alone gives `True`.
+    pub(super) fn as_text(self, code: &str) -> String {
+        if self == Self::Any { format!("({code} if {code} is string else {code} | tojson)") } else { code.to_owned() }
+    }
+}
+
+/// Where a text is sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Place {
+    Text,
+    /// Postman does not encode `&`, `+` and `?` in the values that it inserts.
+    Url,
+    /// A string under `json`, where an expression alone would keep its type.
+    JsonString,
+}
+
+#[derive(Debug, Default)]
+struct Definition {
+    /// Its name in the scenario.
+    identifier: String,
+    /// The value at the start, in Postman's syntax.
+    text: Option<String>,
+    scope: Scope,
+    is_secret: bool,
+    at: Option<Position>,
+    file: Option<String>,
+    /// The type of what scripts have assigned so far.
+    assigned: Option<ValueType>,
+    /// A text with references that a script has assigned: they are resolved at each use.
+    alias: Option<String>,
+    untranslated_setter: Option<Position>,
+    /// Where credentials were left out because it was empty.
+    empty_credentials: Option<Position>,
+    uses: usize,
+    first_use: Option<Position>,
+    /// Whether it is empty without a value. Otherwise it is sent as `{{name}}`, as Postman does.
+    is_empty_if_undefined: bool,
+}
+
+impl Definition {
+    /// The text that it stands for at this point of the run, if that is known.
+    fn known_text(&self) -> Option<&str> {
+        self.alias.as_deref().or(self.text.as_deref().filter(|_| self.assigned.is_none()))
+    }
+
+    fn value_type(&self) -> ValueType {
+        match self.assigned {
+            Some(assigned) if self.text.as_deref().is_some_and(|text| !text.is_empty()) => {
+                assigned.merge(ValueType::Text)
+            }
+            assigned => assigned.unwrap_or(ValueType::Text),
+        }
+    }
+}
+
+/// The variables of a collection and its environments.
 #[derive(Debug, Default)]
 pub(super) struct Variables {
-    /// By name, the value that the collection has and that was left out.
-    used: BTreeMap<String, Option<String>>,
-    /// By name, what stands for those whose values are made anew at each use.
-    made_anew: BTreeMap<String, String>,
+    definitions: BTreeMap<String, Definition>,
+    /// The variables that scripts need for themselves, by a key for what they hold.
+    temporaries: BTreeMap<String, String>,
+    /// All names in the scenario, in upper case: secrets get variables of the environment that are named so.
+    identifiers: BTreeSet<String>,
 }
 
 impl Variables {
-    /// Their names in the scenario, and whether their value was left out.
-    pub(super) fn used(&self) -> impl Iterator<Item = (&str, bool)> {
-        self.used.iter().map(|(name, left_out)| (&**name, left_out.is_some()))
-    }
-
-    /// A template in place of a value that is left out. Each value has a variable of its own: credentials of one server must
-    /// not get to another.
-    pub(super) fn left_out(&mut self, name: &str, value: &str) -> String {
-        let stands_for_another =
-            |name: &str| self.used.get(&identifier(name)).is_some_and(|known| known.as_deref() != Some(value));
-        let name = unique(name, stands_for_another);
-        self.used.insert(identifier(&name), Some(value.to_owned()));
-        self.named(&name)
-    }
-
-    /// Notes the value of a variable that Postman makes anew at each use, such as the key of a request that must not be
-    /// repeated. False if it is none: a variable of a scenario keeps its value.
-    pub(super) fn is_made_anew(&mut self, name: &str, value: &str, template: &str) -> bool {
-        let is_made_anew = value.contains("{{$");
-        if is_made_anew {
-            self.made_anew.insert(identifier(name), template.to_owned());
-        }
-        is_made_anew
-    }
-
-    /// A template that gives a variable.
-    fn named(&mut self, name: &str) -> String {
-        let variable = identifier(name);
-        if let Some(template) = self.made_anew.get(&variable) {
-            return template.clone();
-        }
-        let template = format!("{{{{ {variable} }}}}");
-        self.used.entry(variable).or_default();
-        template
-    }
-
-    /// A text with the variables of Postman in it as a template.
-    pub(super) fn template(&mut self, text: &str, at: Position, notes: &mut Notes) -> String {
-        let mut template = String::with_capacity(text.len());
-        let mut rest = text;
-        while let Some((before, (name, after))) =
-            rest.split_once("{{").and_then(|(before, inner)| Some((before, inner.split_once("}}")?)))
-        {
-            template.push_str(&literal(before));
-            let name = name.trim();
-            match name.strip_prefix('$') {
-                None => template.push_str(&self.named(name)),
-                Some(function) => match made_by(function) {
-                    Some(expression) => template.push_str(&format!("{{{{ {expression} }}}}")),
-                    None => {
-                        notes.add(at, format!("{{{{{name}}}}} has no counterpart, a random text is in its place"));
-                        template.push_str("{{ random_string(8) }}");
-                    }
-                },
+    /// Defines the enabled variables of a list. The last of a name in the narrowest scope counts.
+    pub(super) fn define(&mut self, list: &[Node], scope: Scope, file: Option<&str>) {
+        for node in super::enabled(list) {
+            let Some(name) = node.field("key").or_else(|| node.field("id")).and_then(Node::written) else { continue };
+            let text = node.peek("value").and_then(Node::written).unwrap_or_default();
+            let is_secret = node.str_of("type") == Some("secret");
+            let definition = self.definition(&name);
+            definition.is_secret |= is_secret;
+            if definition.scope <= scope {
+                (definition.text, definition.scope) = (Some(text), scope);
+                (definition.at, definition.file) = (Some(node.at), file.map(str::to_owned));
             }
-            rest = after;
         }
-        template.push_str(&literal(rest));
-        template
+    }
+
+    fn definition(&mut self, name: &str) -> &mut Definition {
+        let identifiers = &mut self.identifiers;
+        let new = || Definition { identifier: take_identifier(identifiers, name), ..Definition::default() };
+        self.definitions.entry(name.to_owned()).or_insert_with(new)
+    }
+
+    /// The name of a variable that is none of Postman's. The same key gives the same one.
+    pub(super) fn temporary(&mut self, key: &str, name: &str) -> String {
+        self.temporaries.entry(key.to_owned()).or_insert_with(|| take_identifier(&mut self.identifiers, name)).clone()
+    }
+
+    pub(super) fn is_shadowed(&self, name: &str, scope: Scope) -> bool {
+        self.definitions.get(name).is_some_and(|definition| definition.scope > scope)
+    }
+
+    /// Records that a script sets a variable, and returns its name in the scenario.
+    pub(super) fn assign(&mut self, name: &str, scope: Scope, value_type: ValueType) -> String {
+        let definition = self.definition(name);
+        (definition.scope, definition.alias) = (scope, None);
+        definition.is_empty_if_undefined |= definition.uses == 0;
+        definition.assigned = Some(definition.assigned.map_or(value_type, |known| known.merge(value_type)));
+        definition.identifier.clone()
+    }
+
+    /// Records that a script sets a variable to a text with references.
+    pub(super) fn alias(&mut self, name: &str, scope: Scope, text: &str) {
+        let definition = self.definition(name);
+        (definition.scope, definition.alias) = (scope, Some(text.to_owned()));
+    }
+
+    pub(super) fn set_by_untranslated_script(&mut self, name: &str, at: Position) {
+        self.definition(name).untranslated_setter.get_or_insert(at);
+    }
+
+    /// The variable that a script reads in a scope; `None` if the scenario has no such value.
+    pub(super) fn read(&mut self, name: &str, scope: Scope, at: Position) -> Option<(String, ValueType)> {
+        if name.starts_with('$') || self.is_shadowed(name, scope) || self.definition(name).alias.is_some() {
+            return None;
+        }
+        self.leave_empty(name);
+        Some(self.record_use(name, at))
+    }
+
+    /// Declares a text a secret, and returns one that refers to variables for it.
+    pub(super) fn declare_secret(&mut self, text: &str, at: Position) -> String {
+        if find_reference(text, 0).is_some() {
+            names_in(text).for_each(|name| self.definition(name).is_secret = true);
+            return text.to_owned();
+        }
+        // No reference of a collection has a control character.
+        let name = format!("api_key\0{}:{}", at.line, at.column);
+        if !self.definitions.contains_key(&name) {
+            let identifier = take_identifier(&mut self.identifiers, "api_key");
+            let definition = Definition {
+                identifier,
+                text: Some(text.to_owned()),
+                is_secret: true,
+                at: Some(at),
+                ..Definition::default()
+            };
+            self.definitions.insert(name.clone(), definition);
+        }
+        format!("{{{{{name}}}}}")
+    }
+
+    /// Records that credentials are left out because the variables of a text are empty.
+    pub(super) fn record_empty_credentials(&mut self, text: &str, at: Position) {
+        names_in(text).for_each(|name| self.definition(name).empty_credentials = Some(at));
+    }
+
+    /// Makes a variable empty if it has no value.
+    pub(super) fn leave_empty(&mut self, name: &str) {
+        self.definition(name).is_empty_if_undefined = true;
+    }
+
+    fn record_use(&mut self, name: &str, at: Position) -> (String, ValueType) {
+        let definition = self.definition(name);
+        definition.uses += 1;
+        definition.first_use.get_or_insert(at);
+        (definition.identifier.clone(), definition.value_type())
+    }
+
+    /// A text with the values that are known at this point of the run. Other references stay.
+    pub(super) fn resolve(&self, text: &str) -> String {
+        self.substitute(text, |_| true)
+    }
+
+    fn substitute(&self, text: &str, is_wanted: impl Fn(&str) -> bool) -> String {
+        let (mut text, mut start, mut expansions) = (text.to_owned(), 0, 0);
+        while let Some(span) = find_reference(&text, start).filter(|_| expansions < EXPANSIONS_MAX) {
+            let known = self.definitions.get(name_in(&text, &span)).and_then(Definition::known_text);
+            // The inner part of `{{host_{{stage}}}}` makes a name.
+            let outer = text[..span.start].rfind(['{', '}']).filter(|at| text[..=*at].ends_with("{{"));
+            let outer = outer.filter(|_| {
+                text[span.end..].find(['{', '}']).is_some_and(|at| text[span.end + at..].starts_with("}}"))
+            });
+            match known.filter(|value| outer.is_some() || is_wanted(value)) {
+                Some(value) => {
+                    start = outer.map_or(span.start, |at| at - 1);
+                    text.replace_range(span, value);
+                    expansions += 1;
+                }
+                None => start = span.end,
+            }
+        }
+        text
+    }
+
+    /// A text with references as a template.
+    pub(super) fn template(&mut self, text: &str, place: Place, at: Position, notes: &mut Notes) -> String {
+        // Postman resolves the references in a value at each use, where a scenario would do so once.
+        let text = self.substitute(text, |value| find_reference(value, 0).is_some());
+        let (mut template, mut start) = (String::with_capacity(text.len()), 0);
+        while let Some(span) = find_reference(&text, start) {
+            let name = name_in(&text, &span);
+            let before = &text[start..span.start];
+            if before.rsplit_once("{{").is_some_and(|(_, rest)| !rest.is_empty() && !rest.contains(['{', '}'])) {
+                notes.add(at, format!("a variable whose name depends on `{}` is not translated", on_one_line(name)));
+            }
+            let known = self.definitions.get(name).map(Definition::known_text);
+            let (code, value_type) = match dynamic::expression(name).filter(|_| known.is_none()) {
+                Some((code, value_type)) => (code.to_owned(), value_type),
+                None if known.is_none() && name.starts_with("$random") => {
+                    notes.add(at, format!("{{{{{name}}}}} has no counterpart: a random string is sent"));
+                    ("random_string(8)".to_owned(), ValueType::Text)
+                }
+                None => self.record_use(name, at),
+            };
+            let definition = self.definitions.get(name);
+            let is_reserved = |text: &str| text.contains(['&', '+', '?', '#', '%']);
+            let filter = match (place, value_type) {
+                (Place::Url, _) if definition.and_then(Definition::known_text).is_some_and(is_reserved) => " | safe",
+                (Place::Url, _)
+                    if definition.is_some_and(|known| known.assigned.is_some()) && text[..span.start].contains('?') =>
+                {
+                    " | safe"
+                }
+                (Place::JsonString, ValueType::Integer | ValueType::Float | ValueType::Scalar)
+                    if span == (0..text.len()) =>
+                {
+                    " | string"
+                }
+                _ => "",
+            };
+            template.push_str(&format!("{}{{{{ {}{filter} }}}}", literal(before), value_type.as_text(&code)));
+            start = span.end;
+        }
+        template + &literal(&text[start..])
+    }
+
+    /// The value of a variable of the scenario that is no secret and that no script changes.
+    pub(super) fn constant(&self, identifier: &str) -> Option<&str> {
+        let definition = self.definitions.values().find(|definition| definition.identifier == identifier)?;
+        definition.known_text().filter(|_| !definition.is_secret && definition.untranslated_setter.is_none())
+    }
+
+    /// Records that so many uses of a variable of the scenario are gone.
+    pub(super) fn remove_uses(&mut self, identifier: &str, uses: usize) {
+        for definition in self.definitions.values_mut().filter(|definition| definition.identifier == identifier) {
+            definition.uses = definition.uses.saturating_sub(uses);
+        }
+    }
+
+    /// The variables that the scenario uses, each behind those that its value needs.
+    pub(super) fn into_used(mut self, notes: &mut Notes) -> Vec<Variable> {
+        for (name, definition) in self.definitions.iter().filter(|(_, definition)| definition.assigned.is_none()) {
+            if let Some(at) = definition.empty_credentials {
+                notes.add(
+                    at,
+                    format!("no credentials are sent: `{}` is empty; --environment FILE sets it", on_one_line(name)),
+                );
+            }
+        }
+        let composite =
+            self.definitions.iter().filter(|(_, definition)| definition.uses > 0).filter_map(|(name, definition)| {
+                let text = definition.text.clone().filter(|text| find_reference(text, 0).is_some())?;
+                Some((name.clone(), text, definition.first_use?))
+            });
+        let mut templates = BTreeMap::new();
+        for (name, text, at) in composite.collect::<Vec<_>>() {
+            templates.insert(name, self.template(&text, Place::Text, at, notes));
+        }
+        let mut used: Vec<_> = self.definitions.into_iter().filter(|(_, definition)| definition.uses > 0).collect();
+        used.sort_by_key(|(name, definition)| (templates.contains_key(name), definition.first_use));
+        let variables = used.into_iter().map(|(name, definition)| {
+            let comment =
+                missing_value(&name, &definition).map(|message| notes.add_placed(None, definition.first_use, message));
+            let undefined = if definition.is_empty_if_undefined { String::new() } else { format!("{{{{{name}}}}}") };
+            let value = templates.remove(&name).unwrap_or_else(|| literal(&definition.text.unwrap_or(undefined)));
+            let Definition { identifier, is_secret, at, file, .. } = definition;
+            Variable { name: identifier, value: value.into(), comment, is_secret, at, file }
+        });
+        variables.collect()
     }
 }
 
-/// What Postman's own variables are here.
-fn made_by(function: &str) -> Option<&'static str> {
-    Some(match function {
-        "guid" | "randomUUID" => "uuid()",
-        "timestamp" => "now() // 1000",
-        "isoTimestamp" => "now() | date('%FT%T%.3fZ')",
-        "randomInt" => "random_int(0, 1000)",
-        "randomBoolean" => "random_choice([true, false])",
-        "randomAlphaNumeric" => "random_string(1)",
-        "randomPassword" => "random_string(15)",
-        "randomUserName" | "randomFirstName" | "randomLastName" | "randomWord" => "random_string(8)",
-        "randomEmail" | "randomExampleEmail" => "random_string(8) ~ '@example.com'",
-        _ => return None,
-    })
+/// Why a variable lacks the value that it has in Postman.
+fn missing_value(name: &str, definition: &Definition) -> Option<String> {
+    let name = on_one_line(name);
+    if let Some(at) = definition.untranslated_setter {
+        return Some(format!(
+            "`{name}` is set by the untranslated statement on line {}: write an `extract` or `set`",
+            at.line
+        ));
+    }
+    let is_missing = definition.text.is_none() && definition.assigned.is_none();
+    is_missing.then(|| format!("`{name}` has no value: give it one in the scenario, or import with --environment FILE"))
+}
+
+fn take_identifier(taken: &mut BTreeSet<String>, name: &str) -> String {
+    let name = if name.contains(|character: char| character.is_ascii_alphanumeric()) { name } else { "variable" };
+    let identifier = unique_identifier(name, |name| taken.contains(&name.to_uppercase()));
+    taken.insert(identifier.to_uppercase());
+    identifier
+}
+
+/// The bytes of the next `{{name}}`, whose name has no braces.
+pub(super) fn find_reference(text: &str, mut start: usize) -> Option<Range<usize>> {
+    loop {
+        start += text[start..].find("{{")?;
+        let end = start + 2 + text[start + 2..].find(['{', '}'])?;
+        if text[end..].starts_with("}}") {
+            return Some(start..end + 2);
+        }
+        start += 1;
+    }
+}
+
+/// The name in a reference.
+pub(super) fn name_in<'t>(text: &'t str, reference: &Range<usize>) -> &'t str {
+    &text[reference.start + 2..reference.end - 2]
+}
+
+fn names_in(text: &str) -> impl Iterator<Item = &str> {
+    let references = std::iter::successors(find_reference(text, 0), |last| find_reference(text, last.end));
+    references.map(|reference| name_in(text, &reference))
 }

@@ -30,6 +30,11 @@ pub(super) enum Encoding {
 const PATTERNS: &[(&str, &str, Encoding)] = &[
     (r#"name="(?<name>[^"\r\n]+)"\r?\n(?:[^\r\n]+\r?\n)*\r?\n(?<value>[^\r\n]+)"#, "", Encoding::Plain),
     (r#"(?<name>[\w.\[\]-]+)["']?\s*:\s*"(?<value>(?:EXPRESSION|[^"\\\n]|\\.)+)""#, "", Encoding::Json),
+    (
+        r#""(?:name|key|type)"\s*:\s*"(?<name>[\w.-]+)"\s*,\s*"value"\s*:\s*"(?<value>(?:[^"\\]|\\.)+)""#,
+        "",
+        Encoding::Json,
+    ),
     (r#"(?<name>[\w.-]+)\\"\s*:\s*\\"(?<value>(?:EXPRESSION|[^"\\\n])+)\\""#, "", Encoding::Plain),
     (r#"(?<name>[\w.-]+)["']?\s*[:=]\s*'(?<value>(?:EXPRESSION|[^'\n])+)'"#, "", Encoding::Plain),
     (r#"(?<name>[\w.-]+)\s*=\s*"(?<value>(?:EXPRESSION|[^"\n])+)""#, "", Encoding::Xml),

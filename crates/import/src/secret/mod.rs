@@ -148,7 +148,15 @@ impl Redactor {
             }
             Body::Text(text) => self.text(text),
         }
-        request.checks.values_mut().for_each(|check| self.json("", false, check));
+        for check in request.checks.values_mut() {
+            let Value::Object(parts) = check else { continue };
+            for (name, tests) in parts {
+                let expected = tests.as_object_mut().into_iter().flat_map(|tests| tests.iter_mut());
+                for (_, value) in expected.filter(|(test, _)| *test != "regex") {
+                    self.json(name, is_secret_name(name), value);
+                }
+            }
+        }
     }
 
     fn auth(&mut self, auth: &mut Auth) {
@@ -269,5 +277,6 @@ impl Redactor {
 /// Whether a value in the place of a secret can be one.
 fn is_credential(text: &str) -> bool {
     let text = text.trim().to_lowercase();
-    !["", "true", "false", "null"].contains(&&*text) && !SCHEMES.contains(&&*text)
+    let is_placeholder = text.starts_with("{{") && text.ends_with("}}");
+    !is_placeholder && !["", "true", "false", "null"].contains(&&*text) && !SCHEMES.contains(&&*text)
 }

@@ -115,7 +115,7 @@ fn what_is_broken_or_unknown_is_named_with_its_place() {
         ("openapi: 3.0.0\npaths:\n\t/: {}\n", "file:3:2: not valid YAML"),
         ("{ \"swagger\": \"2.0\" }", "no operations under `paths`"),
         ("openapi: 3.0.0\npaths: { /a: { $ref: a.yml } }", "cannot resolve \"a.yml\""),
-        ("{ \"_postman_variable_scope\": \"environment\" }", "export the collection instead"),
+        ("{ \"_postman_variable_scope\": \"environment\" }", "name this file with --environment"),
         ("{ \"collection\": { \"item\": [] } }", "what stands under `collection`"),
         ("{ \"log\": { \"entries\": [] } }", "none of the 0 entries"),
         ("{ \"openapi\": \"3.1.0\", \"paths\": {} }", "no operations"),

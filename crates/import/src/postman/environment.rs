@@ -1,0 +1,40 @@
+//! Exported environments and globals of Postman.
+
+use super::variables::{Scope, Variables};
+use crate::node::Node;
+use crate::note::Notes;
+use crate::{ImportError, SourceFile, unread};
+
+const IRRELEVANT: &[&str] = &[
+    "_postman_*",
+    "color",
+    "createdAt",
+    "description",
+    "id",
+    "isPublic",
+    "name",
+    "owner",
+    "timestamp",
+    "uid",
+    "updatedAt",
+];
+
+/// Defines the variables of a file.
+///
+/// # Errors
+/// When it is broken or no environment.
+pub(super) fn define(file: &SourceFile, variables: &mut Variables, notes: &mut Notes) -> Result<(), ImportError> {
+    let document = crate::parse(&file.name, &file.text)?;
+    // Postman's API wraps it.
+    let environment = document.field("environment").unwrap_or(&document);
+    let Some(values) = environment.field("values") else {
+        let reason = "not a Postman environment: expected a list under `values`".to_owned();
+        return Err(ImportError::Nothing { file: file.name.clone(), reason });
+    };
+    let is_global = environment.peek("_postman_variable_scope").and_then(Node::str) == Some("globals");
+    variables.define(values.items(), if is_global { Scope::Globals } else { Scope::Environment }, Some(&file.name));
+    let mut own_notes = Notes::default();
+    unread::report(environment, IRRELEVANT, &mut own_notes);
+    own_notes.in_order().into_iter().for_each(|note| notes.add_in(Some(&file.name), note.at, note.message));
+    Ok(())
+}
