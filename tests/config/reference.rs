@@ -87,7 +87,12 @@ fn every_value_of_the_workers_file_arrives() {
     assert_eq!((config.max_users, config.cpu_millis, config.memory_bytes), (Some(1_000), 1_000, Some(2 << 30)));
     let performance = Performance { connection_pool_size: Some(100), dns_cache_size: Some(1_000) };
     assert_eq!(config.performance, performance);
-    let monitoring = MonitoringConfig { metrics_enabled: true, metrics_port: 9_090, health_check_port: Some(8_080) };
+    let monitoring = MonitoringConfig {
+        metrics_enabled: true,
+        metrics_port: 9_090,
+        is_metrics_port_optional: true,
+        health_check_port: Some(8_080),
+    };
     assert_eq!(config.monitoring, monitoring);
     assert_eq!((config.logging.level, config.logging.format), (LogLevel::Info, LogFormat::Json));
     assert_eq!(config.logging.file.as_deref(), Some(std::path::Path::new("/var/log/locust/worker.log")));

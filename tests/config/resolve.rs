@@ -140,6 +140,26 @@ fn a_port_is_taken_once() {
 }
 
 #[test]
+fn masters_on_different_hosts_serve_metrics_unless_told_not_to() {
+    let metrics = |text: &str, node: &str| {
+        let monitoring = Machine::default().master(text, node).monitoring;
+        monitoring.metrics_enabled.then_some((monitoring.metrics_port, monitoring.is_metrics_port_optional))
+    };
+    assert_eq!(metrics(reference::MASTER, "master-1"), Some((9_090, true)));
+    let with = |monitoring: &str| metrics(&format!("{THREE}  monitoring: {{ {monitoring} }}\n"), "a");
+    assert_eq!(with("metrics_enabled: false"), None);
+    assert_eq!(with("metrics_enabled: true"), Some((9_090, false)));
+    assert_eq!(with("metrics_port: 9100"), Some((9_100, true)));
+    assert_eq!(with("health_check_port: 9090"), Some((9_090, true)), "a warning, and no error in the file");
+    let among = |others: &str| {
+        metrics(&format!("master_cluster: {{ nodes: [{{ name: a, host: LocalHost }}, {others}] }}"), "a")
+    };
+    assert_eq!(among("{ name: b, host: 127.0.0.2, port: 1, web_port: 2 }"), None, "one machine");
+    assert_eq!(among("{ name: b, host: far }"), Some((9_090, true)));
+    assert_eq!(among("{ name: b, host: far }, { name: c, host: localhost, port: 1, web_port: 9090 }"), None);
+}
+
+#[test]
 fn masters_are_named_in_every_form_and_once() {
     let config = Machine::default()
         .worker("worker: { master: { host: 'a, b:6000, [::1]:7000', hosts: [a, 'c', 10.0.0.1:5558], port: 6000 } }");

@@ -7,6 +7,8 @@ pub struct MonitoringConfig {
     pub metrics_enabled: bool,
     /// The port of `/metrics`.
     pub metrics_port: u16,
+    /// Whether the process starts without that port, with a warning, if it is busy.
+    pub is_metrics_port_optional: bool,
     /// The port of `/health` and `/ready`; they are not served if `None`.
     pub health_check_port: Option<u16>,
 }

@@ -100,6 +100,18 @@ pub fn is_every_address(host: &str) -> bool {
     host.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified())
 }
 
+/// Whether a host is `localhost` or a loopback address.
+#[must_use]
+pub fn is_loopback(host: &str) -> bool {
+    host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+}
+
+/// Whether two hosts are the same machine, as far as that shows without DNS.
+#[must_use]
+pub fn is_same_host(one: &str, other: &str) -> bool {
+    one.eq_ignore_ascii_case(other) || is_loopback(one) && is_loopback(other)
+}
+
 /// Addresses of proxies whose word about a client is believed: one address, or a network such as `10.0.0.0/8`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TrustedProxy {

@@ -50,7 +50,7 @@ impl MasterConfig {
             yaml.text("data_dir", &root.display().to_string());
             let secrets = [("secret", &self.secret), ("worker_secret", &self.worker_secret)];
             yaml.trust(&secrets, self.tls.as_ref());
-            yaml.monitoring(&self.monitoring);
+            yaml.monitoring(&self.monitoring, self.monitoring.is_metrics_port_optional);
             yaml.logging(&self.logging);
             yaml.section("drills", |yaml| {
                 yaml.plain("enabled", self.drills.is_enabled);
@@ -133,7 +133,7 @@ impl WorkerConfig {
             }
             yaml.text("data_dir", &self.data_dir.display().to_string());
             yaml.trust(&[("secret", &self.secret)], self.tls.as_ref());
-            yaml.monitoring(&self.monitoring);
+            yaml.monitoring(&self.monitoring, false);
             yaml.logging(&self.logging);
             if let Some(is_supervised) = self.is_supervised {
                 yaml.section("drills", |yaml| yaml.plain("supervised", is_supervised));
@@ -226,9 +226,11 @@ impl Yaml {
         });
     }
 
-    fn monitoring(&mut self, monitoring: &MonitoringConfig) {
+    /// A master that serves metrics by default would insist on its port if the key were written.
+    fn monitoring(&mut self, monitoring: &MonitoringConfig, is_on_by_default: bool) {
         self.section("monitoring", |yaml| {
-            yaml.plain("metrics_enabled", monitoring.metrics_enabled);
+            let written = (!is_on_by_default).then_some(monitoring.metrics_enabled);
+            yaml.or("metrics_enabled", written, "true, unless the port is busy");
             yaml.plain("metrics_port", monitoring.metrics_port);
             yaml.or("health_check_port", monitoring.health_check_port, "none");
         });

@@ -113,7 +113,7 @@ impl WorkerFile {
     ) -> Result<WorkerConfig, WorkerError> {
         let written = if overrides.masters.is_empty() { self.masters } else { overrides.masters };
         let port = overrides.port.or(self.port).unwrap_or(defaults::PORT);
-        let monitoring = self.monitoring.with_defaults(overrides.ports);
+        let monitoring = self.monitoring.of_worker(overrides.ports);
         if monitoring.metrics_enabled && monitoring.health_check_port == Some(monitoring.metrics_port) {
             return Err(WorkerError::PortTakenTwice { port: monitoring.metrics_port });
         }

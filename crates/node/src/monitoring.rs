@@ -13,19 +13,29 @@ use anyhow::Context;
 /// What a process is watched by. It ends when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Monitoring {
-    _ports: MonitoringServer,
+    _ports: Vec<MonitoringServer>,
     _reports: ServiceReports,
 }
 
 /// Begins with the process of this name. There are no ports if none is configured.
 ///
 /// # Errors
-/// When one cannot be listened on.
+/// When one that is not optional cannot be listened on.
 pub(crate) fn start(name: &str, config: &MonitoringConfig, watched: &Arc<dyn Watched>) -> anyhow::Result<Monitoring> {
     let metrics = config.metrics_enabled.then_some((Endpoint::Metrics, config.metrics_port));
     let health = config.health_check_port.map(|port| (Endpoint::Health, port));
-    let ports = monitoring::start(name, metrics.into_iter().chain(health), watched);
-    let ports = ports.context(TransientError::new("monitoring does not start"))?;
+    let mut ports = Vec::new();
+    // Health checks first: they win if metrics have the same port by default.
+    for (endpoint, port) in health.into_iter().chain(metrics) {
+        match monitoring::start(name, endpoint, port, watched) {
+            Ok(server) => ports.push(server),
+            Err(error) if endpoint == Endpoint::Metrics && config.is_metrics_port_optional => tracing::warn!(
+                "{error}; this process serves no metrics there: set monitoring.metrics_port to a free port, or \
+                 monitoring.metrics_enabled to false"
+            ),
+            Err(error) => return Err(error).context(TransientError::new("monitoring does not start")),
+        }
+    }
     Ok(Monitoring { _ports: ports, _reports: ServiceReports::start(Arc::clone(watched)) })
 }
 

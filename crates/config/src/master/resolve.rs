@@ -13,7 +13,7 @@ use crate::ConfigContext;
 use crate::credentials::{Credentials, WebTlsFiles};
 use crate::logging::{LoggingConfig, LoggingOverrides};
 use crate::monitoring::{MonitoringConfig, ObservedPorts};
-use crate::network::{SocketBind, is_every_address};
+use crate::network::{SocketBind, is_every_address, is_same_host};
 use crate::written::{MasterFile, WrittenLogging, WrittenMonitoring, WrittenNode, master_name};
 
 /// What the command line and variables say about a master. It wins over the file.
@@ -130,6 +130,7 @@ impl MasterFile {
         let must_log_in = overrides.web_login;
         let (node, nodes) = self.masters(position, overrides.node, (&bind, &web), surroundings.host_name);
         let root = overrides.data_dir.or(self.data_dir).unwrap_or_else(|| surroundings.data_root.to_owned());
+        let monitoring = self.monitoring.of_master(overrides.ports, &node, &nodes);
         let mut config = MasterConfig {
             data_dir: root.join(&node.name),
             node,
@@ -161,7 +162,7 @@ impl MasterFile {
             secret: self.trust.secret,
             worker_secret: self.trust.worker_secret,
             tls: self.trust.tls,
-            monitoring: self.monitoring.with_defaults(overrides.ports),
+            monitoring,
             drills: DrillsConfig {
                 is_enabled: self.drills_enabled.unwrap_or(false),
                 is_supervised: self.drills_supervised,
@@ -280,11 +281,12 @@ impl MasterFile {
 
 fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
     let every = defaults::HOST;
-    let MonitoringConfig { metrics_enabled, metrics_port, health_check_port } = config.monitoring;
+    let MonitoringConfig { metrics_enabled, metrics_port, is_metrics_port_optional, health_check_port } =
+        config.monitoring;
     let taken = [
         ("masters and workers", config.bind.host.as_str(), Some(config.bind.port)),
         ("the web UI", config.web.host.as_str(), Some(config.web.port)),
-        ("metrics", every, metrics_enabled.then_some(metrics_port)),
+        ("metrics", every, (metrics_enabled && !is_metrics_port_optional).then_some(metrics_port)),
         ("health checks", every, health_check_port),
     ];
     for (index, (second, host, port)) in taken.iter().enumerate() {
@@ -299,11 +301,33 @@ fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
 }
 
 impl WrittenMonitoring {
-    /// What holds: nothing is served that was not asked for.
-    pub(crate) fn with_defaults(self, ports: ObservedPorts) -> MonitoringConfig {
+    /// Masters on different hosts serve metrics unless told not to. A port that nobody asked for must not keep this
+    /// master from starting, nor another one on its host.
+    fn of_master(self, ports: ObservedPorts, own: &NodeConfig, nodes: &[NodeConfig]) -> MonitoringConfig {
+        let is_unset = self.metrics_enabled.is_none() && ports.metrics.is_none();
+        let asked = self.with_defaults(ports);
+        let (local, remote): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| is_same_host(&node.host, &own.host));
+        let is_taken = local.iter().any(|node| [node.port, node.web_port].contains(&asked.metrics_port));
+        let is_default = is_unset && !remote.is_empty() && !is_taken;
+        MonitoringConfig {
+            metrics_enabled: asked.metrics_enabled || is_default,
+            is_metrics_port_optional: is_default,
+            ..asked
+        }
+    }
+
+    /// A master on the same host may have the port of a worker's file, or the default one.
+    pub(crate) fn of_worker(self, ports: ObservedPorts) -> MonitoringConfig {
+        let is_metrics_port_optional = ports.metrics.is_none_or(|port| port == defaults::METRICS_PORT);
+        MonitoringConfig { is_metrics_port_optional, ..self.with_defaults(ports) }
+    }
+
+    /// What was asked for.
+    fn with_defaults(self, ports: ObservedPorts) -> MonitoringConfig {
         MonitoringConfig {
             metrics_enabled: ports.metrics.is_some() || self.metrics_enabled.unwrap_or(false),
             metrics_port: ports.metrics.or(self.metrics_port).unwrap_or(defaults::METRICS_PORT),
+            is_metrics_port_optional: false,
             health_check_port: ports.health_checks.or(self.health_check_port),
         }
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::MasterConfig;
 use crate::credentials::WebUser;
 use crate::limits::WEB_HOLD;
+use crate::network::is_loopback;
 use crate::quantity::span_text;
 use crate::secret::Secret;
 
@@ -104,13 +105,12 @@ fn of_trust(config: &MasterConfig) -> Vec<String> {
                 .to_owned(),
         );
     }
-    let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
     let is_short = |secret: &Secret| secret.expose().chars().count() < SECRET_CHARS_MIN;
     let secrets = [("secret", &config.secret), ("worker_secret", &config.worker_secret)];
     for (key, _) in secrets.iter().filter(|(_, secret)| secret.as_ref().is_some_and(is_short)) {
         warnings.push(format!("master.cluster.{key} has fewer than {SECRET_CHARS_MIN} characters and can be guessed"));
     }
-    if config.secret.is_none() && config.tls.is_none() && !is_local(&config.bind.host) {
+    if config.secret.is_none() && config.tls.is_none() && !is_loopback(&config.bind.host) {
         warnings.push(format!(
             "whoever reaches port {} can join as a master or worker; set master.cluster.secret or master.cluster.tls",
             config.bind.port

@@ -48,36 +48,26 @@ pub enum Endpoint {
     Health,
 }
 
-/// Open ports. They close when this is dropped.
+/// An open port. It closes when this is dropped.
 #[derive(Debug)]
-pub struct MonitoringServer(Vec<ServerHandle>);
+pub struct MonitoringServer(ServerHandle);
 
 impl Drop for MonitoringServer {
     fn drop(&mut self) {
-        for handle in &self.0 {
-            // The order to stop is sent by the call; the future only waits for its end.
-            drop(handle.stop(false));
-        }
+        // The order to stop is sent by the call; the future only waits for its end.
+        drop(self.0.stop(false));
     }
 }
 
-/// Opens ports on all addresses, each for an endpoint. They are served by threads of their own; the calling thread's
-/// `System` is needed to accept.
+/// Opens the port of an endpoint on all addresses. It is served by a thread of its own; the calling thread's `System` is
+/// needed to accept.
 ///
 /// # Errors
-/// When a port cannot be listened on. The message names it.
-pub fn start(
-    name: &str,
-    ports: impl IntoIterator<Item = (Endpoint, u16)>,
-    watched: &Arc<dyn Watched>,
-) -> io::Result<MonitoringServer> {
-    let mut servers = MonitoringServer(Vec::new());
-    for (endpoint, port) in ports {
-        let handle = listen(endpoint, port, &AppState { name: name.into(), watched: Arc::clone(watched) });
-        let named = |problem: io::Error| io::Error::new(problem.kind(), format!("{endpoint:?} port {port}: {problem}"));
-        servers.0.push(handle.map_err(named)?);
-    }
-    Ok(servers)
+/// When the port cannot be listened on. The message names it.
+pub fn start(name: &str, endpoint: Endpoint, port: u16, watched: &Arc<dyn Watched>) -> io::Result<MonitoringServer> {
+    let handle = listen(endpoint, port, &AppState { name: name.into(), watched: Arc::clone(watched) });
+    let named = |problem: io::Error| io::Error::new(problem.kind(), format!("{endpoint:?} port {port}: {problem}"));
+    handle.map(MonitoringServer).map_err(named)
 }
 
 fn listen(endpoint: Endpoint, port: u16, site: &AppState) -> io::Result<ServerHandle> {
