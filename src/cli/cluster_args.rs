@@ -26,7 +26,7 @@ const LOGIN_VARIABLE: &str = "AKRIDA_WEB_AUTH";
 /// Which masters to ask.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(crate) struct MastersArgs {
-    /// Masters of the cluster; any of them that answers will do [default: AKRIDA_MASTERS, or this machine]
+    /// Masters of the cluster, or the URL of their load balancer; any that answers will do [default: AKRIDA_MASTERS, or this machine]
     #[arg(long, value_name = "HOST[:PORT],...", global = true, help_heading = "Cluster")]
     pub(crate) masters: Option<String>,
     /// API token to sign in with [default: AKRIDA_TOKEN, or user and password from AKRIDA_WEB_AUTH]
@@ -51,7 +51,9 @@ impl MastersArgs {
 
     /// The masters with the certificates that those may have that speak HTTPS.
     fn trusted(&self, masters: Vec<MasterUrl>, environment: &Environment) -> Result<Vec<MasterUrl>, String> {
-        if !masters.iter().any(MasterUrl::is_https) {
+        // A load balancer on port 80 may redirect to HTTPS.
+        let may_need_trust = |master: &MasterUrl| master.is_https() || master.candidates().is_some();
+        if !masters.iter().any(may_need_trust) {
             return Ok(masters);
         }
         let (file, place) = match &self.masters_ca {
@@ -59,10 +61,13 @@ impl MastersArgs {
             None => (environment.variable(CA_VARIABLE).map(PathBuf::from), CA_VARIABLE),
         };
         let file = file.map(|file| environment.current_dir.join(file));
-        let trust =
-            master_client::of_client(file.as_deref().as_slice()).map_err(|error| format!("{place}: {error}"))?;
-        let trust = Trust(trust);
-        let trusted = |master: MasterUrl| if master.is_https() { master.with_trust(trust.clone()) } else { master };
+        let trust = match master_client::of_client(file.as_deref().as_slice()) {
+            Ok(trust) => Trust(trust),
+            Err(error) if masters.iter().any(MasterUrl::is_https) => return Err(format!("{place}: {error}")),
+            Err(_) => return Ok(masters),
+        };
+        let trusted =
+            |master: MasterUrl| if may_need_trust(&master) { master.with_trust(trust.clone()) } else { master };
         Ok(masters.into_iter().map(trusted).collect())
     }
 

@@ -78,13 +78,15 @@ fn masters(arguments: &DoctorArgs, node: Option<&Node>) -> Vec<MasterUrl> {
     match (&arguments.masters, node) {
         (Some(named), _) => named.clone(),
         (None, Some(Node::Master(config))) => {
+            let trust = trust(config);
+            let scheme = if trust.is_some() { "https" } else { "http" };
             let address = |host: &str, port: u16| {
                 let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-                format!("{host}:{port}").parse::<MasterUrl>().ok()
+                format!("{scheme}://{host}:{port}").parse::<MasterUrl>().ok()
             };
             let listed = config.nodes.iter().filter_map(|node| address(&node.host, node.web_port));
             let listed = listed.map(|master| master.or_with(arguments.authorization.as_ref()));
-            match trust(config) {
+            match trust {
                 Some(trust) => listed.map(|master| master.with_trust(trust.clone())).collect(),
                 None => listed.collect(),
             }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -14,10 +14,28 @@ use crate::{WEB_PORT, limits};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MasterUrl {
     host: String,
-    port: u16,
+    /// As it is written.
     is_https: bool,
+    /// Unknown for a URL with a scheme and no port, until a client has found it. Clones share it.
+    endpoint: Arc<OnceLock<Endpoint>>,
     trust: Option<Trust>,
     authorization: Option<Authorization>,
+}
+
+/// A port and its protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Endpoint {
+    /// Whether it speaks HTTPS.
+    pub is_https: bool,
+    /// The port.
+    pub port: u16,
+}
+
+impl Endpoint {
+    /// The default of `http://`.
+    pub const HTTP: Self = Self { is_https: false, port: 80 };
+    /// The default of `https://`.
+    pub const HTTPS: Self = Self { is_https: true, port: 443 };
 }
 
 /// Which certificates are believed to be those of masters.
@@ -81,10 +99,10 @@ impl Authorization {
 }
 
 impl MasterUrl {
-    /// What to sign in with, if anything.
+    /// What to sign in with, if anything. Nothing while the port is unknown: another service may listen there.
     #[must_use]
     pub fn authorization(&self) -> Option<&Authorization> {
-        self.authorization.as_ref()
+        self.endpoint.get().and(self.authorization.as_ref())
     }
 
     /// The same master with this to sign in with, unless its address says something else.
@@ -94,16 +112,32 @@ impl MasterUrl {
         self
     }
 
-    /// Whether it speaks HTTPS.
+    /// Whether it is written with `https://`.
     #[must_use]
     pub fn is_https(&self) -> bool {
         self.is_https
     }
 
-    /// The same master, which speaks HTTPS with one of these certificates.
+    /// Where it may be while its port is unknown: on the web port of masters, or else on that of a load balancer.
+    #[must_use]
+    pub fn candidates(&self) -> Option<[Endpoint; 2]> {
+        let balancer = if self.is_https { Endpoint::HTTPS } else { Endpoint::HTTP };
+        self.endpoint.get().is_none().then(|| [self.endpoint(), balancer])
+    }
+
+    /// Sets its port, unless that is known.
+    pub fn settle(&self, endpoint: Endpoint) {
+        self.endpoint.get_or_init(|| endpoint);
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        self.endpoint.get().copied().unwrap_or(Endpoint { is_https: self.is_https, port: WEB_PORT })
+    }
+
+    /// The same master, which has one of these certificates if it speaks HTTPS.
     #[must_use]
     pub fn with_trust(self, trust: Trust) -> Self {
-        Self { is_https: true, trust: Some(trust), ..self }
+        Self { trust: Some(trust), ..self }
     }
 
     /// Which certificates it may have.
@@ -115,14 +149,24 @@ impl MasterUrl {
     /// The URL of a path, which begins with `/`, on this master.
     #[must_use]
     pub fn url(&self, path: &str) -> String {
-        format!("{}://{self}{path}", if self.is_https { "https" } else { "http" })
+        self.url_at(self.endpoint(), path)
+    }
+
+    /// The same on another port of its host.
+    #[must_use]
+    pub fn url_at(&self, Endpoint { is_https, port }: Endpoint, path: &str) -> String {
+        format!("{}://{}:{port}{path}", if is_https { "https" } else { "http" }, self.bracketed_host())
+    }
+
+    fn bracketed_host(&self) -> String {
+        if self.host.contains(':') { format!("[{}]", self.host) } else { self.host.clone() }
     }
 }
 
 impl FromStr for MasterUrl {
     type Err = String;
 
-    /// Reads `host`, `host:port`, `http://host:port` or `https://host:port`; an IPv6 address with a port is in brackets. A name
+    /// Reads `host`, `host:port`, and both after `http://` or `https://`; an IPv6 address with a port is in brackets. A name
     /// and a password may stand before the host, as in `ann:secret@host`.
     fn from_str(text: &str) -> Result<Self, String> {
         // What stands before the last @ is secret.
@@ -146,22 +190,18 @@ impl FromStr for MasterUrl {
         if host.is_empty() || !host.chars().all(is_name) {
             return Err(wrong());
         }
-        let port = port.map_or(Ok(WEB_PORT), |port| port.parse().map_err(|_| wrong()))?;
-        if port == 0 {
-            return Err(wrong());
-        }
-        Ok(Self { host: host.to_owned(), port, is_https, trust: None, authorization })
+        let port = port.map(|port| port.parse().ok().filter(|port| *port > 0).ok_or_else(wrong)).transpose()?;
+        let port = port.or(scheme.is_empty().then_some(WEB_PORT));
+        let endpoint = port.map_or_else(OnceLock::new, |port| OnceLock::from(Endpoint { is_https, port }));
+        Ok(Self { host: host.to_owned(), is_https, endpoint: Arc::new(endpoint), trust: None, authorization })
     }
 }
 
-/// Host and port as they stand in a URL.
+/// Host and port as they stand in a URL; the host alone while the port is unknown.
 impl fmt::Display for MasterUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.host.contains(':') {
-            write!(f, "[{}]:{}", self.host, self.port)
-        } else {
-            write!(f, "{}:{}", self.host, self.port)
-        }
+        f.write_str(&self.bracketed_host())?;
+        self.endpoint.get().map_or(Ok(()), |endpoint| write!(f, ":{}", endpoint.port))
     }
 }
 
@@ -194,6 +234,19 @@ mod tests {
         let masters = parse_list("https://m1/ https://ann:x@[::1]:443 m2").expect("three masters");
         let urls: Vec<_> = masters.iter().map(|master| master.url("/x")).collect();
         assert_eq!(urls, ["https://m1:8089/x", "https://[::1]:443/x", "http://m2:8089/x"]);
+    }
+
+    #[test]
+    fn a_url_without_a_port_has_no_credentials_until_its_port_is_found() {
+        let ports = |text: &str| text.parse::<MasterUrl>().expect(text).candidates().map(|all| all.map(|one| one.port));
+        assert_eq!(["https://lb", "http://lb/"].map(ports), [Some([8_089, 443]), Some([8_089, 80])]);
+        assert_eq!(["lb", "https://lb:443"].map(ports), [None; 2]);
+        let master: MasterUrl = "http://ann:x@lb".parse().expect("a URL");
+        let clone = master.clone();
+        assert_eq!((clone.authorization(), clone.to_string().as_str()), (None, "lb"));
+        master.settle(Endpoint::HTTPS);
+        assert!(clone.authorization().is_some());
+        assert_eq!(clone.url("/x"), "https://lb:443/x");
     }
 
     #[test]

@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use crate::error::ClientError;
 use crate::fault::Fault;
 use crate::http_client::http_client;
+use crate::locate::locate;
 use crate::retry::{self, RetryPolicy};
 
 /// The word for a master that has given no answer, or none that can be used.
@@ -145,6 +146,10 @@ impl Masters {
     }
 
     async fn ask_one(&self, master: &MasterUrl, request: &Request, key: Option<&str>) -> Outcome {
+        let failed = |fault: Fault| Outcome::MayPass(Fault { reason: format!("{master}: {}", fault.reason), ..fault });
+        if let Err(fault) = locate(&self.http, master).await {
+            return failed(fault);
+        }
         let mut sending = self.http.request(request.method.clone(), master.url(&request.path));
         if let Some(authorization) = master.authorization() {
             sending = sending.insert_header((AUTHORIZATION, authorization.expose()));
@@ -166,7 +171,7 @@ impl Masters {
         };
         match tokio::time::timeout(request.answer_wait, exchange).await {
             Err(_) => Outcome::MayPass(Fault::passing(format!("{master} does not answer"))),
-            Ok(Err(fault)) => Outcome::MayPass(Fault { reason: format!("{master}: {}", fault.reason), ..fault }),
+            Ok(Err(fault)) => failed(fault),
             Ok(Ok((status, body))) => {
                 self.answered.set(true);
                 judged(master, status, body, began.elapsed())

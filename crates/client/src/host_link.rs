@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::cluster_client::ClusterClient;
 use crate::limits::{HOST_LINK_ROUND_MIN, HOST_LINK_TIMEOUT};
+use crate::locate::locate;
 
 /// Opens a link to the leader for the host of a run. Both directions are bounded and lossy, and the link ends when
 /// either end is dropped. The host must send heartbeats: a master from which nothing comes is given up. Needs a running
@@ -49,6 +50,8 @@ enum Ended {
     Dropped,
     #[error("the master has closed the connection")]
     Closed,
+    #[error("{0}")]
+    NotFound(String),
     #[error("no response")]
     Timeout,
     #[error(transparent)]
@@ -81,6 +84,9 @@ impl Link {
 
     /// Connects to one master, and carries messages until that ends.
     async fn connect(&mut self, http: &awc::Client, master: &MasterUrl) -> Ended {
+        if let Err(fault) = locate(http, master).await {
+            return Ended::NotFound(fault.reason);
+        }
         let mut request = http.ws(master.url(&self.path)).max_frame_size(HOST_MESSAGE_BYTES_MAX);
         if let Some(authorization) = master.authorization() {
             request = request.set_header(AUTHORIZATION, authorization.expose());

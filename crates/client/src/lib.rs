@@ -13,6 +13,7 @@ mod follow;
 mod host_link;
 mod http_client;
 pub mod limits;
+mod locate;
 mod retry;
 
 pub use cluster_client::ClusterClient;
