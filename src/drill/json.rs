@@ -10,14 +10,15 @@ use super::verdict::Goals;
 /// The version of the form; it changes when a key changes its meaning or goes.
 const SCHEMA_VERSION: u32 = 1;
 
-/// All outcomes, and whether all of them were good enough.
+/// All outcomes, and whether all of them were good enough. `error` is why the drills after them were not done.
 #[must_use]
-pub fn report(outcomes: &[Outcome], goals: &Goals) -> Value {
-    let passed = outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
+pub fn report(outcomes: &[Outcome], goals: &Goals, error: Option<&str>) -> Value {
+    let passed = error.is_none() && outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
     json!({
         "schema_version": SCHEMA_VERSION,
         "akrida_version": env!("CARGO_PKG_VERSION"),
         "passed": passed,
+        "error": error,
         "goals": {"leader_within_ms": ms(goals.leader_within), "load_at_least": goals.load_at_least},
         "drills": outcomes.iter().map(|outcome| drill(outcome, goals)).collect::<Vec<_>>(),
     })

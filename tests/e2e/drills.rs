@@ -2,6 +2,7 @@
 //! the machine; what it counts is.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader};
 use std::process::{Output, Stdio};
 
 use nix::sys::signal::{Signal, kill};
@@ -129,4 +130,41 @@ fn masters_that_were_not_told_to_do_drills_refuse_them() {
     let output = output.expect("the program starts");
     assert_eq!(output.status.code(), Some(1), "{}", text(&output));
     assert!(text(&output).contains("lacks master.drills.enabled: true"), "{}", text(&output));
+}
+
+#[test]
+fn no_drill_is_done_if_a_later_one_is_not_possible() {
+    let master = "  drills: { enabled: true, supervised: \"${SUPERVISED:-true}\" }\n".to_owned();
+    let variables = vec![["master-3", "SUPERVISED", "false"].map(str::to_owned)];
+    let cluster = Cluster::start(&Options { master, variables, ..Options::default() }, &[]);
+    let all = cluster.addresses();
+    let (two, _) = all.rsplit_once(',').expect("three masters");
+    for (later, masters, json, reason) in [
+        ("rolling-restart", two, "out.json", "--masters does not name master-3"),
+        ("rolling-restart", &all, "out.json", "nobody is known to start master-3 again"),
+        ("kill-worker", &all, "out.json", "kill-worker is not possible: there is no worker"),
+        ("transfer", &all, "masters.yml/out.json", "--json"),
+    ] {
+        let output = cluster.command(&["drill", "pause-leader", later, "--masters", masters, "--json", json]).output();
+        let output = output.expect("the program starts");
+        assert!(!output.status.success() && text(&output).contains(reason), "{}", text(&output));
+        assert!(output.stdout.is_empty(), "{}", text(&output));
+    }
+    assert!(!cluster.logs().contains("a drill was asked for"), "{}", cluster.logs());
+}
+
+#[test]
+fn the_json_keeps_the_drills_that_were_finished_before_an_error() {
+    let cluster = Cluster::start(&Options::default(), &[]);
+    let mut drill = cluster.command(&["drill", "transfer", "--rounds", "100", "--json", "out.json"]);
+    drill.args(["--masters", &cluster.addresses()]).args(ANYTHING_GOES).stdout(Stdio::piped());
+    let mut drill = drill.spawn().expect("the program starts");
+    let mut lines = BufReader::new(drill.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
+    let has_finished_one = lines.any(|line| line.starts_with("transfer"));
+    kill(Pid::from_raw(drill.id().cast_signed()), Signal::SIGTERM).expect("a process of ours");
+    assert_eq!((has_finished_one, drill.wait().expect("it ends").code()), (true, Some(1)));
+    let report = fs::read_to_string(cluster.folder().join("out.json")).expect("a report");
+    let report: Value = serde_json::from_str(&report).expect("JSON");
+    assert_eq!((&report["passed"], &report["error"]), (&false.into(), &"cut off by SIGTERM".into()));
+    assert_eq!((&report["drills"][0]["drill"], &report["drills"][0]["round"]), (&"transfer".into(), &1.into()));
 }

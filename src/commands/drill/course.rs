@@ -12,6 +12,8 @@ use tokio::time::{Instant, sleep};
 
 use super::leader_probe::{LeaderProbe, Workers};
 use super::listener::Listener;
+use super::plan::{Plan, deposes};
+use super::roster::Roster;
 use crate::drill::verdict::ATTACHED_WITHIN;
 use crate::drill::{Counted, Load, Outcome};
 
@@ -44,12 +46,7 @@ pub(super) struct Course {
     client: Rc<ClusterClient>,
     orders: ClusterClient,
     masters: Vec<MasterUrl>,
-}
-
-/// Those whom a drill takes away, one after the other, and how.
-struct Plan {
-    nodes: Vec<String>,
-    kind: Option<FaultKind>,
+    roster: Roster,
 }
 
 /// When the faults of a drill began.
@@ -62,8 +59,30 @@ struct Began {
 }
 
 impl Course {
-    pub(super) fn new(client: Rc<ClusterClient>, masters: Vec<MasterUrl>) -> Self {
-        Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters }
+    /// Identifies the masters, and checks these drills in their order as far as that takes no fault.
+    pub(super) async fn prepare(
+        client: Rc<ClusterClient>,
+        masters: Vec<MasterUrl>,
+        drills: impl Iterator<Item = Drill>,
+    ) -> anyhow::Result<Self> {
+        let status = await_whole(&client).await?;
+        let roster = Roster::identify(&client, &masters, &status).await?;
+        let course = Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters, roster };
+        let mut leader = status.name.clone();
+        let mut checked = Vec::new();
+        for drill in drills {
+            let context = || format!("no drill was done, because {drill} is not possible");
+            let plan = Plan::of(drill, &status, &leader).with_context(context)?;
+            leader.clone_from(&plan.next_leader);
+            if !checked.contains(&plan) {
+                course.check(&plan).await.with_context(context)?;
+                checked.push(plan);
+            }
+        }
+        if let Err(error) = course.roster.require(status.members.iter().map(|member| &member.name)) {
+            tracing::warn!("a drill fails if a master that it cannot watch takes the lead; {error}");
+        }
+        Ok(course)
     }
 
     /// The run that goes on.
@@ -74,28 +93,28 @@ impl Course {
 
     /// Does a drill and measures it; `run` is what goes on meanwhile.
     pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Outcome> {
-        let status = self.await_whole().await?;
+        let status = await_whole(&self.client).await?;
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
         let plan = Plan::of(drill, &status, &leader)?;
-        self.ask_first(&plan).await?;
+        self.check(&plan).await?;
         let leader_probe = LeaderProbe::start(&self.masters);
-        let listener = Listener::start(&self.masters, self.place_of(&plan.nodes[0], &status).unwrap_or(0));
+        let listener = Listener::start(&self.masters, self.roster.place_of(&plan.nodes[0]).unwrap_or(0), run.is_some());
         let start = self.view(run).await?;
         let control = Instant::now();
         sleep(CONTROL).await;
         let begin = self.view(run).await?;
-        let began = self.carry_out(&plan, &leader_probe, &status).await?;
+        let began = self.carry_out(&plan, &leader_probe).await?;
         let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
         let mut workers = Workers::of(&status);
         workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
-        let deposes = !matches!(drill, Drill::KillFollower | Drill::KillWorker);
-        let attached = || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes.into()));
+        let attached =
+            || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes(drill).into()));
         // A cluster is whole without a worker that it knows to be dead.
         while attached().is_none() && began.last.elapsed() < ATTACHED_WITHIN {
             sleep(LOOK_EVERY).await;
         }
-        self.await_whole().await?;
+        await_whole(&self.client).await?;
         // The last look that counts was before this one.
         sleep(SETTLED).await;
         let end = self.view(run).await?;
@@ -123,8 +142,9 @@ impl Course {
         Ok(Some(self.client.view(run).await?))
     }
 
-    /// Whoever would refuse says so before anything is measured.
-    async fn ask_first(&self, plan: &Plan) -> anyhow::Result<()> {
+    /// Fails if the drill could not be measured, or if a node would refuse its fault.
+    async fn check(&self, plan: &Plan) -> anyhow::Result<()> {
+        self.roster.require(plan.watched())?;
         let Some(kind) = plan.kind else { return Ok(()) };
         for node in &plan.nodes {
             self.orders.order_fault(&Fault { node: node.clone(), kind, lasts_ms: 0, is_question: true }).await?;
@@ -133,12 +153,7 @@ impl Course {
     }
 
     /// Does to each node what is planned.
-    async fn carry_out(
-        &self,
-        plan: &Plan,
-        leader_probe: &LeaderProbe,
-        status: &ClusterStatus,
-    ) -> anyhow::Result<Began> {
+    async fn carry_out(&self, plan: &Plan, leader_probe: &LeaderProbe) -> anyhow::Result<Began> {
         let Some(kind) = plan.kind else {
             let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
             self.client.transfer(&plan.nodes[0]).await?;
@@ -154,85 +169,38 @@ impl Course {
             let lasts = if matches!(kind, FaultKind::Freeze | FaultKind::CutOff) { ABSENCE } else { Duration::ZERO };
             sleep(lasts).await;
             if kind == FaultKind::Restart {
-                self.await_back(node, since, leader_probe, status).await?;
+                self.await_back(node, since, leader_probe).await?;
             }
         }
         began.context("there is nobody to do it to")
     }
 
     /// Waits until a master has ended, is there again and has caught up.
-    async fn await_back(
-        &self,
-        node: &str,
-        since: Instant,
-        leader_probe: &LeaderProbe,
-        status: &ClusterStatus,
-    ) -> anyhow::Result<()> {
-        let place = self.place_of(node, status).with_context(|| format!("--masters does not name {node}"))?;
+    async fn await_back(&self, node: &str, since: Instant, leader_probe: &LeaderProbe) -> anyhow::Result<()> {
+        let place = self.roster.place_of(node).with_context(|| format!("--masters does not name {node}"))?;
         while !leader_probe.is_back_since(since, place) {
             if since.elapsed() > WHOLE_WAIT {
                 bail!("{node} was to start again, and did not within {} s", WHOLE_WAIT.as_secs());
             }
             sleep(LOOK_EVERY).await;
         }
-        self.await_whole().await.map(drop)
-    }
-
-    /// Waits until a leader has all masters and workers: a drill on a cluster that is not whole shows nothing.
-    async fn await_whole(&self) -> anyhow::Result<ClusterStatus> {
-        let since = Instant::now();
-        loop {
-            let status = self.client.status().await?;
-            let missing = missing(&status);
-            if missing.is_empty() {
-                return Ok(status);
-            }
-            if since.elapsed() > WHOLE_WAIT {
-                bail!("the cluster is not whole, and a drill would take more away: {}", missing.join(", "));
-            }
-            sleep(LOOK_EVERY).await;
-        }
-    }
-
-    /// Where a master stands in the list that was given; it may be named there in another way than in the cluster.
-    fn place_of(&self, node: &str, status: &ClusterStatus) -> Option<usize> {
-        let member = status.members.iter().find(|member| member.name == node)?;
-        let own = format!("{}:{}", member.host, member.web_port);
-        let by_address = self.masters.iter().position(|master| master.to_string() == own);
-        let port = format!(":{}", member.web_port);
-        let same_port = |master: &&MasterUrl| master.to_string().ends_with(&port);
-        by_address.or_else(|| {
-            let only_one = self.masters.iter().filter(same_port).count() == 1;
-            self.masters.iter().position(|master| only_one && same_port(&master))
-        })
+        await_whole(&self.client).await.map(drop)
     }
 }
 
-impl Plan {
-    fn of(drill: Drill, status: &ClusterStatus, leader: &str) -> anyhow::Result<Self> {
-        let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
-        followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
-        let follower =
-            || followers.first().map(|member| member.name.clone()).context("the cluster has one master only");
-        let (nodes, kind) = match drill {
-            Drill::Transfer => (vec![follower()?], None),
-            Drill::KillLeader => (vec![leader.to_owned()], Some(FaultKind::Die)),
-            Drill::PauseLeader => (vec![leader.to_owned()], Some(FaultKind::Freeze)),
-            Drill::PartitionLeader => (vec![leader.to_owned()], Some(FaultKind::CutOff)),
-            Drill::KillFollower => (vec![follower()?], Some(FaultKind::Die)),
-            Drill::KillWorker => {
-                let mut present = status.workers.iter().filter(|worker| worker.is_present());
-                (vec![present.next().context("there is no worker")?.name.clone()], Some(FaultKind::Die))
-            }
-            Drill::RollingRestart => {
-                let others = followers.iter().rev().map(|member| member.name.clone());
-                (others.chain([leader.to_owned()]).collect(), Some(FaultKind::Restart))
-            }
-        };
-        if drill != Drill::KillWorker {
-            follower()?;
+/// Waits until a leader has all masters and workers: a drill on a cluster that is not whole shows nothing.
+async fn await_whole(client: &ClusterClient) -> anyhow::Result<ClusterStatus> {
+    let since = Instant::now();
+    loop {
+        let status = client.status().await?;
+        let missing = missing(&status);
+        if missing.is_empty() {
+            return Ok(status);
         }
-        Ok(Self { nodes, kind })
+        if since.elapsed() > WHOLE_WAIT {
+            bail!("the cluster is not whole, and a drill would take more away: {}", missing.join(", "));
+        }
+        sleep(LOOK_EVERY).await;
     }
 }
 

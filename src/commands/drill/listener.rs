@@ -27,12 +27,12 @@ pub(super) struct Listener {
 }
 
 impl Listener {
-    /// Listens to these masters, first to the one at this place.
-    pub(super) fn start(masters: &[MasterUrl], first: usize) -> Self {
+    /// Listens to these masters, first to the one at this place. Without a run there is no news, so heartbeats count.
+    pub(super) fn start(masters: &[MasterUrl], first: usize, has_run: bool) -> Self {
         let heard = Rc::new(RefCell::new(Vec::new()));
         let mut masters = masters.to_vec();
         masters.rotate_left(first);
-        let listening = actix_rt::spawn(listen(masters, Rc::clone(&heard)));
+        let listening = actix_rt::spawn(listen(masters, has_run, Rc::clone(&heard)));
         Self { heard, listening }
     }
 
@@ -53,17 +53,22 @@ impl Drop for Listener {
     }
 }
 
-async fn listen(masters: Vec<MasterUrl>, heard: Rc<RefCell<Vec<Instant>>>) {
+async fn listen(masters: Vec<MasterUrl>, has_run: bool, heard: Rc<RefCell<Vec<Instant>>>) {
     let mut after = None;
     for master in masters.iter().cycle() {
         // Why it ended is no matter: another master is asked.
-        let _ = follow(master, &mut after, &heard).await;
+        let _ = follow(master, has_run, &mut after, &heard).await;
         sleep(RETRY).await;
     }
 }
 
 /// Follows one master until it ends the connection, or falls silent.
-async fn follow(master: &MasterUrl, after: &mut Option<u64>, heard: &RefCell<Vec<Instant>>) -> Option<()> {
+async fn follow(
+    master: &MasterUrl,
+    has_run: bool,
+    after: &mut Option<u64>,
+    heard: &RefCell<Vec<Instant>>,
+) -> Option<()> {
     let place = after.map(|after| format!("?after={after}")).unwrap_or_default();
     let client = http_client(master.trust(), master.authorization(), Some(limits::CLIENT_CONNECT_WAIT));
     let url = master.url(&format!("{}{place}", paths::FEED));
@@ -72,8 +77,9 @@ async fn follow(master: &MasterUrl, after: &mut Option<u64>, heard: &RefCell<Vec
     loop {
         match timeout(SILENCE, connection.next()).await.ok()??.ok()? {
             Frame::Text(text) => {
-                if let Some(index) = news(&text) {
-                    *after = Some(index);
+                let index = news(&text);
+                *after = index.or(*after);
+                if index.is_some() || !has_run {
                     heard.borrow_mut().push(Instant::now());
                 }
             }

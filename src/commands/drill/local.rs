@@ -14,7 +14,7 @@ use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 
 use super::course::Course;
-use super::turns;
+use super::{record, turns};
 use crate::cli::DrillCommand;
 use crate::drill::{Counted, Goals, Outcome, table};
 use crate::local_cluster::{Layout, LocalCluster, scenario_for};
@@ -40,23 +40,21 @@ const RUN_WAIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.
-pub(super) async fn drill(command: &DrillCommand, goals: &Goals) -> anyhow::Result<Vec<Outcome>> {
+pub(super) async fn drill(command: &DrillCommand, goals: &Goals, outcomes: &mut Vec<Outcome>) -> anyhow::Result<()> {
     let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
     print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
     let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
     cluster.supervise();
     let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
-    let course = Course::new(Rc::clone(&client), cluster.masters());
+    let course = Course::prepare(Rc::clone(&client), cluster.masters(), turns(command).map(|(_, drill)| drill)).await?;
     let site = LocalSetup { client, course, target };
-    let mut outcomes = Vec::new();
     print_all(table::head())?;
     for (round, drill) in turns(command) {
         let done = site.drill(drill, round, goals).await;
         let outcome = done.with_context(|| format!("{drill}, round {round}\n{}", cluster.last_words()))?;
-        print_all(table::row(&outcome, goals))?;
-        outcomes.push(outcome);
+        record(outcome, goals, outcomes)?;
     }
-    Ok(outcomes)
+    Ok(())
 }
 
 struct LocalSetup {

@@ -5,11 +5,15 @@
 //! - `leader_probe`: who leads and which workers are attached, looked at all the time
 //! - `listener`: a page that follows the live feed
 //! - `local`: a cluster, a target and a run of its own
+//! - `plan`: whom a drill takes away
+//! - `roster`: which master is at which address
 
 mod course;
 mod leader_probe;
 mod listener;
 mod local;
+mod plan;
+mod roster;
 
 use std::rc::Rc;
 
@@ -18,7 +22,7 @@ use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::verdict::Exit;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_report::file::replace;
+use akrida_report::file::{check_writable, replace};
 use akrida_run::logging;
 use akrida_run::options::Log;
 use anyhow::Context;
@@ -31,46 +35,63 @@ use crate::drill::{Goals, Outcome, json, table};
 pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;
     let goals = Goals { leader_within: command.leader_within, load_at_least: command.load_at_least };
+    if let Some(file) = &command.json {
+        check_writable(file).context("--json")?;
+    }
+    let mut outcomes = Vec::new();
     let done = actix_rt::System::new().block_on(unless_told_to_end(async {
         match &command.masters {
-            Some(masters) => on_cluster(masters.clone(), &command, &goals).await,
-            None => local::drill(&command, &goals).await,
+            Some(masters) => on_cluster(masters.clone(), &command, &goals, &mut outcomes).await,
+            None => local::drill(&command, &goals, &mut outcomes).await,
         }
     }));
-    let outcomes = match done {
-        Ok(outcomes) => outcomes,
-        Err(error) => {
-            print_to_stderr(&format!("akrida: {error:#}\n"));
-            return Ok(Exit::Failed { code: 1 });
+    let error = done.err().map(|error| format!("{error:#}"));
+    let printed = match &error {
+        None => print_all(table::summary(&outcomes, &goals)),
+        Some(error) => {
+            print_to_stderr(&format!("akrida: {error}\n"));
+            Ok(())
         }
     };
-    print_all(table::summary(&outcomes, &goals))?;
     if let Some(file) = &command.json {
-        let report = format!("{:#}\n", json::report(&outcomes, &goals));
+        let report = format!("{:#}\n", json::report(&outcomes, &goals, error.as_deref()));
         replace(file, report.as_bytes()).with_context(|| format!("{} was not written", file.display()))?;
     }
-    let passed = outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
+    printed?;
+    let passed = error.is_none() && outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
     Ok(if passed { Exit::Passed } else { Exit::Failed { code: 1 } })
 }
 
 /// Drills on a cluster that others run. What they cost is noted in the run that goes on, if there is one.
-async fn on_cluster(masters: Vec<MasterUrl>, command: &DrillCommand, goals: &Goals) -> anyhow::Result<Vec<Outcome>> {
+async fn on_cluster(
+    masters: Vec<MasterUrl>,
+    command: &DrillCommand,
+    goals: &Goals,
+    outcomes: &mut Vec<Outcome>,
+) -> anyhow::Result<()> {
     let client = Rc::new(ClusterClient::new(masters.clone(), RetryPolicy::default()));
-    let course = Course::new(Rc::clone(&client), masters);
-    let mut outcomes = Vec::new();
+    let course = Course::prepare(Rc::clone(&client), masters, turns(command).map(|(_, drill)| drill)).await?;
     print_all(table::head())?;
     for (round, drill) in turns(command) {
-        let run = course.active_run().await?;
-        let outcome = course.drill(drill, round, run).await?;
+        let context = || format!("{drill}, round {round}");
+        let run = course.active_run().await.with_context(context)?;
+        let outcome = course.drill(drill, round, run).await.with_context(context)?;
+        let note = outcome.note(goals.missed_by(&outcome).is_empty());
+        record(outcome, goals, outcomes)?;
         if let Some(run) = run
-            && let Err(error) = client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await
+            && let Err(error) = client.note_drill(run, &note).await
         {
             tracing::warn!(%run, "the run has no note of the drill: {error}");
         }
-        print_all(table::row(&outcome, goals))?;
-        outcomes.push(outcome);
     }
-    Ok(outcomes)
+    Ok(())
+}
+
+/// Keeps a finished drill, whatever becomes of the later ones, and prints its line.
+fn record(outcome: Outcome, goals: &Goals, outcomes: &mut Vec<Outcome>) -> anyhow::Result<()> {
+    let row = table::row(&outcome, goals);
+    outcomes.push(outcome);
+    Ok(print_all(row)?)
 }
 
 fn turns(command: &DrillCommand) -> impl Iterator<Item = (u32, Drill)> {
