@@ -5,4 +5,5 @@ mod load_balancers;
 mod nemesis;
 mod outputs;
 mod package;
+mod separate_hosts;
 mod ui;

@@ -42,10 +42,15 @@ impl Balancer {
     /// # Panics
     /// With what it said, if it is missing, finds anything wrong with its configuration, or does not start.
     pub fn start(kind: Kind, masters: &[String; 3]) -> Self {
+        Self::start_on(kind, masters, || free_ports(3).try_into().expect("three ports"))
+    }
+
+    /// The same on these ports: without TLS, with it, and for its statistics.
+    pub fn start_on(kind: Kind, masters: &[String; 3], ports: impl Fn() -> [u16; 3]) -> Self {
         let folder = tempfile::Builder::new().prefix("balancer-").tempdir().expect("a temporary folder");
         make_certificates(folder.path());
         for _ in 0..ATTEMPTS {
-            let ports = free_ports(3).try_into().expect("three ports");
+            let ports = ports();
             kind.configure(folder.path(), masters, ports);
             let checked = kind.check(folder.path());
             assert!(checked.status.success(), "{}", text_of(&checked));
