@@ -13,6 +13,6 @@ mod extended {
         let output = python.args(["collection.json", "environment.json"]).output().expect("python3 is installed");
         let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         assert!(output.status.success(), "{stdout}{stderr}");
-        assert_eq!(stdout, "30 requests compared\n");
+        assert_eq!(stdout, "31 requests compared\n");
     }
 }

@@ -113,7 +113,9 @@ def compare(akrida: str, newman: str, collection: str, environment: str, answer:
     with tempfile.TemporaryDirectory() as directory:
 
         def run(*command: str) -> subprocess.CompletedProcess[str]:
-            return subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
+            return subprocess.run(
+                command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT_S, check=False
+            )
 
         for name, text in [("collection.json", collection), ("environment.json", environment)]:
             Path(directory, name).write_text(text.replace("mock.test", f"127.0.0.1:{server.server_port}"), "utf-8")

@@ -12,8 +12,9 @@ impl Import<'_> {
         let holders =
             self.levels.iter().map(|level| level.node).filter(|item| item.peek("request").is_none()).chain([node]);
         // Those of other types are left over, and those of outer levels are replaced.
-        let blocks = holders.filter_map(|holder| holder.peek("auth")).inspect(|auth| auth.skip());
-        let Some(auth) = blocks.filter(|auth| !["", "inherit"].contains(&&*text_of(auth, "type"))).last() else {
+        let blocks: Vec<&Node> = holders.filter_map(|holder| holder.peek("auth")).collect();
+        blocks.iter().for_each(|auth| auth.skip());
+        let Some(auth) = blocks.into_iter().rfind(|auth| !["", "inherit"].contains(&&*text_of(auth, "type"))) else {
             return;
         };
         let kind = text_of(auth, "type");

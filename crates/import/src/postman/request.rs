@@ -1,5 +1,6 @@
 //! Translates a request: its method, headers and settings.
 
+use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
 
 use super::variables::{Place, find_reference};
@@ -33,15 +34,15 @@ impl Import<'_> {
             return None;
         }
         let mut request = Request { at: Some(node.at), method, url, name: Some(literal(name)), ..Request::default() };
-        request.redirects = self.setting("followRedirects").filter(|follows| !follows);
+        request.redirects = self.setting("followRedirects").map(|(follows, _)| follows).filter(|follows| !follows);
         self.note_settings();
         self.add_headers(node, &mut request);
         for (name, template, replaces) in added {
             request.headers.retain(|(known, _)| !(*replaces && known.eq_ignore_ascii_case(name)));
             self.append_header(&mut request, name, template.clone(), node);
         }
-        let keeps_body =
-            self.setting("disableBodyPruning") == Some(true) || !METHODS_WITHOUT_BODY.contains(&&*request.method);
+        let keeps_body = self.setting("disableBodyPruning").is_some_and(|(is_set, _)| is_set)
+            || !METHODS_WITHOUT_BODY.contains(&&*request.method);
         if let Some(body) = node.field("body") {
             if keeps_body && !body.is_set("disabled") {
                 self.add_body(body, &mut request);
@@ -53,19 +54,17 @@ impl Import<'_> {
         Some(request)
     }
 
-    /// A boolean under `protocolProfileBehavior`, from the innermost level that has it.
-    fn setting(&self, name: &str) -> Option<bool> {
-        let values =
-            self.levels.iter().filter_map(|level| level.node.field("protocolProfileBehavior")?.peek(name)?.bool());
-        values.last()
+    /// A boolean under `protocolProfileBehavior`, from the innermost level that has it. Those of outer levels are read too.
+    fn setting(&self, name: &str) -> Option<(bool, Position)> {
+        let nodes = self.levels.iter().filter_map(|level| level.node.field("protocolProfileBehavior")?.peek(name));
+        nodes.filter_map(|node| Some((node.bool()?, node.at))).collect::<Vec<_>>().pop()
     }
 
     fn note_settings(&mut self) {
         for (name, value) in SETTINGS_AS_IN_SCENARIOS {
-            let nodes = self.levels.iter().filter_map(|level| level.node.field("protocolProfileBehavior")?.field(name));
-            if let Some(node) = nodes.last().filter(|node| node.bool() != Some(*value)) {
+            if let Some((_, at)) = self.setting(name).filter(|(actual, _)| actual != value) {
                 let hint = if *name == "strictSSL" { ": run with --insecure" } else { "" };
-                self.notes.add(node.at, format!("the setting `{name}` is not translated{hint}"));
+                self.notes.add(at, format!("the setting `{name}` is not translated{hint}"));
             }
         }
     }

@@ -43,13 +43,18 @@ impl ValueType {
         match (self, other) {
             _ if self == other => self,
             (Self::Any, _) | (_, Self::Any) => Self::Any,
+            (Self::Float, _) | (_, Self::Float) => Self::Float,
             _ => Self::Scalar,
         }
     }
 
-    /// Code that is rendered as JavaScript writes the value: `true`, where a template alone gives `True`.
+    /// Code that is rendered as JavaScript writes the value: `true` and `5`, where a template gives `True` and `5.0`.
     pub(super) fn as_text(self, code: &str) -> String {
-        if self == Self::Any { format!("({code} if {code} is string else {code} | tojson)") } else { code.to_owned() }
+        match self {
+            Self::Any => format!("({code} if {code} is string else {code} | tojson)"),
+            Self::Float => format!("({code} | int if {code} is number and {code} == {code} // 1 else {code})"),
+            _ => code.to_owned(),
+        }
     }
 }
 
@@ -89,7 +94,8 @@ struct Definition {
 impl Definition {
     /// The text that it stands for at this point of the run, if that is known.
     fn known_text(&self) -> Option<&str> {
-        self.alias.as_deref().or(self.text.as_deref().filter(|_| self.assigned.is_none()))
+        let is_unchanged = self.assigned.is_none() && self.untranslated_setter.is_none();
+        self.alias.as_deref().or(self.text.as_deref().filter(|_| is_unchanged))
     }
 
     fn value_type(&self) -> ValueType {
@@ -193,6 +199,15 @@ impl Variables {
         format!("{{{{{name}}}}}")
     }
 
+    /// Whether a reference has no value so far, as scripts see it.
+    pub(super) fn is_empty_or_undefined(&self, reference: &str) -> bool {
+        let is_undefined = |definition: &Definition| {
+            definition.text.is_none() && definition.assigned.is_none() && definition.untranslated_setter.is_none()
+        };
+        self.resolve(reference).is_empty()
+            || names_in(reference).all(|name| self.definitions.get(name).is_none_or(is_undefined))
+    }
+
     /// Records that credentials are left out because the variables of a text are empty.
     pub(super) fn record_empty_credentials(&mut self, text: &str, at: Position) {
         names_in(text).for_each(|name| self.definition(name).empty_credentials = Some(at));
@@ -281,7 +296,7 @@ impl Variables {
     /// The value of a variable of the scenario that is no secret and that no script changes.
     pub(super) fn constant(&self, identifier: &str) -> Option<&str> {
         let definition = self.definitions.values().find(|definition| definition.identifier == identifier)?;
-        definition.known_text().filter(|_| !definition.is_secret && definition.untranslated_setter.is_none())
+        definition.known_text().filter(|_| !definition.is_secret)
     }
 
     /// Records that so many uses of a variable of the scenario are gone.
@@ -293,7 +308,11 @@ impl Variables {
 
     /// The variables that the scenario uses, each behind those that its value needs.
     pub(super) fn into_used(mut self, notes: &mut Notes) -> Vec<Variable> {
-        for (name, definition) in self.definitions.iter().filter(|(_, definition)| definition.assigned.is_none()) {
+        for (name, definition) in self
+            .definitions
+            .iter()
+            .filter(|(_, definition)| definition.assigned.is_none() && definition.untranslated_setter.is_none())
+        {
             if let Some(at) = definition.empty_credentials {
                 notes.add(
                     at,

@@ -44,6 +44,8 @@ const PATTERNS: &[(&str, &str, Encoding)] = &[
     (r"://(?:EXPRESSION|[^/?#@:\s])*:(?<value>(?:EXPRESSION|[^/?#\s\x22])+)@", "password", Encoding::Url),
     (r"://(?<value>[\w-]{16,})@", "token", Encoding::Url),
     (r#"(?:^|[?&;#\s])(?<name>[\w.%\[\]-]+)=(?<value>(?:EXPRESSION|[^&#\s"'<])+)"#, "", Encoding::Url),
+    (r"[?&]key=(?<value>[\w-]{20,})", "api_key", Encoding::Url),
+    (r"\b(?<value>(?:[sr]k_(?:live|test)_|sk-|gh[opsu]_|glpat-|xox[abp]-|AIza)[\w-]{20,})", "api_key", Encoding::Plain),
     (r"\bBearer (?<value>[\w.~+/=-]{16,})", "token", Encoding::Plain),
     (r"\b(?<value>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)", "token", Encoding::Plain),
 ];

@@ -1,15 +1,17 @@
 //! Takes the secrets out of a draft, whatever its source was.
 //!
 //! A secret is recognised by its place (credentials, cookies, the login of a URL), by the name of its header, field or
-//! variable, or by its form (a JWT). A variable that is used in such a place is a secret too. Each becomes a variable
+//! variable, or by its form (a JWT, the keys of some services). A variable that is used in such a place is a secret too. Each becomes a variable
 //! that is read from the environment.
 
 mod embedded;
 mod names;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use akrida_model::document::problem::Position;
+use regex::{Captures, Regex};
 use serde_json::Value;
 
 use crate::draft::{Action, Auth, Body, Draft, Request, Variable, unique_identifier};
@@ -25,6 +27,11 @@ const ENVIRONMENT_PREFIX: &str = "IMPORT_";
 const SCHEMES: &[&str] = &["apikey", "basic", "bearer", "bot", "digest", "jwt", "negotiate", "ntlm", "oauth", "token"];
 
 const MASK: &str = "***";
+
+/// Shorter numbers and strings in code are flags and separators.
+const SECRET_BYTES_MIN: usize = 4;
+
+static STRING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#""(?:[^"\\]|\\.)*""#).expect("the pattern is valid"));
 
 /// Replaces the secrets of a draft with variables, and masks them in notes and comments.
 pub(crate) fn redact(draft: &mut Draft, notes: &mut Notes) {
@@ -96,7 +103,10 @@ impl Redactor {
     fn secret_variables(&mut self, draft: &mut Draft) {
         for variable in &mut draft.variables {
             self.at = variable.at;
-            let is_secret = variable.is_secret || self.is_secret_variable(&variable.name);
+            // The address of a service such as `auth` is no secret, whatever it is called.
+            let is_url =
+                variable.value.as_str().is_some_and(|text| text.starts_with("http://") || text.starts_with("https://"));
+            let is_secret = variable.is_secret || !is_url && self.is_secret_variable(&variable.name);
             match variable.value.as_str().and_then(literal_text) {
                 Some(text) if is_secret && is_credential(&text) => {
                     self.by_value.entry(text).or_insert_with(|| variable.name.clone());
@@ -181,7 +191,7 @@ impl Redactor {
     fn json(&mut self, name: &str, is_secret: bool, value: &mut Value) {
         match value {
             Value::String(text) => self.field(name, is_secret, text),
-            Value::Number(number) if is_secret && number.to_string().len() >= 4 => {
+            Value::Number(number) if is_secret && number.to_string().len() >= SECRET_BYTES_MIN => {
                 *value = format!("{{{{ ({} or 0) | int }}}}", self.variable(name, number.to_string())).into();
             }
             Value::Array(items) => items.iter_mut().for_each(|item| self.json(name, is_secret, item)),
@@ -240,10 +250,20 @@ impl Redactor {
                 for word in code.split(|character: char| !character.is_ascii_alphanumeric() && character != '_') {
                     self.has_learned |= self.tainted.insert(word.to_owned());
                 }
-                code.to_owned()
+                self.replace_strings(name, code)
             }
         });
         replaced.collect()
+    }
+
+    /// Replaces the strings in double quotes of an expression, such as the default in `password or "secret"`.
+    fn replace_strings(&mut self, name: &str, code: &str) -> String {
+        let replaced =
+            STRING.replace_all(code, |groups: &Captures<'_>| match serde_json::from_str::<String>(&groups[0]) {
+                Ok(text) if text.len() >= SECRET_BYTES_MIN && is_credential(&text) => self.variable(name, text),
+                _ => groups[0].to_owned(),
+            });
+        replaced.into_owned()
     }
 
     fn expression(&mut self, name: &str, written: &str, encoding: Encoding) -> String {

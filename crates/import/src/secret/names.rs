@@ -48,6 +48,10 @@ const KEYS: &[&str] = &[
     "subscriptionkey",
 ];
 
+/// Other languages' words for a password, as far as they are ASCII.
+const PASSWORDS: &[&str] = &["contrase", "kennwort", "motdepasse", "passwort", "senha"];
+
+/// Names that are, or end with, one of these words.
 const WORDS: &[&str] = &[
     "auth",
     "authentication",
@@ -55,10 +59,11 @@ const WORDS: &[&str] = &[
     "cookie",
     "credential",
     "credentials",
+    "cvc",
+    "cvv",
     "jsessionid",
-    "jwt",
+    "pass",
     "phpsessid",
-    "pwd",
 ];
 
 /// Whether the value under this name is a secret.
@@ -73,9 +78,11 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
         || compact.ends_with("token") && !PUBLIC_TOKENS.iter().any(|kind| compact.contains(kind))
         || compact.starts_with("token") && !compact.ends_with("id") && !compact.ends_with('s')
         || compact.contains("authorization")
-        || compact.ends_with("jwt")
+        || ["jwt", "pwd"].iter().any(|ending| compact.ends_with(ending))
+        || name.ends_with("Pass")
+        || PASSWORDS.iter().any(|word| compact.contains(word))
         || KEYS.iter().any(|key| compact.contains(key))
-        || last_word.is_some_and(|word| WORDS.contains(&word) || word == "pass")
+        || last_word.is_some_and(|word| WORDS.contains(&word))
 }
 
 #[cfg(test)]

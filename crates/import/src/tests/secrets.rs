@@ -41,3 +41,23 @@ fn no_secret_is_in_the_scenario_or_the_notes_unless_it_is_asked_for() {
     let copied = imported("a.json", &text, &ImportOptions { secrets: true, ..ImportOptions::default() });
     assert_eq!(copied.scenario.matches("HIDE").count(), text.matches("HIDE").count(), "{}", copied.scenario);
 }
+
+#[test]
+fn secrets_in_scripts_and_api_keys_of_any_name_are_left_out() {
+    let exec = [
+        "pm.variables.set('login', pm.environment.get('unset') || 'HIDE-a')",
+        "pm.environment.set('password', 'HIDE-b')",
+        "pm.expect(pm.response.json().token).to.eql('HIDE-c')",
+        "sign('HIDE-d')",
+    ];
+    let auth = json!({ "type": "apikey", "apikey": { "key": "X-Reader", "value": "HIDE-e" } });
+    let header = json!([{ "key": "Authorization", "value": "{{login}}" }]);
+    let item = json!({
+        "request": { "url": "{{auth}}/?key=HIDEHIDEHIDEHIDEHIDE", "header": header, "auth": auth },
+        "event": [{ "listen": "test", "script": { "exec": exec } }],
+    });
+    let text = json!({ "info": {}, "item": [item, { "request": "http://b.test/" }], "variable": [{ "key": "auth", "value": "http://a.test" }] });
+    let made = imported("a.json", &text.to_string(), &ImportOptions::default());
+    assert!(!format!("{made:?}").contains("HIDE"), "{}", made.scenario);
+    assert!(made.scenario.contains("auth: http://a.test"), "{}", made.scenario);
+}

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::Translator;
 use super::evaluate::header_name;
 use super::json_filter;
-use super::parser::Expression;
+use super::parser::{Expression, Statement};
 use super::term::Term;
 use crate::json::with_texts;
 use crate::text::literal;
@@ -86,6 +86,21 @@ impl Translator<'_> {
         Some(conditions)
     }
 
+    /// The condition of `pm.expect(() => pm.response.json()).to.not.throw()`, whose function is run.
+    pub(super) fn conditions_of_function(
+        &mut self,
+        body: &[Statement],
+        links: &[Link<'_>],
+        statement: &Statement,
+    ) -> Option<Vec<Term>> {
+        let words: Vec<&str> = links.iter().map(|(word, _)| *word).filter(|word| !FILLERS.contains(word)).collect();
+        if words != ["not", "throw"] || !self.script.source[statement.span.clone()].to_lowercase().contains("json") {
+            return None;
+        }
+        self.run_function(body);
+        Some(vec![Term::Exists(Box::new(Term::Json("$".to_owned())))])
+    }
+
     /// Adds the check that a condition holds.
     pub(super) fn check(&mut self, condition: &Term, holds: bool) -> Option<()> {
         if let Some(allowed) = statuses(condition, holds) {
@@ -144,7 +159,7 @@ impl Translator<'_> {
     fn expected(&mut self, term: &Term) -> Option<Value> {
         match term {
             Term::Constant(value) => Some(with_texts(value.clone(), &mut literal)),
-            Term::Code(..) if self.steps.is_empty() && self.outcome.extract.is_empty() => self.value(term),
+            _ if !term.reads_response() && self.steps.is_empty() && self.outcome.extract.is_empty() => self.value(term),
             _ => None,
         }
     }
@@ -216,6 +231,15 @@ fn of_response(word: &str, arguments: &[Term]) -> Option<Term> {
         ("status", [expected @ Term::Constant(Value::Number(_))]) => Term::binary("==", Term::Status, expected.clone()),
         ("header", [name]) => Term::Exists(Box::new(Term::Header(header_name(name)?))),
         ("header", [name, value]) => Term::binary("==", Term::Header(header_name(name)?), value.clone()),
+        ("jsonBody", [Term::Constant(Value::String(path)), expected @ ..]) if !path.contains('[') => {
+            let part = path
+                .split('.')
+                .try_fold(Term::Json("$".to_owned()), |part, key| part.member(Term::Constant(key.into())))?;
+            match expected.first() {
+                Some(expected) => Term::binary("==", part, expected.clone()),
+                None => Term::Exists(Box::new(part)),
+            }
+        }
         ("json" | "jsonBody", []) => Term::Exists(Box::new(Term::Json("$".to_owned()))),
         (_, []) => {
             let (_, first, last) = STATUS_NAMES.iter().find(|(name, ..)| *name == word)?;

@@ -1,6 +1,6 @@
 //! Evaluates expressions of a script to terms. `None` is one without a counterpart in scenarios.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::parser::Expression;
 use super::term::{SPLIT, Term};
@@ -75,6 +75,7 @@ impl Translator<'_> {
 
     fn read_variable(&mut self, name: &str, scope: Scope) -> Option<Term> {
         let (variable, value_type) = self.variables.read(name, scope, self.at)?;
+        self.origins.insert(variable.clone(), name.to_owned());
         Some(Term::Code(variable, value_type))
     }
 
@@ -108,6 +109,7 @@ impl Translator<'_> {
             ("parseInt", [value, Term::Constant(radix)]) if radix == 10 => {
                 apply("(# | int)", value, ValueType::Integer)
             }
+            ("Number" | "parseFloat", [value]) => apply("(# | float)", value, ValueType::Float),
             ("String", [value]) => concat(vec![value.clone()]),
             ("JSON.stringify", [Term::Constant(value)]) => Term::Constant(value.to_string().into()),
             ("JSON.stringify", [value]) => apply("(# | tojson)", value, ValueType::Text),
@@ -159,7 +161,7 @@ fn method(object: Term, name: &str, arguments: &[Term]) -> Option<Term> {
 fn binary(operator: &'static str, left: Term, right: Term) -> Option<Term> {
     Some(match (operator, &left, &right) {
         // Guards against missing parts, which a JSONPath does not need.
-        ("||" | "??", Term::Json(_), Term::Constant(Value::Object(entries))) if entries.is_empty() => left,
+        ("||" | "??", Term::Json(_), Term::Constant(empty)) if *empty == json!({}) || *empty == json!([]) => left,
         ("&&", Term::Json(outer), Term::Json(inner)) if is_within(inner, outer) => right,
         ("&&", ..) => Term::binary("and", left, right),
         ("||", ..) => Term::binary("or", left, right),

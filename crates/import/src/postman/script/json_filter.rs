@@ -8,6 +8,12 @@ use super::term::{LENGTH, Term};
 
 /// A JSONPath that finds something if a condition has this value.
 pub(super) fn path(condition: &Term, holds: bool) -> Option<String> {
+    if let ("contains", Term::Constant(Value::Array(values)), Term::Json(path)) = parts(condition)? {
+        let is_plain = |value: &Value| !value.is_array() && !value.is_object();
+        let tests: Vec<String> = values.iter().map(|value| format!("{path} == {value}")).collect();
+        let is_valid = holds && path != "$" && !tests.is_empty() && values.iter().all(is_plain);
+        return is_valid.then(|| format!("$[?{}]", tests.join(" || ")));
+    }
     let (operator, left, Term::Constant(right)) = parts(condition)? else { return None };
     let (subject, path) = match left {
         Term::Json(path) if path != "$" => (path.clone(), path),

@@ -5,6 +5,7 @@
 
 mod assertion;
 mod evaluate;
+mod flow;
 mod json_filter;
 mod lexer;
 mod parser;
@@ -20,15 +21,10 @@ use crate::draft::{Action, Request, Step};
 use crate::node::Node;
 use crate::note::Notes;
 use crate::text::on_one_line;
+use assertion::Subject;
 use lexer::{TokenKind, tokenize};
 use parser::{Expression, Statement, StatementKind};
 use term::Term;
-
-/// Conditions in conditions.
-const BRANCH_DEPTH_MAX: usize = 8;
-
-/// The terms in the value of a local variable, which could otherwise double with each statement.
-const TERMS_MAX: usize = 100;
 
 /// The longest `setTimeout` that becomes a pause.
 const DELAY_MS_MAX: u64 = 3_600_000;
@@ -100,6 +96,8 @@ impl Script {
             asserted: Vec::new(),
             skipped_assertions: Vec::new(),
             last_set: None,
+            origins: BTreeMap::new(),
+            bindings: 0,
             at: Position::START,
         };
         translator.run(&self.statements);
@@ -168,122 +166,22 @@ struct Translator<'a> {
     skipped_assertions: Vec<(Position, String)>,
     /// The variable that was set last, and its value.
     last_set: Option<(String, Term)>,
+    /// The names in Postman of the scenario's variables that were read, and of their copies.
+    origins: BTreeMap<String, String>,
+    /// The number of local variables that became ones of the scenario.
+    bindings: usize,
     /// The position of the current statement.
     at: Position,
 }
 
 impl Translator<'_> {
-    fn run(&mut self, statements: &[Statement]) {
-        for (index, statement) in statements.iter().enumerate() {
-            self.at = self.script.position(statement);
-            let returns =
-                |body: &[Statement]| body.last().is_some_and(|last| matches!(last.kind, StatementKind::Return));
-            let translated = match &statement.kind {
-                StatementKind::Return => return,
-                StatementKind::If(condition, then, otherwise) if returns(then) && otherwise.is_empty() => {
-                    match self.branch(condition, then, &statements[index + 1..]) {
-                        Some(()) => return,
-                        None => None,
-                    }
-                }
-                StatementKind::If(_, then, otherwise) if returns(then) || returns(otherwise) => None,
-                StatementKind::If(condition, then, otherwise) => self.branch(condition, then, otherwise),
-                StatementKind::Declare(declared) => {
-                    declared.iter().try_for_each(|(name, value)| self.bind(name, value))
-                }
-                StatementKind::Expression(expression) => self.effect(expression, statement),
-                StatementKind::Try(body, handler) => {
-                    let was_in_try = std::mem::replace(&mut self.is_in_try, true);
-                    self.run(body);
-                    self.is_in_try = was_in_try;
-                    handler
-                        .iter()
-                        .filter(|statement| !is_logging(statement))
-                        .for_each(|statement| self.skip(statement));
-                    Some(())
-                }
-                StatementKind::Unknown => None,
-            };
-            if translated.is_none() {
-                self.skip(statement);
-            }
-        }
-    }
-
-    /// Lists a statement, and forgets the values that it would have changed.
-    fn skip(&mut self, statement: &Statement) {
-        let at = self.script.position(statement);
-        let tokens = tokenize(&self.script.source[statement.span.clone()]);
-        let mut names: Vec<String> = Vec::new();
-        for (index, token) in tokens.iter().enumerate() {
-            let ahead = |offset: usize| tokens.get(index + offset).map(|token| &token.kind);
-            match (&token.kind, ahead(1), ahead(2)) {
-                (
-                    TokenKind::Name("set" | "setEnvironmentVariable" | "setGlobalVariable"),
-                    _,
-                    Some(TokenKind::Text(name)),
-                ) => {
-                    self.variables.set_by_untranslated_script(name, at);
-                    let name = format!("`{}`", on_one_line(name));
-                    names.extend((!names.contains(&name)).then_some(name));
-                }
-                (TokenKind::Name(name), Some(TokenKind::Symbol("=" | "+=" | "-=" | "*=" | "/=" | "++" | "--")), _) => {
-                    self.locals.remove(*name);
-                }
-                _ => {}
-            }
-        }
-        let sets = if names.is_empty() { String::new() } else { format!(" that sets {}", names.join(", ")) };
-        self.notes.add(at, format!("a statement{sets} is not translated: {}", self.script.quote(statement)));
-    }
-
-    fn branch(&mut self, condition: &Expression, then: &[Statement], otherwise: &[Statement]) -> Option<()> {
-        let condition = self.evaluate(condition).filter(|_| self.branches.len() < BRANCH_DEPTH_MAX)?;
-        let extracted_before = self.outcome.extract.len();
-        let code = self.expression(&condition)?;
-        let (then, otherwise) =
-            (self.run_branch(condition.clone(), then), self.run_branch(condition.negate(), otherwise));
-        // What only one branch assigns is unknown behind them.
-        self.locals.retain(|name, value| [&then.1, &otherwise.1].iter().all(|locals| locals.get(name) == Some(value)));
-        match (then.0, otherwise.0) {
-            (then, otherwise) if !then.is_empty() => self.steps.push(Step::of(Action::If(code, then, otherwise))),
-            (_, otherwise) if !otherwise.is_empty() => {
-                self.steps.push(Step::of(Action::If(format!("not ({code})"), otherwise, Vec::new())));
-            }
-            _ => self.outcome.extract.truncate(extracted_before),
-        }
-        Some(())
-    }
-
-    /// The steps of a branch, and the local variables at its end.
-    fn run_branch(&mut self, condition: Term, statements: &[Statement]) -> (Vec<Step>, BTreeMap<String, Term>) {
-        let (steps, locals) = (std::mem::take(&mut self.steps), self.locals.clone());
-        self.branches.push(condition);
-        self.run(statements);
-        self.branches.pop();
-        (std::mem::replace(&mut self.steps, steps), std::mem::replace(&mut self.locals, locals))
-    }
-
-    fn bind(&mut self, name: &str, value: &Expression) -> Option<()> {
-        let mut term = self.evaluate(value).filter(|term| term.size() <= TERMS_MAX)?;
-        if term.is_volatile() {
-            let value = self.value(&term)?;
-            let variable = self.variables.temporary(&format!("{name} {:?}", self.at), name);
-            // Statements on one line have one position.
-            if self.locals.values().any(|known| matches!(known, Term::Code(code, _) if *code == variable)) {
-                return None;
-            }
-            self.steps.push(Step::of(Action::Set(variable.clone(), value)));
-            term = Term::Code(variable, term.value_type());
-        }
-        self.locals.insert(name.to_owned(), term);
-        Some(())
-    }
-
     /// Translates an expression that is a statement.
     fn effect(&mut self, expression: &Expression, statement: &Statement) -> Option<()> {
         if let Some((subject, links)) = assertion::chain(expression) {
-            let conditions = self.conditions(&subject, &links);
+            let conditions = match subject {
+                Subject::Value(Expression::Function(body)) => self.conditions_of_function(body, &links, statement),
+                _ => self.conditions(&subject, &links),
+            };
             self.assert(conditions, statement);
             return Some(());
         }
@@ -310,7 +208,7 @@ impl Translator<'_> {
 
     fn call_effect(&mut self, function: &str, arguments: &[Expression]) -> Option<()> {
         match (function, arguments) {
-            ("pm.test", [_, Expression::Function(body)]) => self.run(body),
+            ("pm.test", [_, Expression::Function(body)]) => self.run_function(body),
             ("setTimeout", [Expression::Function(body), delay]) if body.iter().all(is_logging) => {
                 let delay_ms = self.constant(delay)?.as_u64().filter(|delay_ms| *delay_ms <= DELAY_MS_MAX)?;
                 self.steps.push(Step::of(Action::Wait(format!("{delay_ms}ms"))));
@@ -340,8 +238,15 @@ impl Translator<'_> {
 
     fn add_header(&mut self, header: &[(String, Expression)], replaces: bool) -> Option<()> {
         let [(key, name), (value_key, value)] = header else { return None };
-        if key != "key" || value_key != "value" || !self.script.is_before_request || !self.branches.is_empty() {
+        if key != "key" || value_key != "value" || !self.script.is_before_request {
             return None;
+        }
+        // `if (token)`: a scenario has a header or not, so this goes by whether something may have set the variable.
+        let guards: Vec<String> = self.branches.iter().map(|branch| self.origin(branch)).collect::<Option<_>>()?;
+        let mut references = guards.iter().map(|name| format!("{{{{{name}}}}}"));
+        if let Some(empty) = references.find(|reference| self.variables.is_empty_or_undefined(reference)) {
+            self.variables.record_empty_credentials(&empty, self.at);
+            return Some(());
         }
         let name = evaluate::header_name(&self.evaluate(name)?)?;
         let template = match self.evaluate(value)? {
@@ -391,8 +296,10 @@ impl Translator<'_> {
     }
 
     fn assert(&mut self, conditions: Option<Vec<Term>>, statement: &Statement) {
-        let is_certain =
-            !self.script.is_before_request && self.branches.iter().all(|branch| self.asserted.contains(branch));
+        let is_taken = |branch: &Term| {
+            self.asserted.contains(branch) || self.asserted.contains(&Term::Exists(Box::new(branch.clone())))
+        };
+        let is_certain = !self.script.is_before_request && self.branches.iter().all(is_taken);
         let is_translated = conditions.filter(|_| is_certain).is_some_and(|conditions| {
             conditions.into_iter().fold(true, |all, condition| {
                 let is_checked = self.check(&condition, true).is_some();

@@ -40,7 +40,7 @@ pub(super) enum Term {
     /// Strings joined.
     Concat(Vec<Term>),
     Not(Box<Term>),
-    /// An operator of templates, or one that only checks have: `contains`, `matches`, and `is` with the name of a type.
+    /// An operator of templates, or one of `contains`, `matches`, and `is` with the name of a type.
     Binary(&'static str, Box<Term>, Box<Term>),
     /// Whether the response has this part.
     Exists(Box<Term>),
@@ -130,9 +130,14 @@ impl Term {
         matches!(self, Self::Code(..) | Self::Template(_)) || self.operands().into_iter().any(Self::is_volatile)
     }
 
-    /// The number of terms in it.
+    pub(super) fn reads_response(&self) -> bool {
+        self.source().is_some() || self.operands().into_iter().any(Self::reads_response)
+    }
+
+    /// The number of terms in it. A long constant counts as one for each kilobyte.
     pub(super) fn size(&self) -> usize {
-        1 + self.operands().into_iter().map(Self::size).sum::<usize>()
+        let constant_bytes = if let Self::Constant(value) = self { value.to_string().len() } else { 0 };
+        1 + constant_bytes / 1000 + self.operands().into_iter().map(Self::size).sum::<usize>()
     }
 
     /// The `extract` that takes it from a response, and a word for its variable.
@@ -191,7 +196,19 @@ impl Translator<'_> {
             Term::Not(term) => format!("(not {})", self.code(term)?),
             Term::Exists(term) => format!("({} is not none)", self.code(term)?),
             Term::Binary("contains", whole, part) => format!("({} in ({} or []))", self.code(part)?, self.code(whole)?),
-            Term::Binary("matches" | "is", ..) => return None,
+            Term::Binary("is", value, name) => {
+                let value = self.code(value)?;
+                match &**name {
+                    Term::Constant(name) if name == "array" => {
+                        format!("({value} is sequence and {value} is not string)")
+                    }
+                    Term::Constant(name) if name == "string" || name == "number" => {
+                        format!("({value} is {})", name.as_str()?)
+                    }
+                    _ => return None,
+                }
+            }
+            Term::Binary("matches", ..) => return None,
             Term::Binary(operator, left, right) => format!("({} {operator} {})", self.code(left)?, self.code(right)?),
             Term::Apply(pattern, operands, _) => {
                 let mut operands = operands.iter();
