@@ -9,6 +9,7 @@ use akrida_config::master::resolve::MasterError;
 use akrida_config::monitoring::ObservedPorts;
 use akrida_config::written::{MasterFile, WorkerFile, WrittenCluster};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
+use akrida_model::text_file;
 use akrida_node::role::{MasterRole, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
@@ -84,7 +85,7 @@ pub fn read_file(file: &Path, option: &str, environment: &Environment) -> Result
         |message: String| vec![Problem::new(Origin::CommandLine, option, format!("{}: {message}", file.display()))];
     let bytes = read_up_to(&environment.current_dir.join(file), CONFIG_BYTES_MAX)
         .map_err(|error| problem(format!("cannot be read: {error}")))?;
-    let text = String::from_utf8(bytes).map_err(|_| problem("not valid UTF-8".to_owned()))?;
+    let text = text_file::decode(&bytes).map_err(|error| problem(format!("line {}: {error}", error.line)))?;
     let read = environment.with_surroundings(|surroundings| akrida_config::read(file, &text, surroundings));
     read.map_err(|problems| problems.into_iter().map(Problem::from).collect())
 }

@@ -31,6 +31,7 @@ pub mod plan;
 pub mod rows;
 pub mod secret_names;
 pub mod stats;
+pub mod text_file;
 pub mod threshold;
 pub mod url_credentials;
 pub mod validity_limits;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use akrida_actors::user::functions;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::limits;
+use akrida_model::text_file::{self, EncodingError};
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::problem::Problem;
@@ -28,8 +29,8 @@ pub enum ScenarioFileError {
     #[error("{0}: a scenario is one file; what it includes is named in it, under `include`")]
     Several(String),
     /// It is no text.
-    #[error("{0}: a scenario is UTF-8 text")]
-    NotText(String),
+    #[error("{}:{}:{}: {}", .0, .1.line, .1.column, .1)]
+    NotText(String, EncodingError),
     /// Its extension says nothing known.
     #[error("{0}: the extension of a scenario file is one of .yml, .yaml, .json, .toml")]
     UnknownExtension(String),
@@ -90,7 +91,7 @@ pub fn text_of(file: &Path) -> Result<ScenarioText, ScenarioFileError> {
     let format = Format::of_name(&name).ok_or_else(|| ScenarioFileError::UnknownExtension(name.clone()))?;
     let bytes = read_up_to(file, limits::SCENARIO_BYTES_MAX)
         .map_err(|reason| ScenarioFileError::Unreadable { file: name.clone(), reason })?;
-    let text = String::from_utf8(bytes).map_err(|_| ScenarioFileError::NotText(name.clone()))?;
+    let text = text_file::decode(&bytes).map_err(|error| ScenarioFileError::NotText(name.clone(), error))?.into_owned();
     Ok(ScenarioText { name, format, text })
 }
 

@@ -6,6 +6,7 @@ use akrida_model::document::cursor::Cursor;
 use akrida_model::document::node::{Entry, Node, NodeValue};
 use akrida_model::document::{Format, Source, read};
 use akrida_model::limits::SCENARIO_BYTES_MAX;
+use akrida_model::text_file;
 
 use crate::ReadFile;
 use crate::limits::INCLUDED_FILES_MAX;
@@ -63,8 +64,8 @@ fn names(document: &Node, problems: &mut Problems) -> Vec<(Position, String)> {
 fn text_of(name: &str, read_file: &ReadFile<'_>) -> Result<(String, Format), String> {
     let format = Format::of_name(name).ok_or("its name does not end in .yml, .yaml, .json or .toml")?;
     let bytes = read_file(name).map_err(|error| error.to_string())?;
-    let text = String::from_utf8(bytes).map_err(|_| "it is no UTF-8 text")?;
-    Ok((text, format))
+    let text = text_file::decode(&bytes).map_err(|error| format!("line {}: {error}", error.line))?;
+    Ok((text.into_owned(), format))
 }
 
 /// Adds the entries of a part to those of the document.

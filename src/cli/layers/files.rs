@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use akrida_config::limits::CONFIG_BYTES_MAX;
+use akrida_model::text_file;
 use akrida_os::file::read_up_to;
 use akrida_run::option_problem::{Origin, Problem};
 
@@ -72,7 +73,7 @@ fn content(place: &SearchPath) -> Result<Option<String>, Problem> {
         None => Problem::in_file(&place.name, 1, what),
     };
     match read_up_to(&place.path, CONFIG_BYTES_MAX) {
-        Ok(bytes) => text_of(&place.name, bytes).map(Some),
+        Ok(bytes) => text_of(&place.name, &bytes).map(Some),
         // One in a folder that we may not enter is not ours either: services often run with the home folder of root.
         Err(_) if place.asked_for.is_none() && !place.path.exists() => Ok(None),
         Err(error) => Err(problem(format!("cannot be read: {error}"))),
@@ -80,12 +81,9 @@ fn content(place: &SearchPath) -> Result<Option<String>, Problem> {
 }
 
 /// The text of a file that was read.
-fn text_of(name: &str, bytes: Vec<u8>) -> Result<String, Problem> {
-    String::from_utf8(bytes).map_err(|error| {
-        let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let line = good.iter().filter(|byte| **byte == b'\n').count() + 1;
-        Problem::in_file(name, line, "not valid UTF-8")
-    })
+fn text_of(name: &str, bytes: &[u8]) -> Result<String, Problem> {
+    let text = text_file::decode(bytes).map_err(|error| Problem::in_file(name, error.line, error.to_string()))?;
+    Ok(text_file::normalize_line_ends(&text).into_owned())
 }
 
 fn parse(place: &SearchPath, text: &str, is_left: IsLeft) -> Reading {

@@ -12,8 +12,6 @@ use crate::cli::option_table::{self, OptionKind};
 pub(super) fn entries(name: &str, text: &str) -> (Vec<Entry>, Vec<Problem>) {
     let mut entries = Vec::new();
     let mut problems = Vec::new();
-    // Some editors begin a file with a byte order mark.
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     for (index, line) in text.lines().enumerate() {
         let (line_number, line) = (index + 1, line.trim());
         if line.is_empty() || line.starts_with(['#', ';', '[']) || line.starts_with("---") {
@@ -108,11 +106,6 @@ mod tests {
         let expected: Vec<_> =
             expected.iter().map(|(line, key, value)| (*line, (*key).to_owned(), (*value).to_owned())).collect();
         assert_eq!(read(text), expected);
-    }
-
-    #[test]
-    fn a_byte_order_mark_belongs_to_no_key() {
-        assert_eq!(read("\u{feff}users = 5\r\n"), [(1, "users".to_owned(), "5".to_owned())]);
     }
 
     #[test]

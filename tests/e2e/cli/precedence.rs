@@ -53,6 +53,19 @@ fn each_layer_counts_alone() {
 }
 
 #[test]
+fn files_count_with_any_line_ends_in_utf8_and_utf16() {
+    for (file, text) in
+        [("here/locust.conf", "# load\nusers = 3\n"), ("here/pyproject.toml", "[tool.locust]\nusers = 3\n")]
+    {
+        let utf16 = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let marked = format!("\u{feff}{}", text.replace("# load\n", "").replace('\n', "\r\n"));
+        for bytes in [text.replace('\n', "\r").into_bytes(), marked.into_bytes(), utf16] {
+            assert_eq!(Surroundings::with_scenario().file(file, &bytes).run(&[]).params.users, 3, "{bytes:?}");
+        }
+    }
+}
+
+#[test]
 fn of_each_pair_of_layers_the_stronger_wins() {
     for (index, strong) in LAYERS.iter().enumerate() {
         for weak in &LAYERS[..index] {

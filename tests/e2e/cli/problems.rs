@@ -132,7 +132,7 @@ fn files_that_cannot_be_used() {
         .file("here/pyproject.toml", "[tool.locust\n")
         .file("here/empty.toml", "[tool.other]\n");
     let problems = surroundings.problems(&["--config", "empty.toml"]);
-    assert_eq!(problems[0], "~/.locust.conf:2: not valid UTF-8");
+    assert_eq!(problems[0], "~/.locust.conf:2: not valid UTF-8; save the file as UTF-8");
     assert_eq!(problems[2], "locust.conf:1: cannot be read: too large; allowed: 1048576 bytes");
     assert!(problems[1].starts_with("pyproject.toml:1: not valid TOML: "), "{problems:?}");
     assert_eq!(problems[3], "empty.toml:1: has no section [tool.locust]");

@@ -15,6 +15,7 @@ pub(crate) mod yaml;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::SCENARIO_BYTES_MAX;
+use crate::text_file::normalize_line_ends;
 pub use duration::duration_of;
 pub use likeness::closest;
 use node::Node;
@@ -47,7 +48,7 @@ impl Format {
     /// That of a file, by the ending of its name.
     #[must_use]
     pub fn of_name(name: &str) -> Option<Self> {
-        match name.rsplit_once('.')?.1 {
+        match &*name.rsplit_once('.')?.1.to_ascii_lowercase() {
             "yml" | "yaml" => Some(Self::Yaml),
             "json" => Some(Self::Json),
             "toml" => Some(Self::Toml),
@@ -68,7 +69,7 @@ pub fn read_up_to(source: &Source<'_>, bytes_max: usize, problems: &mut Problems
         problems.add(Position::START, "", message);
         return None;
     }
-    let text = source.text.strip_prefix('\u{feff}').unwrap_or(source.text);
+    let text = &*normalize_line_ends(source.text.strip_prefix('\u{feff}').unwrap_or(source.text));
     match source.format {
         Format::Yaml => yaml::read(text, problems),
         Format::Json => json::read(text, problems),

@@ -76,7 +76,7 @@ impl Node {
         const VALUE_BYTES: usize = 100;
         VALUE_BYTES
             + match &self.value {
-                NodeValue::Text(text) => text.len(),
+                NodeValue::Text(text) | NodeValue::Number(_, text) | NodeValue::NotFinite(text) => text.len(),
                 NodeValue::List(items) => items.iter().map(Self::bytes).sum(),
                 NodeValue::Map(entries) => entries.iter().map(|entry| entry.key.len() + entry.node.bytes()).sum(),
                 _ => 0,

@@ -8,12 +8,18 @@ use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Tag};
 use super::node::{Entry, Node, NodeValue, refuse_duplicates};
 use super::scalar::plain;
 use crate::document::problem::{Position, Problems, shown};
-use crate::limits::{SCENARIO_ALIAS_NODES_MAX, SCENARIO_DEPTH_MAX};
+use crate::limits::{SCENARIO_ALIAS_BYTES_MAX, SCENARIO_ALIAS_NODES_MAX, SCENARIO_DEPTH_MAX};
 
 /// Reads the one document of a text.
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
-    let mut builder =
-        Builder { open: Vec::new(), root: None, documents: 0, anchors: BTreeMap::new(), copied_nodes: 0, problems };
+    let mut builder = Builder {
+        open: Vec::new(),
+        root: None,
+        documents: 0,
+        anchors: BTreeMap::new(),
+        copied: Size::default(),
+        problems,
+    };
     let mut parser = Parser::new_from_str(text);
     while let Some(event) = parser.next_event() {
         match event {
@@ -36,6 +42,10 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
 /// What may help with an error of the parser on a line.
 fn hint(error: &str, line: &str) -> &'static str {
     match error {
+        _ if line.starts_with("```") => "; remove the Markdown code fence",
+        _ if line.contains('\u{a0}') => {
+            "; the line has a no-break space (U+00A0), which YAML does not take for a space"
+        }
         // The parser says this of nothing else. Others are not as strict, so many have such files.
         "invalid indentation" => "; in { } and [ ], no line begins further left than the key in front of them",
         // `Accept: */*` is no alias, whatever YAML takes it for.
@@ -87,14 +97,20 @@ struct Builder<'p> {
     root: Option<Node>,
     documents: usize,
     anchors: BTreeMap<usize, Anchored>,
-    copied_nodes: usize,
+    copied: Size,
     problems: &'p mut Problems,
 }
 
 struct Anchored {
     node: Node,
-    size: usize,
+    size: Size,
     height: usize,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Size {
+    nodes: usize,
+    bytes: usize,
 }
 
 impl Builder<'_> {
@@ -200,20 +216,22 @@ impl Builder<'_> {
     }
 
     /// Counts nodes that are kept twice, for an anchor or for an alias of it.
-    fn copied(&mut self, nodes: usize, at: Position) -> Option<()> {
-        self.copied_nodes += nodes;
-        if self.copied_nodes <= SCENARIO_ALIAS_NODES_MAX {
-            return Some(());
-        }
-        let message = format!("anchors and aliases repeat more than {SCENARIO_ALIAS_NODES_MAX} values");
-        self.problems.add(at, "", message);
+    fn copied(&mut self, size: Size, at: Position) -> Option<()> {
+        self.copied.nodes += size.nodes;
+        self.copied.bytes += size.bytes;
+        let limit = match self.copied {
+            Size { nodes, .. } if nodes > SCENARIO_ALIAS_NODES_MAX => format!("{SCENARIO_ALIAS_NODES_MAX} values"),
+            Size { bytes, .. } if bytes > SCENARIO_ALIAS_BYTES_MAX => format!("{SCENARIO_ALIAS_BYTES_MAX} bytes"),
+            _ => return Some(()),
+        };
+        self.problems.add(at, "", format!("anchors and aliases repeat more than {limit}"));
         None
     }
 
     /// Puts a complete node where it belongs: in the open collection or at the root.
     fn complete(&mut self, node: Node, anchor: usize, merges: bool) -> Option<()> {
         if anchor > 0 {
-            let size = node.size();
+            let size = Size { nodes: node.size(), bytes: node.bytes() };
             self.copied(size, node.at)?;
             let anchored = Anchored { size, height: node.height(), node: node.clone() };
             self.anchors.insert(anchor, anchored);

@@ -138,6 +138,24 @@ e: &e [*d, *d, *d, *d, *d, *d, *d, *d, *d, *d]
 }
 
 #[test]
+fn aliases_are_bounded_in_bytes() {
+    let long = "0".repeat(1_000_000);
+    for value in [format!("x{long}"), format!("0.{long}"), format!("\n  ? x{long}\n  : 1")] {
+        let found = problems(&format!("a: &a {value}\nb: [{}]", "*a, ".repeat(70)), Format::Yaml);
+        assert!(found.len() == 1 && found[0].ends_with("aliases repeat more than 67108864 bytes"), "{found:?}");
+    }
+}
+
+#[test]
+fn a_carriage_return_alone_ends_a_line_in_every_format() {
+    for (text, format) in
+        [("# a\rhost: 1\rusers: [\r", Format::Yaml), ("{\r\"a\":\r}", Format::Json), ("# a\rhost = 1\r", Format::Toml)]
+    {
+        assert_eq!(problems(text, format), problems(&text.replace('\r', "\n"), format), "{text:?}");
+    }
+}
+
+#[test]
 fn an_alias_cannot_contain_itself() {
     let text = r#"users: &u
   A: *u
