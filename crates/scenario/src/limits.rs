@@ -53,6 +53,9 @@ pub const DATA_ROWS_MAX: u64 = 100_000_000;
 /// Columns of a data file.
 pub const DATA_COLUMNS_MAX: usize = 1_000;
 
+/// Last line of a CSV file that `header_line` may name.
+pub const HEADER_LINE_MAX: u64 = 10_000;
+
 /// Files that one scenario includes.
 pub const INCLUDED_FILES_MAX: usize = 100;
 

@@ -54,6 +54,13 @@ pub struct Compiled {
     plain: Option<PlainTemplate>,
 }
 
+impl Compiled {
+    /// The text as it is written.
+    pub(crate) fn source(&self) -> &str {
+        &self.source
+    }
+}
+
 impl PartialEq for Compiled {
     fn eq(&self, other: &Self) -> bool {
         // What follows from the source is no difference.

@@ -21,6 +21,11 @@ fn file(name: &str) -> io::Result<Vec<u8>> {
         "post.csv" => "E-Mail,Straße\na@b.test,Markt\n",
         "words.json" => r#"[{"word": "one", "n": 1}, {"word": "two", "n": 2}]"#,
         "broken.csv" => "name,pass\nann,a1\n\nbo\n",
+        "titled.csv" => "Accounts\nname;pass\nann;a1\n",
+        "pipes.csv" => "name|pass\nann|a1\n",
+        "one.jsonl" => r#"{"name": "ann"}"#,
+        "western.csv" => return Ok(b"sep=;\r\nname;pass\r\nZo\xeb;a1\r\n".into()),
+        "cyrillic.csv" => return Ok(b"name\n\xdf\xed\n".into()),
         "empty.csv" => "name,pass\n",
         _ => return Err(io::Error::new(io::ErrorKind::NotFound, "no such file")),
     };
@@ -113,7 +118,7 @@ fn what_is_wrong_with_data_says_where() {
         ("a: none.csv", r#"f:1:12: data.a: cannot read "none.csv": no such file"#),
         (
             "a: semi.txt",
-            r#"f:1:12: data.a: the ending of "semi.txt" does not say its format, expected .csv, .tsv, .json or the key `format`"#,
+            r#"f:1:12: data.a: the ending of "semi.txt" does not say its format, expected .csv, .tsv, .json, .jsonl, .ndjson or the key `format`"#,
         ),
         (
             "a: [users.csv]",
@@ -122,7 +127,7 @@ fn what_is_wrong_with_data_says_where() {
         ("a: { pick: unique }", "f:1:12: data.a: expected the key `file`"),
         (
             "a: { file: users.csv, pik: unique }",
-            "f:1:31: data.a.pik: unknown key `pik`, did you mean `pick`? (allowed: file, format, delimiter, pick, on_exhausted, per)",
+            "f:1:31: data.a.pik: unknown key `pik`, did you mean `pick`? (allowed: file, format, delimiter, encoding, header_line, pick, on_exhausted, per)",
         ),
         (
             "a: { file: users.csv, pick: uniq }",
@@ -202,6 +207,49 @@ users: { A: { tasks: { t: [ { log: '{{ row[\"E-Mail\"] }} {{ row.E-Mail }}' } ] 
 ";
     let found = problems(text).join("\n");
     assert!(found.contains(r#"no column `E`, did you mean `row["E-Mail"]`? (there are E-Mail, Straße)"#), "{found}");
+}
+
+#[test]
+fn a_column_in_brackets_is_checked_unless_the_template_provides_for_its_absence() {
+    let check = |template: &str| {
+        problems(&format!(
+            "data: {{ row: post.csv }}\nusers: {{ A: {{ tasks: {{ t: [ {{ log: {template:?} }} ] }} }} }}"
+        ))
+    };
+    for template in ["{{ row['e-mail'] }}", "{{ row.Straße }}{% if row [ \"e-mail\" ] %}x{% endif %}"] {
+        let found = check(template).join("\n");
+        assert!(found.contains("has no column `e-mail`, did you mean `E-Mail`?"), "{template}: {found}");
+    }
+    for template in [
+        "{{ row['E-Mail'] }} {{ row['E-Mail']['x'] | default(1) }}",
+        "{{ row['x'] | default('') }}",
+        "{{ row['x'] if row['x'] is defined else 1 }}",
+        "{{ row['x'] if 'x' in row else 1 }}",
+    ] {
+        assert_eq!(check(template), [""; 0], "{template}");
+    }
+}
+
+#[test]
+fn an_ambiguous_file_is_refused_with_the_key_that_makes_it_load() {
+    let text = |feeder: &str| {
+        format!(
+            "data: {{ a: {{ file: {feeder} }} }}\nusers: {{ A: {{ tasks: {{ t: [ {{ log: '{{{{ a.name }}}}' }} ] }} }} }}"
+        )
+    };
+    let first_name = |feeder: &str| {
+        Row::of(&scenario(&text(feeder)).feeders[0].table, 0).unwrap().value("name").unwrap().to_string()
+    };
+    for (file, key, value, name) in [
+        ("titled.csv", "header_line", "2", "ann"),
+        ("pipes.csv", "delimiter", "'|'", "ann"),
+        ("cyrillic.csv", "encoding", "windows-1251", "Ян"),
+    ] {
+        let found = problems(&text(file)).join("\n");
+        assert!(found.contains(&format!("set `{key}`")), "{found}");
+        assert_eq!(first_name(&format!("{file}, {key}: {value}")), name);
+    }
+    assert_eq!(["western.csv", "one.jsonl"].map(first_name), ["Zoë", "ann"]);
 }
 
 #[test]

@@ -1,11 +1,10 @@
 //! Errors of data files, each with its place.
 
-use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
 use akrida_model::limits::DATA_BYTES_MAX;
-use encoding_rs::{Encoding, UTF_8};
+use akrida_model::text_file::EncodingError;
 
 use crate::limits::{DATA_COLUMNS_MAX, DATA_ROWS_MAX};
 
@@ -41,9 +40,35 @@ pub enum DataProblem {
     /// There are more than `limits::DATA_COLUMNS_MAX` columns.
     #[error("there are {0} columns, at most {DATA_COLUMNS_MAX} are allowed")]
     TooManyColumns(usize),
-    /// The bytes are not text.
-    #[error("not valid UTF-8; `iconv -f WINDOWS-1252 -t UTF-8` converts what spreadsheets often write")]
-    NotUtf8,
+    /// The bytes are not text in the encoding that the file or the scenario names.
+    #[error("{0}")]
+    InvalidText(EncodingError),
+    /// The bytes are neither Unicode nor evidently Windows-1252.
+    #[error(
+        "not valid UTF-8, and the encoding is ambiguous; save the file as UTF-8, or set `encoding`, such as windows-1252, \
+         windows-1250, windows-1251, macintosh, shift_jis, gbk or euc-kr"
+    )]
+    UnknownEncoding,
+    /// The file is a spreadsheet in its own format.
+    #[error("this is a workbook or an archive, not text; save the sheet as CSV")]
+    Workbook,
+    /// The file ends above the line that `header_line` names.
+    #[error("there is no header on line {0} or below it")]
+    NoHeader(u64),
+    /// A JSON file is one object.
+    #[error("expected a list of objects, found one object; if that is the only row, set `format: jsonl`")]
+    SingleObject,
+    /// A value in a column without a name.
+    #[error(
+        "column {column} has a value, but no name in line {header_line}; name it, or set `header_line` if that line is not \
+         the header"
+    )]
+    UnnamedValue {
+        /// The number of the column, from 1.
+        column: usize,
+        /// The line that was read as the header.
+        header_line: u64,
+    },
     /// There is nothing in the file.
     #[error("the file is empty")]
     Empty,
@@ -65,7 +90,10 @@ pub enum DataProblem {
         name: String,
     },
     /// A row of the wrong length.
-    #[error("values in the row: {found}, columns in the header: {expected}{}{}", goes_on(*.ends_on_line), is_it(*.meant))]
+    #[error(
+        "values in the row: {found}, columns in the header: {expected}{}",
+        width_hint(*.found, *.expected, *.ends_on_line, *.header_line)
+    )]
     Width {
         /// Values of the row.
         found: usize,
@@ -73,8 +101,8 @@ pub enum DataProblem {
         expected: usize,
         /// The line on which the row ends, when it is not the one on which it begins.
         ends_on_line: Option<u64>,
-        /// The delimiter that the file seems to have in place of the one that it was read with.
-        meant: Option<u8>,
+        /// The line that was read as the header.
+        header_line: u64,
     },
     /// A quoted value that the file ends in.
     #[error("a quote is opened in this row and never closed")]
@@ -93,13 +121,15 @@ pub enum DataProblem {
     Syntax(String),
 }
 
-fn goes_on(ends_on_line: Option<u64>) -> String {
-    ends_on_line.map(|line| format!("; it ends on line {line}, is a quote left open?")).unwrap_or_default()
-}
-
-fn is_it(delimiter: Option<u8>) -> String {
-    let name = |delimiter| if delimiter == b'\t' { "tab".to_owned() } else { char::from(delimiter).to_string() };
-    delimiter.map(|delimiter| format!("; is the `delimiter` {:?}?", name(delimiter))).unwrap_or_default()
+fn width_hint(found: usize, expected: usize, ends_on_line: Option<u64>, header_line: u64) -> String {
+    match ends_on_line {
+        Some(line) => format!("; it ends on line {line}, is a quote left open?"),
+        None if found > expected => format!(
+            "; quote values that hold the delimiter, or set `delimiter`, or `header_line` if line {header_line} is not the \
+             header"
+        ),
+        None => String::new(),
+    }
 }
 
 impl fmt::Display for DataError {
@@ -118,22 +148,4 @@ impl DataError {
     pub(super) fn of(file: &str, at: Option<DataPosition>, problem: DataProblem) -> Self {
         Self { file: file.into(), at, problem }
     }
-}
-
-/// The text of a file, without a byte order mark. With that of UTF-16, as spreadsheets and PowerShell write it, it is
-/// text in that.
-pub(super) fn text_of<'b>(file: &str, bytes: &'b [u8]) -> Result<Cow<'b, str>, DataError> {
-    if bytes.len() > DATA_BYTES_MAX {
-        return Err(DataError::of(file, None, DataProblem::TooLarge(bytes.len())));
-    }
-    if let Some((encoding, mark_bytes)) = Encoding::for_bom(bytes).filter(|(encoding, _)| *encoding != UTF_8) {
-        return Ok(encoding.decode_without_bom_handling(&bytes[mark_bytes..]).0);
-    }
-    let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-    std::str::from_utf8(bytes).map(Cow::Borrowed).map_err(|error| {
-        let valid = String::from_utf8_lossy(&bytes[..error.valid_up_to()]);
-        let line = valid.matches('\n').count() as u64 + 1;
-        let column = valid.rsplit('\n').next().unwrap_or_default().chars().count() as u64 + 1;
-        DataError::of(file, Some(DataPosition { line, column }), DataProblem::NotUtf8)
-    })
 }

@@ -1,62 +1,126 @@
-//! Tables from JSON: a list of objects with the same keys.
+//! Tables from JSON: objects with the same keys, in a list or one after the other (JSON Lines).
+//!
+//! Cells are kept as they are written, so that no number is rounded on the way.
 
-use std::fmt;
+use akrida_model::text_file::{count_line_ends, normalize_line_ends};
+use serde::de::DeserializeOwned;
+use serde_json::{Deserializer, Value};
 
-use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
-use serde_json::Value;
-
-use super::error::{DataError, DataPosition, DataProblem, text_of};
+use super::error::{DataError, DataPosition, DataProblem};
 use super::table::{CellKind, Table, TableBuilder};
 
-/// Reads a JSON file. Values keep their types. The keys of the first object are the columns, and every further object has
-/// the same keys in any order.
+/// Reads a list of objects, or several objects without a list around them. Values keep their types. The keys of the
+/// first object are the columns, and every further object has the same keys in any order.
 ///
 /// # Errors
 /// What is wrong with the file, and where.
-pub fn parse(file: &str, bytes: &[u8]) -> Result<Table, DataError> {
-    let text = text_of(file, bytes)?;
+pub fn parse(file: &str, text: &str) -> Result<Table, DataError> {
+    let table = parse_lines(file, text)?;
+    // More likely an object around the list than a single row.
+    if table.rows() == 1 && text.trim_start().starts_with('{') {
+        return Err(DataError::of(file, None, DataProblem::SingleObject));
+    }
+    Ok(table)
+}
+
+/// The same, where a single object is a row too.
+///
+/// # Errors
+/// What is wrong with the file, and where.
+pub fn parse_lines(file: &str, text: &str) -> Result<Table, DataError> {
     if text.trim().is_empty() {
         return Err(DataError::of(file, None, DataProblem::Empty));
     }
-    let mut rows = Rows::default();
-    let mut reader = serde_json::Deserializer::from_str(&text);
-    let read = reader.deserialize_any(RowsVisitor(&mut rows)).and_then(|()| reader.end());
-    if let Err(error) = read {
-        let at = DataPosition { line: error.line() as u64, column: error.column().max(1) as u64 };
-        let problem = rows.problem.unwrap_or_else(|| DataProblem::Syntax(without_place(&error)));
-        return Err(DataError::of(file, Some(at), problem));
-    }
-    match rows.table {
-        Some(table) => table.finish(file),
-        None => Err(DataError::of(file, None, DataProblem::NoRows)),
-    }
+    let text = normalize_line_ends(text);
+    let mut reader = Reader { text: &text, at: 0, table: None };
+    reader.read_rows().map_err(|problem| DataError::of(file, Some(reader.position()), problem))?;
+    reader.table.ok_or_else(|| DataError::of(file, None, DataProblem::NoRows))?.finish(file)
 }
 
-/// The message of an error, whose place is said elsewhere.
-fn without_place(error: &serde_json::Error) -> String {
-    let message = error.to_string();
-    let place = format!(" at line {} column {}", error.line(), error.column());
-    message.strip_suffix(&place).unwrap_or(&message).to_owned()
-}
-
-/// The rows that were read, one value in memory beside them at a time.
-#[derive(Default)]
-struct Rows {
+/// Reads the punctuation around rows and cells, and leaves keys and values to `serde_json`.
+struct Reader<'t> {
+    text: &'t str,
+    /// The offset of the next token; after an error, that of its cause.
+    at: usize,
     /// There once the first row was read.
     table: Option<TableBuilder>,
-    /// Why reading ended, if not because of the syntax.
-    problem: Option<DataProblem>,
 }
 
-impl Rows {
-    /// Adds a row with these values.
-    fn add(&mut self, row: Vec<(String, String)>) -> Result<(), DataProblem> {
-        let Some(table) = &mut self.table else {
-            let first = first_row(&row)?;
-            self.table = Some(first);
+impl<'t> Reader<'t> {
+    fn read_rows(&mut self) -> Result<(), DataProblem> {
+        if self.take('[') {
+            self.read_items(']', Self::read_row)?;
+            return if self.rest().is_empty() { Ok(()) } else { Err(self.expected("the end of the file")) };
+        }
+        while !self.rest().is_empty() {
+            self.read_row()?;
+        }
+        Ok(())
+    }
+
+    /// Reads what commas separate, and the closing bracket.
+    fn read_items(
+        &mut self,
+        close: char,
+        mut read_item: impl FnMut(&mut Self) -> Result<(), DataProblem>,
+    ) -> Result<(), DataProblem> {
+        if self.take(close) {
             return Ok(());
+        }
+        loop {
+            read_item(self)?;
+            if self.take(close) {
+                return Ok(());
+            }
+            if !self.take(',') {
+                return Err(self.expected(&format!("`,` or `{close}`")));
+            }
+            if self.rest().starts_with(close) {
+                return Err(DataProblem::Syntax("trailing comma".to_owned()));
+            }
+        }
+    }
+
+    fn read_row(&mut self) -> Result<(), DataProblem> {
+        if !self.take('{') {
+            return Err(self.expected("an object"));
+        }
+        let (start, mut row) = (self.at - 1, Vec::new());
+        self.read_items('}', |reader| {
+            if !reader.rest().starts_with('"') {
+                return Err(reader.expected("a key in double quotes"));
+            }
+            let (key, _) = reader.read_value::<String>()?;
+            if !reader.take(':') {
+                return Err(reader.expected("`:`"));
+            }
+            row.push((key, reader.read_value::<Value>()?.1));
+            Ok(())
+        })?;
+        self.add_row(row).inspect_err(|_| self.at = start)
+    }
+
+    /// Reads a value, and gives it with its text.
+    fn read_value<T: DeserializeOwned>(&mut self) -> Result<(T, &'t str), DataProblem> {
+        let rest = self.rest();
+        let mut values = Deserializer::from_str(rest).into_iter();
+        let value = values.next().ok_or_else(|| self.expected("a value"))?.map_err(|error| {
+            let lines_above: usize =
+                rest.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
+            self.at += lines_above + error.column().saturating_sub(1);
+            DataProblem::Syntax(error.to_string().split(" at line ").next().unwrap_or_default().to_owned())
+        })?;
+        self.at += values.byte_offset();
+        Ok((value, &rest[..values.byte_offset()]))
+    }
+
+    fn add_row(&mut self, row: Vec<(String, &str)>) -> Result<(), DataProblem> {
+        let table = match &mut self.table {
+            Some(table) => table,
+            None if row.is_empty() => return Err(DataProblem::NoColumns),
+            None => self.table.insert(TableBuilder::new(row.iter().map(|(key, _)| key.as_str()), CellKind::Json)?),
         };
-        let mut cells: Vec<Option<String>> = vec![None; table.columns().len()];
+        let mut cells = vec![None; table.columns().len()];
         for (key, cell) in row {
             let Some(column) = table.column(&key) else { return Err(DataProblem::UnknownKey(key)) };
             if cells[column].replace(cell).is_some() {
@@ -66,62 +130,36 @@ impl Rows {
         if let Some(missing) = cells.iter().position(Option::is_none) {
             return Err(DataProblem::MissingKey(table.columns()[missing].to_string()));
         }
-        table.row(cells.iter().flatten().map(String::as_str))
-    }
-}
-
-/// A table with the columns and the values of its first row.
-fn first_row(row: &[(String, String)]) -> Result<TableBuilder, DataProblem> {
-    if row.is_empty() {
-        return Err(DataProblem::NoColumns);
-    }
-    let mut table = TableBuilder::new(row.iter().map(|(key, _)| key.as_str()), CellKind::Json)?;
-    table.row(row.iter().map(|(_, cell)| cell.as_str()))?;
-    Ok(table)
-}
-
-struct RowsVisitor<'r>(&'r mut Rows);
-
-impl<'de> Visitor<'de> for RowsVisitor<'_> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a list of objects")
+        table.row(cells.into_iter().flatten())
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
-        while items.next_element_seed(RowVisitor(self.0))?.is_some() {}
-        Ok(())
-    }
-}
-
-struct RowVisitor<'r>(&'r mut Rows);
-
-impl<'de> DeserializeSeed<'de> for RowVisitor<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for RowVisitor<'_> {
-    type Value = ();
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
+    /// Skips white space, and gives the text from the next token on.
+    fn rest(&mut self) -> &'t str {
+        let rest = self.text[self.at..].trim_start_matches([' ', '\t', '\r', '\n']);
+        self.at = self.text.len() - rest.len();
+        rest
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
-        let mut row = Vec::new();
-        while let Some((key, value)) = entries.next_entry::<String, Value>()? {
-            row.push((key, value.to_string()));
-        }
-        self.0.add(row).map_err(|problem| {
-            let message = problem.to_string();
-            self.0.problem = Some(problem);
-            A::Error::custom(message)
-        })
+    fn take(&mut self, sign: char) -> bool {
+        let is_next = self.rest().starts_with(sign);
+        self.at += usize::from(is_next);
+        is_next
+    }
+
+    fn expected(&mut self, what: &str) -> DataProblem {
+        let found = match self.rest().chars().next() {
+            None => "the end of the file".to_owned(),
+            Some('/' | '#') => "a comment, which JSON does not allow".to_owned(),
+            Some('`') => "a Markdown code fence".to_owned(),
+            Some(sign) => format!("`{}`", sign.escape_debug()),
+        };
+        DataProblem::Syntax(format!("expected {what}, found {found}"))
+    }
+
+    fn position(&self) -> DataPosition {
+        let before = String::from_utf8_lossy(&self.text.as_bytes()[..self.at.min(self.text.len())]);
+        let column = before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
+        DataPosition { line: count_line_ends(&before) as u64 + 1, column: column as u64 }
     }
 }
 
@@ -141,7 +179,7 @@ mod tests {
     #[test]
     fn values_keep_their_types_and_keys_their_places() {
         let text = r#"[{"id": 7, "name": "ä\n", "tags": [1, {"x": null}]}, {"tags": null, "id": -1.5, "name": true}]"#;
-        let table = parse("f", text.as_bytes()).expect("a table");
+        let table = parse("f", text).expect("a table");
         assert_eq!(table.columns().iter().map(|name| &**name).collect::<Vec<_>>(), ["id", "name", "tags"]);
         assert_eq!(
             rows(&table),
@@ -154,23 +192,36 @@ mod tests {
         for (text, message) in [
             ("", "f: the file is empty"),
             ("[]", "f: there are no rows"),
-            ("[{}]", "f:1:3: the first row has no values"),
-            ("{\"a\": 1}", "f:1:1: invalid type: map, expected a list of objects"),
-            ("[\n  {\"a\": 1},\n  7\n]", "f:3:3: invalid type: integer `7`, expected an object"),
-            ("[\n  {\"a\": 1},\n  {}\n]", "f:3:4: the row lacks `a`, which the first row has"),
-            ("[\n  {\"a\": 1},\n  {\"a\": 2, \"b\": 3}]", "f:3:18: the row has `b`, which the first row lacks"),
-            ("[{\"a\": 1}, {\"a\": 2, \"a\": 3}]", "f:1:27: the row has `a` twice"),
-            ("[{\"a\": 1, \"a\": 3}]", "f:1:17: column 2 is named `a`, as one before it"),
-            ("[{\" \": 1}]", "f:1:9: column 1 has no name"),
+            ("[{}]", "f:1:2: the first row has no values"),
+            (
+                "{\"a\": [1]}",
+                "f: expected a list of objects, found one object; if that is the only row, set `format: jsonl`",
+            ),
+            ("[\n  {\"a\": 1},\n  7\n]", "f:3:3: expected an object, found `7`"),
+            ("[\n  {\"a\": 1},\n  {}\n]", "f:3:3: the row lacks `a`, which the first row has"),
+            ("{\"a\": 1}\r{\"a\": 2, \"b\": 3}", "f:2:1: the row has `b`, which the first row lacks"),
+            ("[{\"a\": 1}, {\"a\": 2, \"a\": 3}]", "f:1:12: the row has `a` twice"),
+            ("[{\"a\": 1, \"a\": 3}]", "f:1:2: column 2 is named `a`, as one before it"),
+            ("[{\" \": 1}]", "f:1:2: column 1 has no name"),
             ("[{\"a\": 1},\n{\"a\": }]", "f:2:7: expected value"),
-            ("[{\"a\": 1}] x", "f:1:12: trailing characters"),
-            ("[{\"a\": 1}", "f:1:9: EOF while parsing a list"),
+            ("[{\"a\": [1,\n 2 3]}]", "f:2:4: expected `,` or `]`"),
+            ("[{\"a\": 1},]", "f:1:11: trailing comma"),
+            ("// rows\n[]", "f:1:1: expected an object, found a comment, which JSON does not allow"),
+            ("[{\"a\": 1}] x", "f:1:12: expected the end of the file, found `x`"),
+            ("[{\"a\": 1}", "f:1:10: expected `,` or `]`, found the end of the file"),
         ] {
-            let error = parse("f", text.as_bytes()).err().map(|error| error.to_string()).unwrap_or_default();
+            let error = parse("f", text).err().map(|error| error.to_string()).unwrap_or_default();
             assert_eq!(error, message, "{text:?}");
         }
-        let error = parse("f", b"[{\"a\": \"\xff\"}]").expect_err("no text");
-        assert!(error.to_string().starts_with("f:1:9: not valid UTF-8"), "{error}");
+    }
+
+    #[test]
+    fn json_lines_are_rows() {
+        let text = "{\"a\": 1, \"b\": \"007\"}\r\n  \n{\"b\": null, \"a\": 2}\r";
+        for table in [parse("f", text), parse_lines("f", text)] {
+            assert_eq!(rows(&table.expect("a table")), [[json!(1), json!("007")], [json!(2), json!(null)]]);
+        }
+        assert_eq!(rows(&parse_lines("f", "{\"a\": 1}").expect("a table")), [[json!(1)]]);
     }
 
     proptest! {
@@ -180,7 +231,7 @@ mod tests {
         fn what_was_written_is_read(written in prop::collection::vec((any::<i64>(), ".{0,9}", any::<bool>()), 1..20)) {
             let objects: Vec<Value> =
                 written.iter().map(|(a, b, c)| json!({"a": a, "b": b, "c": [c]})).collect();
-            let table = parse("f", Value::Array(objects).to_string().as_bytes()).expect("a table");
+            let table = parse("f", &Value::Array(objects).to_string()).expect("a table");
             let expected: Vec<Vec<Value>> = written.iter().map(|(a, b, c)| vec![json!(a), json!(b), json!([c])]).collect();
             prop_assert_eq!(rows(&table), expected);
         }

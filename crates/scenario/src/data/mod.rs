@@ -1,10 +1,11 @@
 //! Data feeders: tables from CSV and JSON files whose rows users draw.
 //!
-//! Reading files is the shell's; here their bytes become a [`table::Table`] ([`csv`], [`json`]), a row of which templates
-//! use without copying it ([`row`]). Which row comes next is decided by pure functions ([`pick`]), and rows that only one
-//! user may have are leased to workers in ranges ([`akrida_model::rows`]).
+//! Reading files is the shell's; here their bytes become a [`table::Table`] ([`encoding`], [`csv`], [`json`]), a row of
+//! which templates use without copying it ([`row`]). Which row comes next is decided by pure functions ([`pick`]), and
+//! rows that only one user may have are leased to workers in ranges ([`akrida_model::rows`]).
 
 pub mod csv;
+pub mod encoding;
 mod error;
 pub mod json;
 pub mod pick;

@@ -69,7 +69,9 @@ mod tests {
 
     #[test]
     fn columns_are_attributes_and_unknown_ones_are_errors() {
-        let table = Arc::new(csv::parse("f", b"name,full name\nann,Ann A\nbo,Bo B\n", b',').expect("a table"));
+        let table = Arc::new(
+            csv::parse("f", "name,full name\nann,Ann A\nbo,Bo B\n", csv::CsvOptions::default()).expect("a table"),
+        );
         let row = |number| Row::of(&table, number).expect("a row");
         assert_eq!(render(row(1), "{{ accounts.name }} {{ accounts['full name'] }}").expect("renders"), "bo Bo B");
         assert_eq!(
@@ -82,7 +84,7 @@ mod tests {
 
     #[test]
     fn values_of_json_keep_their_types() {
-        let table = Arc::new(json::parse("f", br#"[{"id": 41, "tags": ["x", "y"], "none": null}]"#).expect("a table"));
+        let table = Arc::new(json::parse("f", r#"[{"id": 41, "tags": ["x", "y"], "none": null}]"#).expect("a table"));
         let row = Row::of(&table, 0).expect("a row");
         assert_eq!(
             render(row, "{{ accounts.id + 1 }} {{ accounts.tags[1] }} {{ accounts.none is none }}").expect("renders"),

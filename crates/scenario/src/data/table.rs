@@ -21,6 +21,8 @@ pub struct Table {
     /// Where each cell ends in it.
     ends: Vec<u32>,
     kind: CellKind,
+    /// The line of a CSV file that was read as the header.
+    header_line: Option<u64>,
 }
 
 /// How cells are kept.
@@ -63,6 +65,21 @@ impl Table {
         }
     }
 
+    /// Why a CSV file may seem to lack a column: the header or the delimiter is not the one that was detected.
+    #[must_use]
+    pub fn layout_hint(&self, missing_column: &str) -> Option<String> {
+        const SEARCHED_ROWS: u64 = 20;
+        let line = self.header_line?;
+        let has_name =
+            |text: &str| text.split([',', ';', '\t', '|']).any(|part| part.trim_matches([' ', '"']) == missing_column);
+        if self.columns.iter().any(|name| has_name(name)) {
+            return Some("set `delimiter` to the character between the names".to_owned());
+        }
+        let cells = (0..SEARCHED_ROWS).flat_map(|row| (0..self.columns.len()).filter_map(move |at| self.cell(row, at)));
+        let is_elsewhere = line > 1 || { cells }.any(has_name);
+        is_elsewhere.then(|| format!("line {line} was read as the header; if another one is, set `header_line`"))
+    }
+
     /// The text of a cell as it is kept.
     fn cell(&self, row: u64, column: usize) -> Option<&str> {
         if row >= self.rows() || column >= self.columns.len() {
@@ -89,8 +106,14 @@ impl TableBuilder {
         if names.len() > DATA_COLUMNS_MAX {
             return Err(DataProblem::TooManyColumns(names.len()));
         }
-        let mut table =
-            Table { columns: Vec::new(), numbers: BTreeMap::new(), text: String::new(), ends: Vec::new(), kind };
+        let mut table = Table {
+            columns: Vec::new(),
+            numbers: BTreeMap::new(),
+            text: String::new(),
+            ends: Vec::new(),
+            kind,
+            header_line: None,
+        };
         for (at, name) in names.enumerate() {
             if name.trim().is_empty() {
                 return Err(DataProblem::UnnamedColumn(at + 1));
@@ -112,6 +135,10 @@ impl TableBuilder {
     /// The number of a column, from 0.
     pub(super) fn column(&self, name: &str) -> Option<usize> {
         self.0.column(name)
+    }
+
+    pub(super) fn set_header_line(&mut self, line: u64) {
+        self.0.header_line = Some(line);
     }
 
     /// Adds a row with one cell for each column.

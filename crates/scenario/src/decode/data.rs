@@ -5,26 +5,36 @@ use std::sync::Arc;
 
 use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::document::problem::shown;
+use encoding_rs::Encoding;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::FEEDER;
+use crate::data::csv::CsvOptions;
 use crate::data::table::Table;
-use crate::data::{DataError, Feeder, OnExhausted, Per, Pick, csv, json};
-use crate::limits::FEEDERS_MAX;
+use crate::data::{Feeder, OnExhausted, Per, Pick, csv, encoding, json};
+use crate::limits::{FEEDERS_MAX, HEADER_LINE_MAX};
 
 /// The feeders that a part of the document can draw from: their places in `Scenario::feeders`, `None` for one with a
 /// problem.
 pub(super) type InReach<'n> = BTreeMap<&'n str, Option<usize>>;
 
-/// Tables that were read already, by file and format, so that a file used twice is in memory once.
-pub(super) type Tables<'n> = BTreeMap<(&'n str, TableFormat), Option<Arc<Table>>>;
+/// Tables that were read already, so that a file used twice is in memory once.
+pub(super) type Tables<'n> = Vec<((&'n str, ReadOptions), Option<Arc<Table>>)>;
 
-/// How a data file is read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum TableFormat {
-    Csv { delimiter: u8 },
+/// How a data file is read, as far as the scenario specifies it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct ReadOptions {
+    format: Option<TableFormat>,
+    encoding: Option<&'static Encoding>,
+    csv: CsvOptions,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum TableFormat {
+    Csv,
     Json,
+    JsonLines,
 }
 
 /// The value of `pick`.
@@ -43,11 +53,8 @@ const ON_EXHAUSTED: &[(&str, OnExhausted)] =
 
 const PER: &[(&str, Per)] = &[("iteration", Per::Iteration), ("user", Per::User)];
 
-const FORMATS: &[(&str, TableFormat)] = &[("csv", COMMAS), ("json", TableFormat::Json)];
-
-const COMMAS: TableFormat = TableFormat::Csv { delimiter: b',' };
-
-const TABS: TableFormat = TableFormat::Csv { delimiter: b'\t' };
+const FORMATS: &[(&str, TableFormat)] =
+    &[("csv", TableFormat::Csv), ("json", TableFormat::Json), ("jsonl", TableFormat::JsonLines)];
 
 impl<'n> Decoder<'n> {
     /// The feeders that are in reach where an object may have `data`: its own in front of those around it.
@@ -85,7 +92,7 @@ impl<'n> Decoder<'n> {
         }
         if !matches!(cursor.node.value, NodeValue::Map(_)) {
             let file = self.text(&cursor, "the name of a data file, or an object with the key `file`")?;
-            let table = self.table(&cursor, file, None, None)?;
+            let table = self.table(&cursor, file, ReadOptions::default())?;
             return Some(Feeder { name: name?, file: file.into(), table, pick: Pick::Random, per: Per::Iteration });
         }
         let object = self.object(&cursor, &FEEDER)?;
@@ -93,12 +100,15 @@ impl<'n> Decoder<'n> {
         let per = self.optional(&object, "per", |decoder, at| decoder.word(at, PER));
         let format = self.optional(&object, "format", |decoder, at| decoder.word(at, FORMATS));
         let delimiter = self.optional(&object, "delimiter", Self::delimiter);
+        let encoding = self.optional(&object, "encoding", Self::encoding);
+        let header_line = self.optional(&object, "header_line", |decoder, at| decoder.whole(at, 1, HEADER_LINE_MAX));
         let Some(file_at) = object.get("file") else {
             self.problem(&cursor, "expected the key `file`");
             return None;
         };
         let file = self.text(&file_at, "the name of a data file")?;
-        let table = self.table(&file_at, file, format?, delimiter?)?;
+        let csv = CsvOptions { delimiter: delimiter?, header_line: header_line? };
+        let table = self.table(&file_at, file, ReadOptions { format: format?, encoding: encoding?, csv })?;
         Some(Feeder { name: name?, file: file.into(), table, pick: pick?, per: per?.unwrap_or(Per::Iteration) })
     }
 
@@ -129,54 +139,65 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    fn table(
-        &mut self,
-        cursor: &Cursor<'n>,
-        file: &'n str,
-        format: Option<TableFormat>,
-        delimiter: Option<u8>,
-    ) -> Option<Arc<Table>> {
-        let Some(format) = format.or_else(|| format_by_ending(file)) else {
-            let message = format!(
-                "the ending of {:?} does not say its format, expected .csv, .tsv, .json or the key `format`",
-                shown(file)
-            );
-            self.problem(cursor, message);
-            return None;
-        };
-        let format = match (format, delimiter) {
-            (TableFormat::Csv { .. }, Some(delimiter)) => TableFormat::Csv { delimiter },
-            (TableFormat::Json, Some(_)) => {
-                self.problem(cursor, "a JSON file has no delimiter");
-                return None;
-            }
-            (format, None) => format,
-        };
-        if let Some(known) = self.tables.get(&(file, format)) {
-            return known.clone();
+    fn encoding(&mut self, cursor: &Cursor<'n>) -> Option<&'static Encoding> {
+        const EXPECTED: &str =
+            "an encoding such as utf-8, windows-1252, windows-1251, macintosh, shift_jis, gbk or euc-kr";
+        let encoding = Encoding::for_label_no_replacement(self.text(cursor, EXPECTED)?.as_bytes());
+        if encoding.is_none() {
+            self.wrong_kind(cursor, EXPECTED);
         }
-        let table = self.read_table(file, format);
+        encoding
+    }
+
+    fn table(&mut self, cursor: &Cursor<'n>, file: &'n str, options: ReadOptions) -> Option<Arc<Table>> {
+        let options = complete_options(file, options).map_err(|reason| self.problem(cursor, reason)).ok()?;
+        if let Some((_, table)) = self.tables.iter().find(|(key, _)| *key == (file, options)) {
+            return table.clone();
+        }
+        let table = self.read_table(file, options);
         let table = table.map_err(|reason| self.problem(cursor, reason)).ok().map(Arc::new);
-        self.tables.insert((file, format), table.clone());
+        self.tables.push(((file, options), table.clone()));
         table
     }
 
-    fn read_table(&self, file: &str, format: TableFormat) -> Result<Table, String> {
+    fn read_table(&self, file: &str, options: ReadOptions) -> Result<Table, String> {
         let bytes = (self.read_file)(file).map_err(|reason| format!("cannot read {:?}: {reason}", shown(file)))?;
-        let table = match format {
-            TableFormat::Csv { delimiter } => csv::parse(file, &bytes, delimiter),
-            TableFormat::Json => json::parse(file, &bytes),
-        };
-        table.map_err(|error: DataError| error.to_string())
+        let table = encoding::decode(file, &bytes, options.encoding).and_then(|text| match options.format {
+            Some(TableFormat::Csv) | None => csv::parse(file, &text, options.csv),
+            Some(TableFormat::Json) => json::parse(file, &text),
+            Some(TableFormat::JsonLines) => json::parse_lines(file, &text),
+        });
+        table.map_err(|error| error.to_string())
     }
 }
 
-fn format_by_ending(file: &str) -> Option<TableFormat> {
-    let (_, ending) = file.rsplit_once('.')?;
-    match ending.to_ascii_lowercase().as_str() {
-        "csv" => Some(COMMAS),
-        "tsv" => Some(TABS),
-        "json" => Some(TableFormat::Json),
-        _ => None,
+/// Adds what the extension of a file implies.
+fn complete_options(file: &str, mut options: ReadOptions) -> Result<ReadOptions, String> {
+    let extension = file.rsplit_once('.').map(|(_, extension)| extension.to_ascii_lowercase()).unwrap_or_default();
+    let format = match (options.format, &*extension) {
+        (Some(format), _) => format,
+        (None, "csv") => TableFormat::Csv,
+        (None, "tsv") => {
+            options.csv.delimiter.get_or_insert(b'\t');
+            TableFormat::Csv
+        }
+        (None, "json") => TableFormat::Json,
+        (None, "jsonl" | "ndjson") => TableFormat::JsonLines,
+        (None, "xlsx" | "xls" | "ods" | "numbers") => {
+            return Err("workbooks are not read; save the sheet as CSV".into());
+        }
+        (None, _) => {
+            let expected = ".csv, .tsv, .json, .jsonl, .ndjson or the key `format`";
+            return Err(format!("the ending of {:?} does not say its format, expected {expected}", shown(file)));
+        }
+    };
+    match (format, options.csv) {
+        (TableFormat::Json | TableFormat::JsonLines, CsvOptions { delimiter: Some(_), .. }) => {
+            Err("a JSON file has no delimiter".into())
+        }
+        (TableFormat::Json | TableFormat::JsonLines, CsvOptions { header_line: Some(_), .. }) => {
+            Err("a JSON file has no header line".into())
+        }
+        _ => Ok(ReadOptions { format: Some(format), ..options }),
     }
 }

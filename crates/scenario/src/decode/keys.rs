@@ -96,7 +96,7 @@ tables! {
     /// An entry of `extract`.
     EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "header" "cookie" "status" "default"];
     /// An entry of `data` that says more than its file.
-    FEEDER = "feeder" ["file" "format" "delimiter" "pick" "on_exhausted" "per"];
+    FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per"];
     /// The value of `connection`.
     CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client"];
     /// An entry of `thresholds` that says more than its expression.

@@ -4,11 +4,12 @@
 //! followed: a variable may come from a step that runs earlier or never.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use akrida_model::document::closest;
 use akrida_model::document::node::{Entry, Node, NodeValue};
 use akrida_model::document::problem::{Position, shown};
+use regex::Regex;
 
 use super::Decoder;
 use super::cursor::Cursor;
@@ -56,17 +57,39 @@ impl<'n> Names<'n> {
         Self { set, feeders, drawn: BTreeSet::new(), used: Vec::new() }
     }
 
-    /// Notes that the template of a node uses these names.
-    pub(super) fn used(&mut self, cursor: &Cursor<'_>, names: Vec<String>) {
+    /// Notes that the template of a node, which has this source, uses these names.
+    pub(super) fn used(&mut self, cursor: &Cursor<'_>, source: &str, names: Vec<String>) {
         for full in names {
             let mut parts = full.split('.');
-            let name = parts.next().unwrap_or_default().to_owned();
-            self.drawn.extend(self.feeders.get(&*name));
-            let used =
-                Used { at: cursor.at(), path: cursor.path.clone(), name, attribute: parts.next().map(Into::into) };
-            self.used.push(used);
+            let name = parts.next().unwrap_or_default();
+            let feeder = self.feeders.get(name);
+            self.drawn.extend(feeder);
+            let attribute = parts.next();
+            let columns =
+                if feeder.is_some() && attribute.is_none() { subscripts(source, name) } else { BTreeSet::new() };
+            for attribute in std::iter::once(attribute).chain(columns.into_iter().map(Some)) {
+                let (path, attribute) = (cursor.path.clone(), attribute.map(Into::into));
+                self.used.push(Used { at: cursor.at(), path, name: name.to_owned(), attribute });
+            }
         }
     }
+}
+
+/// The keys that a template asks of a variable as `name["key"]`, which the engine does not list. A template that
+/// provides for missing keys has none that it needs.
+fn subscripts<'s>(source: &'s str, name: &str) -> BTreeSet<&'s str> {
+    static SUBSCRIPT: LazyLock<Regex> = LazyLock::new(|| {
+        let guard = r"(?<guard>\s*(?:\|\s*(?:default|d)\b|is\s+(?:not\s+)?(?:un)?defined))?";
+        Regex::new(&format!(r#"(?<name>[\w.]+)\s*\[\s*(?<key>"[^"\\]*"|'[^'\\]*')\s*\]{guard}"#))
+            .expect("a valid pattern")
+    });
+    let (mut needed, mut optional) = (BTreeSet::new(), BTreeSet::new());
+    for found in SUBSCRIPT.captures_iter(source).filter(|found| &found["name"] == name) {
+        let Some(quoted) = found.name("key").map(|key| key.as_str()) else { continue };
+        let is_guarded = found.name("guard").is_some() || source.contains(&format!("{quoted} in {name}"));
+        (if is_guarded { &mut optional } else { &mut needed }).insert(&quoted[1..quoted.len() - 1]);
+    }
+    &needed - &optional
 }
 
 impl<'n> Decoder<'n> {
@@ -129,7 +152,8 @@ fn has_column(feeders: &[Feeder], name: &str, column: &str) -> bool {
 }
 
 fn no_column(feeders: &[Feeder], name: &str, column: &str) -> String {
-    let columns = || feeders.iter().filter(|feeder| *feeder.name == *name).flat_map(|feeder| feeder.table.columns());
+    let tables = || feeders.iter().filter(|feeder| *feeder.name == *name).map(|feeder| &feeder.table);
+    let columns = || tables().flat_map(|table| table.columns());
     // `row.e-mail` is `row.e` less `mail`.
     let goes_on = |rest: &str| rest.starts_with(|next: char| !next.is_alphanumeric() && next != '_');
     let whole = columns().find(|known| known.strip_prefix(column).is_some_and(goes_on));
@@ -138,7 +162,8 @@ fn no_column(feeders: &[Feeder], name: &str, column: &str) -> String {
         None => meant(column, columns().map(|column| &**column)),
     };
     let all = columns().map(|column| &**column).collect::<Vec<_>>().join(", ");
-    format!("the data feeder `{name}` has no column `{}`{meant} (there are {})", shown(column), shown(&all))
+    let hint = tables().find_map(|table| table.layout_hint(column)).map(|hint| format!("; {hint}")).unwrap_or_default();
+    format!("the data feeder `{name}` has no column `{}`{meant} (there are {}){hint}", shown(column), shown(&all))
 }
 
 fn meant<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {

@@ -45,7 +45,7 @@ impl<'n> Decoder<'n> {
             Ok(template) => {
                 if let Some(compiled) = template.compiled() {
                     let names = self.templates.free_names(compiled);
-                    self.names.used(cursor, names);
+                    self.names.used(cursor, compiled.source(), names);
                 }
                 Some(template)
             }

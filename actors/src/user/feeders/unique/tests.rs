@@ -11,7 +11,7 @@ use super::*;
 
 fn feeder(rows: u64, on_exhausted: OnExhausted, per: Per) -> Feeder {
     let text: String = std::iter::once("id\n".to_owned()).chain((0..rows).map(|row| format!("{row}\n"))).collect();
-    let table = Arc::new(csv::parse("rows.csv", text.as_bytes(), b',').unwrap());
+    let table = Arc::new(csv::parse("rows.csv", &text, csv::CsvOptions::default()).unwrap());
     Feeder { name: "rows".into(), file: "rows.csv".into(), table, pick: Pick::Unique(on_exhausted), per }
 }
 
