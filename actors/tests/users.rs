@@ -241,11 +241,16 @@ users:
         tasks:
           inner:
             steps: [ get: /in, interrupt, get: /never ]
+      outer:
+        order: sequential
+        tasks:
+          inner: { iterations: forever, tasks: { leave: [ interrupt ] } }
+          next: /outer
       last:
         steps: [ get: /last, stop_user ]
 ";
     run(scenario, &served.url()).await;
-    let lines = ["GET /a", "GET /a", "GET /b", "GET /a", "GET /a", "GET /b", "GET /in", "GET /last"];
+    let lines = ["GET /a", "GET /a", "GET /b", "GET /a", "GET /a", "GET /b", "GET /in", "GET /outer", "GET /last"];
     assert_eq!(served.lines(), lines);
 }
 

@@ -284,10 +284,11 @@ impl Runner {
             let next = self.pick(&mut picks, set);
             self.context.show(&Event::Begins(&set.names[next].0));
             let flow = self.run_task(&set.tasks[next]).await;
+            // An interrupt leaves one set, and the set around it goes on at once, as in Locust.
+            let left_at_once = flow == Flow::Interrupt && matches!(set.tasks[next], TaskProgram::Set(_));
             match flow {
                 Flow::StopUser | Flow::Cut => return flow,
-                // The outer set goes on at once, as in Locust.
-                Flow::Interrupt if nested => return Flow::Interrupt,
+                Flow::Interrupt if nested && !left_at_once => return Flow::Interrupt,
                 Flow::Continue | Flow::EndTask | Flow::Interrupt => {}
             }
             if self.stop.phase() > Phase::Running {
@@ -296,7 +297,6 @@ impl Runner {
             if nested && matches!(set.iterations, Iterations::Count(count) if picks.rounds() >= count) {
                 return Flow::Continue;
             }
-            let left_at_once = flow == Flow::Interrupt && matches!(set.tasks[next], TaskProgram::Set(_));
             if !left_at_once && self.pause_between(&set.wait_time).await == Flow::Cut {
                 return Flow::Cut;
             }
