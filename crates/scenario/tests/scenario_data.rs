@@ -216,7 +216,7 @@ fn a_column_in_brackets_is_checked_unless_the_template_provides_for_its_absence(
             "data: {{ row: post.csv }}\nusers: {{ A: {{ tasks: {{ t: [ {{ log: {template:?} }} ] }} }} }}"
         ))
     };
-    for template in ["{{ row['e-mail'] }}", "{{ row.Straße }}{% if row [ \"e-mail\" ] %}x{% endif %}"] {
+    for template in ["{{ row['e-mail'] }}", "{{ row['Straße'] }}{% if row [ \"e-mail\" ] %}x{% endif %}"] {
         let found = check(template).join("\n");
         assert!(found.contains("has no column `e-mail`, did you mean `E-Mail`?"), "{template}: {found}");
     }

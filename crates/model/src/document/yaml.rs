@@ -27,7 +27,12 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
             Ok((event, span)) => builder.event(event, position(span.start))?,
             Err(error) => {
                 let at = position(*error.marker());
-                let hint = hint(error.info(), text.lines().nth(at.line - 1).unwrap_or_default());
+                let line = |number: usize| text.lines().nth(number.wrapping_sub(1)).unwrap_or_default();
+                // `key:` with such a space is a text, which the parser stumbles over one line later.
+                let hint = match [at.line - 1, at.line].into_iter().find(|number| line(*number).contains('\u{a0}')) {
+                    Some(number) => format!("; line {number} has a no-break space (U+00A0), which is no space in YAML"),
+                    None => hint(error.info(), line(at.line)).to_owned(),
+                };
                 builder.problems.add(at, "", format!("not valid YAML: {}{hint}", error.info()));
                 return None;
             }
@@ -43,9 +48,6 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
 fn hint(error: &str, line: &str) -> &'static str {
     match error {
         _ if line.starts_with("```") => "; remove the Markdown code fence",
-        _ if line.contains('\u{a0}') => {
-            "; the line has a no-break space (U+00A0), which YAML does not take for a space"
-        }
         // The parser says this of nothing else. Others are not as strict, so many have such files.
         "invalid indentation" => "; in { } and [ ], no line begins further left than the key in front of them",
         // `Accept: */*` is no alias, whatever YAML takes it for.

@@ -156,6 +156,16 @@ fn a_carriage_return_alone_ends_a_line_in_every_format() {
 }
 
 #[test]
+fn text_that_was_pasted_from_a_page_names_the_cause() {
+    for (text, cause) in
+        [("host:\u{a0}a\nusers: {}", "line 1 has a no-break space"), ("```yaml\nusers: {}\n```", "code fence")]
+    {
+        let found = problems(text, Format::Yaml).join("\n");
+        assert!(found.contains(cause), "{found}");
+    }
+}
+
+#[test]
 fn an_alias_cannot_contain_itself() {
     let text = r#"users: &u
   A: *u

@@ -25,6 +25,9 @@ pub struct CsvOptions {
 /// What is wrong with the file, and on which line.
 pub fn parse(file: &str, text: &str, options: CsvOptions) -> Result<Table, DataError> {
     let failed = |(line, problem)| DataError::of(file, Some(DataPosition { line, column: 1 }), problem);
+    if text.starts_with("```") {
+        return Err(failed((1, DataProblem::Syntax("remove the Markdown code fence around the table".to_owned()))));
+    }
     let mut records = layout::records_from_header(text, options);
     let Some(first) = records.next().transpose().map_err(failed)? else {
         return Err(DataError::of(file, None, options.header_line.map_or(DataProblem::Empty, DataProblem::NoHeader)));

@@ -83,6 +83,7 @@ fn errors_name_the_line_and_the_fix() {
     for (text, message) in [
         ("", "f: the file is empty".to_owned()),
         ("\n,,\n", "f: the file is empty".into()),
+        ("```csv\na,b\n1,2\n```\n", "f:1:1: remove the Markdown code fence around the table".into()),
         ("a,b\n", "f: there are no rows".into()),
         ("a;b\r1;2\r\r1\r3;4\r", "f:4:1: values in the row: 1, columns in the header: 2".into()),
         ("a,b\n1,2,3\n", format!("f:2:1: values in the row: 3, columns in the header: 2{too_many}")),
