@@ -1,9 +1,8 @@
 # Made by 'akrida import' from locustfile.py (a locustfile).
-# line 74: not translated: self.client.get(next_url())
-# line 73: the task anything is left out: nothing of it could be translated
-# line 71: the class Computed is left out: none of its tasks could be translated
-# line 77: the shape Stages is not translated: write stages of `load.users`
-# line 13: not translated: def on_test_start(environment, **kwargs):
+# line 71: the class Computed is left out: it has no task with a request that could be translated
+# line 73: the task anything is left out, so the others run more often: it has no translated request
+# line 74: not translated: self.client.get(next_url()) (because of next_url())
+# line 77: the class Stages is not translated: write its stages under `load.users`
 
 users:
   Visitor:
@@ -18,29 +17,7 @@ users:
         extract:
           token: $.token
     tasks:
-      browse:
-        weight: 5
-        steps:
-          - repeat: 3
-            steps:
-              - get: "/products/{{ (loop_index + 1) }}"
-                name: /products/[id]
-                headers:
-                  Authorization: "Bearer {{ token }}"
-              - wait: 0.5s
-      # line 58: not translated: if random.random() < 0.1:
-      search:
-        tags:
-          - search
-          - slow
-        steps:
-          - set:
-              word: "{{ random_choice([\"red\", \"blue\"]) }}"
-          - get: "/search?q={{ word }}"
-            name: /search
-            timeout: 5s
       Checkout:
-        weight: 1
         iterations: forever
         order: sequential
         tasks:
@@ -57,11 +34,37 @@ users:
                   card: test
                 check:
                   status:
-                    - 2xx
-                    - 3xx
+                    - 100..399
                     - 402
-              # line 27: not translated: if "declined" in response.text:; see `check`
+                  body:
+                    not_contains:
+                      - declined
               - interrupt: true
+      browse:
+        weight: 5
+        steps:
+          - repeat: 3
+            steps:
+              - set:
+                  number: "{{ loop_index + 1 }}"
+              - get: "/products/{{ number }}"
+                name: /products/[id]
+                headers:
+                  Authorization: "Bearer {{ token }}"
+              - wait: 0.5s
+      search:
+        tags:
+          - search
+          - slow
+        steps:
+          - set:
+              word: "{{ random_choice([\"red\", \"blue\"]) }}"
+          - get: "/search?q={{ word | safe }}"
+            name: /search
+            timeout: 5s
+          - if: "(random_int(0, 999999999) / 1000000000) < 0.1"
+            then:
+              - get: /help
   Poller:
     fixed_count: 1
     wait_time: pacing 10s

@@ -148,6 +148,10 @@ pub(crate) enum Action {
     Set(String, Value),
     /// Leaves the set of tasks.
     Interrupt,
+    /// Ends the user.
+    StopUser,
+    /// Ends the task with an exception.
+    Fail(String),
 }
 
 impl Action {
@@ -156,7 +160,9 @@ impl Action {
         let (first, second): (&mut [Step], &mut [Step]) = match self {
             Self::Repeat(_, steps) | Self::Group(_, steps) => (steps, &mut []),
             Self::If(_, then, otherwise) => (then, otherwise),
-            Self::Request(_) | Self::Wait(_) | Self::Set(..) | Self::Interrupt => (&mut [], &mut []),
+            Self::Request(_) | Self::Wait(_) | Self::Set(..) | Self::Interrupt | Self::StopUser | Self::Fail(_) => {
+                (&mut [], &mut [])
+            }
         };
         first.iter_mut().chain(second)
     }
@@ -167,6 +173,8 @@ impl Action {
 pub(crate) struct Request {
     /// Where the source has it, for notes about its secrets.
     pub(crate) at: Option<Position>,
+    /// Tells it from the other requests of a locustfile, whose responses are used later.
+    pub(crate) number: usize,
     /// In upper case.
     pub(crate) method: String,
     /// A path or a URL.

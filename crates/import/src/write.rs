@@ -105,6 +105,8 @@ fn action(action: Action) -> Yaml {
             map.put_some("else", some_steps(otherwise));
         }
         Action::Interrupt => map.put("interrupt", true),
+        Action::StopUser => map.put("stop_user", true),
+        Action::Fail(message) => map.put("fail", message),
         Action::Group(name, inner) => {
             map.put("group", name);
             map.put("steps", steps(inner));

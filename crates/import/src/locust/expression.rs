@@ -1,195 +1,281 @@
-//! Translates Python expressions into templates, where both mean the same.
+//! Evaluates expressions.
 
-use std::collections::BTreeMap;
+use super::binding::{CLIENT_AUTH, CLIENT_HEADERS, Key, Owner};
+use super::response;
+use super::translator::{Translator, USER};
+use super::tree::{Node, dotted, field, index, items, kind};
+use super::value::{Kind, Part, Piece, Value, insert};
 
-use serde_json::{Map, Value};
+/// Expressions and blocks within each other, those of called functions included.
+pub(super) const DEPTH_MAX: usize = 100;
 
-use super::fields::Fields;
-use super::tree::{called, constant_str, dotted, index, items, kind};
-use crate::json::with_texts;
-use crate::text::literal;
+const LOWERCASE: &str = "abcdefghijklmnopqrstuvwxyz";
 
-/// What names stand for.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Names {
-    /// What they are in templates.
-    pub(super) values: BTreeMap<String, String>,
-    /// What those say that are dictionaries of texts.
-    pub(super) fields: BTreeMap<String, Fields>,
-}
+impl<'t> Translator<'t> {
+    pub(super) fn evaluate(&mut self, node: &'t Node) -> Option<Value> {
+        self.depth += 1;
+        let value = if self.depth > DEPTH_MAX { None } else { self.evaluate_kind(node) };
+        self.depth -= 1;
+        let value = value.filter(|value| *value != Value::Unknown && self.charge(value, 1).is_some());
+        if value.is_none() && self.cause.is_none() {
+            self.cause = dotted(node).or_else(|| dotted(&node["func"]).map(|name| name + "()"));
+        }
+        value
+    }
 
-impl Names {
-    /// What stands between the braces of a template; `None` if templates cannot say it.
-    pub(super) fn expression(&self, node: &Value) -> Option<String> {
-        let list = |nodes: &Value| -> Option<String> {
-            Some(items(nodes).iter().map(|item| self.expression(item)).collect::<Option<Vec<_>>>()?.join(", "))
-        };
+    pub(super) fn evaluate_all(&mut self, nodes: &'t Node) -> Option<Vec<Value>> {
+        items(nodes).iter().map(|node| self.evaluate(node)).collect()
+    }
+
+    /// Evaluates what Python may skip, which therefore must not take steps.
+    pub(super) fn evaluate_pure(&mut self, node: &'t Node) -> Option<Value> {
+        self.conditions.push(Value::Unknown);
+        let (steps, value) = self.capture(|this| this.evaluate(node));
+        self.conditions.pop();
+        value.filter(|_| steps.is_empty())
+    }
+
+    fn evaluate_kind(&mut self, node: &'t Node) -> Option<Value> {
         match kind(node) {
-            "Constant" => match &node["value"] {
-                Value::Null => Some("none".to_owned()),
-                Value::Object(_) => None,
-                value => Some(value.to_string()),
+            "Constant" => constant(&node["value"]),
+            "Name" => Some(library_constant(self.look_up(field(node, "id")))),
+            "Attribute" => {
+                let owner = self.evaluate(&node["value"])?;
+                self.attribute(owner, field(node, "attr"))
+            }
+            "List" | "Tuple" => self.evaluate_all(&node["elts"]).map(|values| self.new_list(values)),
+            "Dict" => self.dictionary(node),
+            "Subscript" => self.subscript(node),
+            "JoinedStr" => self.formatted_string(node),
+            "BinOp" => {
+                let (left, right) = (self.evaluate(&node["left"])?, self.evaluate(&node["right"])?);
+                self.binary(kind(&node["op"]), left, right)
+            }
+            "UnaryOp" => match (kind(&node["op"]), self.evaluate(&node["operand"])?) {
+                ("Not", value) => Some(value.into_condition().negate()),
+                ("USub", value) => self.binary("Sub", Value::Int(0), value),
+                _ => None,
             },
-            "Name" | "Attribute" => self.values.get(&dotted(node)?).cloned(),
-            "List" | "Tuple" => Some(format!("[{}]", list(&node["elts"])?)),
-            "Dict" => {
-                let keys = items(&node["keys"]).iter().zip(items(&node["values"]));
-                let entry = |(key, value)| Some(format!("{}: {}", self.expression(key)?, self.expression(value)?));
-                Some(format!("{{{}}}", keys.map(entry).collect::<Option<Vec<_>>>()?.join(", ")))
+            "BoolOp" => self.boolean(node),
+            "Compare" => self.comparison(node),
+            "IfExp" => self.choice(node),
+            "NamedExpr" => {
+                let value = self.evaluate(&node["value"])?;
+                self.assign(&node["target"], value)?;
+                self.evaluate(&node["target"])
             }
-            "Subscript" => Some(format!("{}[{}]", self.expression(&node["value"])?, self.expression(index(node))?)),
-            "JoinedStr" => {
-                let parts = items(&node["values"]).iter().map(|part| match kind(part) {
-                    "FormattedValue" => self.formatted(part),
-                    _ => self.expression(part),
-                });
-                Some(format!("({})", parts.collect::<Option<Vec<_>>>()?.join(" ~ ")))
-            }
-            "BinOp" => self.operation(node),
+            "ListComp" | "GeneratorExp" => self.comprehension(node),
             "Call" => self.call(node),
             _ => None,
         }
     }
 
-    /// A text with templates in it.
-    pub(super) fn template(&self, node: &Value) -> Option<String> {
-        if let Some(text) = constant_str(node) {
-            return Some(literal(text));
-        }
-        match kind(node) {
-            "JoinedStr" => items(&node["values"]).iter().map(|part| self.template(part)).collect(),
-            "FormattedValue" => self.formatted(node).map(|expression| rendered(&expression)),
-            "BinOp" if kind(&node["op"]) == "Add" && is_text(node) => {
-                Some(self.template(&node["left"])? + &self.template(&node["right"])?)
+    pub(super) fn attribute(&mut self, owner: Value, name: &str) -> Option<Value> {
+        match (owner, name) {
+            (Value::Imported(module), _) => Some(library_constant(Value::Imported(format!("{module}.{name}")))),
+            (Value::Object(USER), "host") => Some(Value::Text(vec![Piece::Host])),
+            (Value::Object(object), _) => self.get(&Key::new(Owner::Object(object), name)).or_else(|| {
+                let (class, parent) = self.objects[object];
+                let method = self.member(class, name, None).map(|member| self.bind_method(member, object));
+                method.or(match name {
+                    "client" => Some(Value::Client),
+                    "user" if object != USER => Some(Value::Object(USER)),
+                    "parent" if object != USER => Some(Value::Object(parent)),
+                    _ => None,
+                })
+            }),
+            (Value::Super(object, class), _) => {
+                self.member(self.objects[object].0, name, Some(class)).map(|member| self.bind_method(member, object))
             }
-            "BinOp" if kind(&node["op"]) == "Mod" => {
-                let values = &node["right"];
-                let values =
-                    if kind(values) == "Tuple" { items(&values["elts"]) } else { std::slice::from_ref(values) };
-                self.filled(constant_str(&node["left"])?, &["%s", "%d", "%i"], &['%'], values)
+            (Value::Class(class), _) if self.classes[class].foreign_base.is_none() => self.member(class, name, None),
+            (Value::Client, "headers") => self.get(&Key::new(Owner::Object(USER), CLIENT_HEADERS)),
+            (Value::Client, "auth") => self.get(&Key::new(Owner::Object(USER), CLIENT_AUTH)),
+            (Value::Client, "base_url") => Some(Value::Text(vec![Piece::Host])),
+            (Value::Response(exchange, part), _) => response::attribute(exchange, &part, name),
+            // Of the texts that are computed, only a UUID has it.
+            (Value::Computed(uuid), "hex") if uuid.kind == Kind::Text => {
+                Some(Value::computed(format!("({} | replace(\"-\", \"\"))", uuid.code), Kind::Text))
             }
-            "Call" if node["func"]["attr"] == "format" && items(&node["keywords"]).is_empty() => {
-                self.filled(constant_str(&node["func"]["value"])?, &["{}"], &['{', '}'], items(&node["args"]))
-            }
-            _ => self.expression(node).map(|expression| rendered(&expression)),
-        }
-    }
-
-    /// A value of JSON with templates in it.
-    pub(super) fn value(&self, node: &Value) -> Option<Value> {
-        match kind(node) {
-            "Constant" => match &node["value"] {
-                Value::String(text) => Some(literal(text).into()),
-                Value::Object(_) => None,
-                value => Some(value.clone()),
-            },
-            "List" | "Tuple" => items(&node["elts"]).iter().map(|item| self.value(item)).collect(),
-            "Dict" => {
-                let mut object = Map::new();
-                for (key, value) in items(&node["keys"]).iter().zip(items(&node["values"])) {
-                    match self.value(value)? {
-                        // `**DEFAULTS`
-                        Value::Object(more) if key.is_null() => object.extend(more),
-                        value => drop(object.insert(constant_str(key)?.to_owned(), value)),
-                    }
-                }
-                Some(Value::Object(object))
-            }
-            // Alone, an expression keeps its type, and these are texts.
-            "JoinedStr" if items(&node["values"]).len() == 1 => {
-                Some(format!("{{{{ {} | string }}}}", self.expression(node)?).into())
-            }
-            "Name" | "Attribute" => {
-                let expression = self.expression(node)?;
-                let known = serde_json::from_str(&expression).ok();
-                let value = known.map(|value| with_texts(value, &mut literal));
-                Some(value.unwrap_or_else(|| format!("{{{{ {expression} }}}}").into()))
-            }
-            _ => self.template(node).map(Value::from),
+            _ => None,
         }
     }
 
-    fn formatted(&self, part: &Value) -> Option<String> {
-        // -1 is no conversion, 115 is `!s`.
-        let is_plain = part["format_spec"].is_null() && matches!(part["conversion"].as_i64(), Some(-1 | 115));
-        if is_plain { self.expression(&part["value"]) } else { None }
-    }
-
-    /// A text whose marks stand for values, one after the other. The signs that marks are made of stand doubled elsewhere.
-    fn filled(&self, text: &str, marks: &[&str], signs: &[char], values: &[Value]) -> Option<String> {
-        let mut rest = text;
-        let mut template = String::new();
-        for value in values {
-            let at = marks.iter().filter_map(|mark| rest.find(mark)).min()?;
-            template.push_str(&literal(&undoubled(&rest[..at], signs)?));
-            template.push_str(&self.template(value)?);
-            rest = &rest[at + 2..];
+    fn dictionary(&mut self, node: &'t Node) -> Option<Value> {
+        let mut entries = Vec::new();
+        // Tasks with their weights, which Locust also takes as a list of pairs.
+        if self.is_loading() && self.statement.is_some_and(is_task_list) {
+            let pair = |(task, weight)| {
+                let pair = vec![self.evaluate(task)?, self.evaluate(weight)?];
+                Some(self.new_list(pair))
+            };
+            let pairs = items(&node["keys"]).iter().zip(items(&node["values"])).map(pair).collect::<Option<_>>()?;
+            return Some(self.new_list(pairs));
         }
-        Some(template + &literal(&undoubled(rest, signs)?))
+        for (key, value) in items(&node["keys"]).iter().zip(items(&node["values"])) {
+            self.spend(entries.len())?;
+            if key.is_null() {
+                let more = self.evaluate(value)?;
+                self.entries(&more)?.into_iter().for_each(|(key, value)| insert(&mut entries, key, value));
+            } else {
+                insert(&mut entries, self.evaluate(key)?.as_str()?.to_owned(), self.evaluate(value)?);
+            }
+        }
+        Some(self.new_dict(entries))
     }
 
-    fn operation(&self, node: &Value) -> Option<String> {
-        let operator = match kind(&node["op"]) {
-            "Add" if is_text(node) => "~",
-            "Add" => "+",
-            "Sub" => "-",
-            "Mult" => "*",
-            "FloorDiv" => "//",
-            "Div" => "/",
-            "Mod" if !is_text(&node["left"]) => "%",
+    /// The entries of a dictionary whose keys are known.
+    pub(super) fn entries(&mut self, dictionary: &Value) -> Option<Vec<(String, Value)>> {
+        let keys = match (dictionary, dictionary.kind()) {
+            (Value::Dict(_, entries), _) => return Some(entries.clone()),
+            (_, Kind::Dict(keys)) => keys,
             _ => return None,
         };
-        Some(format!("({} {operator} {})", self.expression(&node["left"])?, self.expression(&node["right"])?))
+        let dictionary = match dictionary {
+            Value::Computed(computed) if !computed.code.contains('(') => dictionary.clone(),
+            _ => self.freeze("fields", dictionary.clone())?,
+        };
+        let entry = |(key, is_certain): (String, bool)| {
+            if is_certain {
+                return Some((key.clone(), self.item(dictionary.clone(), Value::text(key))?));
+            }
+            self.note(format!("`{key}` is sent empty while it is not set, where Locust leaves it out"));
+            Some((key.clone(), self.item_or(dictionary.clone(), Value::text(key), Value::text(""))?))
+        };
+        keys.into_iter().map(entry).collect()
     }
 
-    fn call(&self, node: &Value) -> Option<String> {
-        if !items(&node["keywords"]).is_empty() {
-            return None;
+    fn subscript(&mut self, node: &'t Node) -> Option<Value> {
+        let (container, key) = (self.evaluate(&node["value"])?, index(node));
+        if kind(key) != "Slice" {
+            let key = self.evaluate(key)?;
+            return self.item(container, key);
         }
-        let arguments = items(&node["args"]).iter().map(|item| self.expression(item)).collect::<Option<Vec<_>>>()?;
-        Some(match (&*called(node)?, &*arguments) {
-            ("random.randint" | "randint", [low, high]) => format!("random_int({low}, {high})"),
-            ("random.randrange" | "randrange", [high]) => format!("random_int(0, {high} - 1)"),
-            ("random.randrange" | "randrange", [low, high]) => format!("random_int({low}, {high} - 1)"),
-            ("random.choice" | "choice", [list]) => format!("random_choice({list})"),
-            ("uuid.uuid4" | "uuid4", []) => "uuid()".to_owned(),
-            ("str", [value]) => format!("({value} | string)"),
-            ("int", [value]) => format!("({value} | int)"),
-            ("len", [value]) => format!("({value} | length)"),
-            _ => return None,
-        })
+        let mut bound = |name: &str| if key[name].is_null() { Some(Value::None) } else { self.evaluate(&key[name]) };
+        let (from, to) = (bound("lower")?, bound("upper").filter(|_| key["step"].is_null())?);
+        self.slice(&container, &from, &to)
     }
-}
 
-/// A text with one of each doubled sign; `None` if a sign stands alone.
-fn undoubled(text: &str, signs: &[char]) -> Option<String> {
-    let mut plain = String::with_capacity(text.len());
-    let mut characters = text.chars();
-    while let Some(character) = characters.next() {
-        if signs.contains(&character) && characters.next() != Some(character) {
-            return None;
+    pub(super) fn slice(&mut self, container: &Value, from: &Value, to: &Value) -> Option<Value> {
+        let range = |length: usize| {
+            let offset = |bound: &Value, default| match *bound {
+                Value::None => Some(default),
+                Value::Int(at) if at < 0 => Some(length.saturating_sub(at.unsigned_abs() as usize)),
+                Value::Int(at) => Some(length.min(at as usize)),
+                _ => None,
+            };
+            Some(offset(from, 0)?..offset(to, length)?.max(offset(from, 0)?))
+        };
+        if let Value::List(_, values) = container
+            && let Some(range) = range(values.len())
+        {
+            return Some(self.new_list(values[range].to_vec()));
         }
-        plain.push(character);
+        if let Some(text) = container.as_str()
+            && let Some(range) = range(text.chars().count())
+        {
+            return Some(Value::text(text.chars().take(range.end).skip(range.start).collect::<String>()));
+        }
+        let mut bound = |bound: &Value| if *bound == Value::None { Some(String::new()) } else { self.code(bound) };
+        let (from, to) = (bound(from)?, bound(to)?);
+        let code = format!("{}[{from}:{to}]", self.code(container)?);
+        Some(Value::computed(
+            if container.kind() == Kind::List { format!("({code} | list)") } else { code },
+            container.kind(),
+        ))
     }
-    Some(plain)
+
+    /// `container[key]`
+    pub(super) fn item(&mut self, container: Value, key: Value) -> Option<Value> {
+        if let Some(found) = response::item(&container, &key, false) {
+            return Some(found);
+        }
+        match (&container, &key) {
+            (Value::List(_, values), Value::Int(at)) => {
+                values.get(usize::try_from(if *at < 0 { at + values.len() as i64 } else { *at }).ok()?).cloned()
+            }
+            (Value::Dict(_, entries), _) if key.is_constant() => {
+                entries.iter().find(|(known, _)| Some(&**known) == key.as_str()).map(|(_, value)| value.clone())
+            }
+            (Value::Imported(name), _) if name == "os.environ" => self.environment_variable(&key, None),
+            _ => {
+                let kind = container.children().into_iter().map(Value::kind).reduce(Kind::union).unwrap_or(Kind::Any);
+                Some(Value::computed(format!("{}[{}]", self.code(&container)?, self.code(&key)?), kind))
+            }
+        }
+    }
+
+    /// `container.get(key, default)`
+    pub(super) fn item_or(&mut self, container: Value, key: Value, default: Value) -> Option<Value> {
+        if matches!(container, Value::Dict(..)) && key.is_constant() {
+            return Some(self.item(container, key).unwrap_or(default));
+        }
+        match response::item(&container, &key, true) {
+            Some(found) if default == Value::None => return Some(found),
+            Some(Value::Response(_, Part::Json(..))) | None => {}
+            Some(header) => return Some(Value::Or(Box::new(header), Box::new(default))),
+        }
+        let code = format!("({}[{}] | default({}))", self.code(&container)?, self.code(&key)?, self.code(&default)?);
+        Some(Value::computed(code, Kind::Any.union(default.kind())))
+    }
+
+    /// `a if condition else b`
+    fn choice(&mut self, node: &'t Node) -> Option<Value> {
+        let test = self.evaluate(&node["test"])?.into_condition();
+        if let Some(truth) = test.truth() {
+            return self.evaluate(&node[if truth { "body" } else { "orelse" }]);
+        }
+        let (then, otherwise) = (self.evaluate_pure(&node["body"])?, self.evaluate_pure(&node["orelse"])?);
+        let code = format!("({} if {} else {})", self.code(&then)?, self.code(&test)?, self.code(&otherwise)?);
+        Some(Value::computed(code, then.kind().union(otherwise.kind())))
+    }
+
+    /// A comprehension over a list whose length is known.
+    fn comprehension(&mut self, node: &'t Node) -> Option<Value> {
+        let [generator] = items(&node["generators"]) else { return None };
+        let source = self.evaluate(&generator["iter"])?;
+        let Value::List(_, sources) = self.freeze("item", source)? else { return None };
+        let key = self.key_of_name(generator["target"]["id"].as_str()?);
+        let outer = self.bindings.remove(&key);
+        let translate = |source| {
+            self.bindings.insert(key.clone(), std::rc::Rc::new(source));
+            let tests = self.evaluate_all(&generator["ifs"])?.iter().map(Value::truth).collect::<Option<Vec<_>>>()?;
+            if tests.contains(&false) { Some(None) } else { self.evaluate(&node["elt"]).map(Some) }
+        };
+        let values: Option<Vec<_>> = sources.into_iter().map(translate).collect();
+        self.bindings.remove(&key);
+        self.bindings.extend(outer.map(|outer| (key, outer)));
+        Some(self.new_list(values?.into_iter().flatten().collect()))
+    }
 }
 
-/// An expression as a part of a text. What is known needs no template.
-fn rendered(expression: &str) -> String {
-    match serde_json::from_str(expression) {
-        Ok(Value::String(text)) => literal(&text),
-        Ok(Value::Number(number)) => number.to_string(),
-        _ => format!("{{{{ {expression} }}}}"),
+fn is_task_list(statement: &Node) -> bool {
+    statement["targets"][0]["id"] == "tasks" || statement["target"]["id"] == "tasks"
+}
+
+fn constant(value: &Node) -> Option<Value> {
+    match value {
+        Node::Null => Some(Value::None),
+        Node::Bool(truth) => Some(Value::Bool(*truth)),
+        Node::String(text) => Some(Value::text(text)),
+        // A whole number beyond 64 bits has been rounded by now.
+        Node::Number(number) => {
+            number.as_i64().map(Value::Int).or(number.as_f64().filter(|number| number.abs() < 9e18).map(Value::Float))
+        }
+        _ => value["utf8"].as_str().map(Value::text),
     }
 }
 
-/// Whether an expression is a text for certain.
-fn is_text(node: &Value) -> bool {
-    match kind(node) {
-        "Constant" => node["value"].is_string(),
-        "JoinedStr" => true,
-        "BinOp" if kind(&node["op"]) == "Add" => is_text(&node["left"]) || is_text(&node["right"]),
-        "Call" => called(node).as_deref() == Some("str") || node["func"]["attr"] == "format",
-        _ => false,
+/// The value of a constant of the standard library, or else the value itself.
+fn library_constant(value: Value) -> Value {
+    let Value::Imported(name) = &value else { return value };
+    match &**name {
+        "string.ascii_lowercase" => Value::text(LOWERCASE),
+        "string.ascii_uppercase" => Value::text(LOWERCASE.to_uppercase()),
+        "string.ascii_letters" => Value::text(LOWERCASE.to_owned() + &LOWERCASE.to_uppercase()),
+        "string.digits" => Value::text("0123456789"),
+        "http.HTTPStatus.OK" => Value::Int(200),
+        "http.HTTPStatus.CREATED" => Value::Int(201),
+        "__name__" => Value::text("locustfile"),
+        _ => value,
     }
 }

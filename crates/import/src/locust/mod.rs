@@ -1,85 +1,80 @@
-//! Locustfiles, as far as they say what users do rather than compute it: classes of users and sets of tasks, requests with
-//! values that stand there, simple expressions, repetitions and pauses.
+//! Locustfiles. The file is run symbolically: constants are computed, its own functions are translated in place, and what
+//! depends on chance or on responses becomes templates, variables and steps. A statement, decorator, attribute or
+//! argument that is neither translated nor known to be [irrelevant] gets a note.
 
+mod binding;
+mod call;
 mod class;
 mod client;
+mod control;
+mod definition;
 mod expression;
-mod fields;
-mod steps;
+mod format;
+mod irrelevant;
+mod library;
+mod method;
+mod operator;
+mod render;
+mod response;
+mod statement;
+mod translator;
 mod tree;
+mod value;
+mod verdict;
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use serde_json::Value;
-
-use crate::draft::Draft;
+use crate::draft::{Draft, Variable};
 use crate::note::Notes;
-use class::{Classes, is_user};
-use expression::Names;
+use binding::Owner;
+use translator::{Translator, comment};
 pub(crate) use tree::tree;
-use tree::{called, constant_str, dotted, items, kind, position};
+use tree::{Node, items};
+use value::Value;
 
 /// A program for Python 3.8 or later that reads a locustfile from standard input and prints its syntax tree, which
 /// [`import`](crate::import) takes. It runs nothing of the file.
 pub const PARSER: &str = include_str!("parser.py");
 
+/// The notes that explain why a file is refused.
+const REASONS_MAX: usize = 10;
+
 /// Makes a scenario of a syntax tree.
 ///
 /// # Errors
 /// When no class of users has a request that can be translated.
-pub(crate) fn draft(module: &Value, notes: &mut Notes) -> Result<Draft, String> {
-    let mut names = Names::default();
-    let mut classes = BTreeMap::new();
-    let mut functions = BTreeMap::new();
-    for statement in items(&module["body"]) {
-        let name = statement["name"].as_str().unwrap_or_default();
-        match kind(statement) {
-            "ClassDef" => drop(classes.insert(name, statement)),
-            "FunctionDef" => drop(functions.insert(name, statement)),
-            "Import" | "ImportFrom" => {}
-            "Expr" if constant_str(&statement["value"]).is_some() => {}
-            "Assign" => constant(statement, &mut names, notes),
-            _ => notes.add(position(statement), not_translated(statement)),
+pub(crate) fn draft(module: &Node, notes: &mut Notes) -> Result<Draft, String> {
+    let mut translator = Translator::default();
+    translator.run_block(items(&module["body"]).iter().collect());
+    translator.shared_identities = translator.identities;
+    let mut draft = Draft { comments: translator.take_comments(), ..Draft::default() };
+    // Locust runs the classes that have a name at the end of the file.
+    let globals = translator.bindings.iter().filter(|(key, _)| key.owner == Owner::Module);
+    let classes: BTreeSet<usize> =
+        globals.filter_map(|(_, value)| if let Value::Class(class) = **value { Some(class) } else { None }).collect();
+    for class in classes {
+        match translator.translate_class(class) {
+            Some(class) => draft.classes.push(class),
+            None => drop(translator.take_comments()),
         }
     }
-    let classes = Classes { classes, functions, names, kept: RefCell::default(), only_set: Cell::default() };
-    let mut draft = Draft::default();
-    let mut used = Vec::new();
-    for statement in items(&module["body"]).iter().filter(|statement| kind(statement) == "ClassDef") {
-        let name = statement["name"].as_str().unwrap_or_default();
-        if is_user(&classes, name) {
-            draft.classes.extend(classes.user(name, notes, &mut used));
-        } else if items(&statement["bases"]).iter().filter_map(dotted).any(|base| base.ends_with("LoadTestShape")) {
-            notes.add(position(statement), format!("the shape {name} is not translated: write stages of `load.users`"));
-        } else if !classes.is_set(name) {
-            notes.add(position(statement), not_translated(statement));
-        }
+    if translator.is_exhausted() {
+        return Err("the file computes too much to be imported; run it as it is, with -f".to_owned());
     }
-    for (name, function) in &classes.functions {
-        if !used.contains(name) {
-            notes.add(position(function), not_translated(function));
-        }
-    }
+    translator.notes.sort();
+    translator.notes.dedup();
     if draft.classes.is_empty() {
-        return Err("no class of users has a request that says in so many words what it sends".to_owned());
+        let reasons: String =
+            translator.notes.iter().take(REASONS_MAX).map(|note| format!("\n  {}", comment(note))).collect();
+        return Err(format!("no request could be imported; run the file as it is, with -f{reasons}"));
     }
+    let constants = translator.constants.into_iter();
+    draft.variables = constants.map(|(name, value)| Variable { name, value, ..Variable::default() }).collect();
+    // Notes of parts that were left out stand at the top.
+    let mut comments = BTreeSet::new();
+    draft.for_each_label(&mut |label| comments.extend([label.clone()]));
+    draft.comments.extend(translator.notes.iter().map(comment).filter(|comment| !comments.contains(comment)));
+    translator.notes.into_iter().for_each(|(at, message)| notes.add(at, message));
+    notes.take();
     Ok(draft)
-}
-
-/// A name of the whole file: one that stands for a value is put where it is used. `None` is no value: listeners replace it.
-fn constant(statement: &Value, names: &mut Names, notes: &mut Notes) {
-    let value = names.expression(&statement["value"]).filter(|value| value != "none");
-    match (value, items(&statement["targets"])) {
-        (Some(value), [target]) if kind(target) == "Name" && called(&statement["value"]).is_none() => {
-            let name = target["id"].as_str().unwrap_or_default();
-            names.values.insert(name.to_owned(), value);
-            names.note_fields(name, &statement["value"]);
-        }
-        _ => notes.add(position(statement), not_translated(statement)),
-    }
-}
-
-fn not_translated(statement: &Value) -> String {
-    format!("not translated: {}", crate::text::on_one_line(statement["code"].as_str().unwrap_or_default()))
 }

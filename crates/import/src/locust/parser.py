@@ -25,6 +25,8 @@ def tree(node, lines, depth=0):
         return fields
     if isinstance(node, str):
         return node.encode("utf-8", "replace").decode()
+    if isinstance(node, bytes) and node.decode("utf-8", "ignore").encode() == node:
+        return {"_": "Bytes", "utf8": node.decode()}
     if node is None or isinstance(node, (bool, int)) or isinstance(node, float) and math.isfinite(node):
         return node
     return {"_": "Other"}
@@ -33,7 +35,7 @@ def tree(node, lines, depth=0):
 source = sys.stdin.buffer.read()
 try:
     module = ast.parse(source)
-    lines = source.decode("utf-8-sig", "replace").splitlines()
+    lines = [line.decode("utf-8-sig", "replace") for line in source.splitlines()]
     answer = {"module": tree(module, lines)}
 except SyntaxError as error:
     answer = {"error": {"line": error.lineno or 1, "column": error.offset or 1, "message": error.msg}}

@@ -1,7 +1,9 @@
 //! The syntax tree of a Python file.
 
 use akrida_model::document::problem::Position;
-use serde_json::Value;
+
+/// A node of the tree, or a list of nodes.
+pub(super) type Node = serde_json::Value;
 
 /// Why there is no tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +16,8 @@ pub(crate) struct SyntaxProblem {
 ///
 /// # Errors
 /// What Python says is wrong with the file.
-pub(crate) fn tree(printed: &str) -> Result<Value, SyntaxProblem> {
-    let mut answer: Value = serde_json::from_str(printed).map_err(|error| SyntaxProblem {
+pub(crate) fn tree(printed: &str) -> Result<Node, SyntaxProblem> {
+    let mut answer: Node = serde_json::from_str(printed).map_err(|error| SyntaxProblem {
         at: Position::START,
         message: format!("Python's answer is not JSON: {error}"),
     })?;
@@ -29,28 +31,23 @@ pub(crate) fn tree(printed: &str) -> Result<Value, SyntaxProblem> {
 }
 
 /// The place of a node.
-pub(super) fn position(node: &Value) -> Position {
+pub(super) fn position(node: &Node) -> Position {
     let number = |key: &str| node[key].as_u64().map_or(1, |number| number.max(1) as usize);
     Position { line: number("line"), column: number("column") }
 }
 
 /// What a node is: `Call`, `Name`, …
-pub(super) fn kind(node: &Value) -> &str {
+pub(super) fn kind(node: &Node) -> &str {
     node["_"].as_str().unwrap_or_default()
 }
 
 /// The items of a list.
-pub(super) fn items(node: &Value) -> &[Value] {
+pub(super) fn items(node: &Node) -> &[Node] {
     node.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// A text that stands in the file as such.
-pub(super) fn constant_str(node: &Value) -> Option<&str> {
-    if kind(node) == "Constant" { node["value"].as_str() } else { None }
-}
-
 /// A name with what is asked of it: `random.choice`, `self.client.get`.
-pub(super) fn dotted(node: &Value) -> Option<String> {
+pub(super) fn dotted(node: &Node) -> Option<String> {
     match kind(node) {
         "Name" => node["id"].as_str().map(str::to_owned),
         "Attribute" => Some(format!("{}.{}", dotted(&node["value"])?, node["attr"].as_str()?)),
@@ -59,31 +56,31 @@ pub(super) fn dotted(node: &Value) -> Option<String> {
 }
 
 /// What stands between the brackets of `a[b]`.
-pub(super) fn index(node: &Value) -> &Value {
+pub(super) fn index(node: &Node) -> &Node {
     // Python 3.8 wraps it.
     if kind(&node["slice"]) == "Index" { &node["slice"]["value"] } else { &node["slice"] }
 }
 
-/// Whether something is called in a part of the tree.
-pub(super) fn has_call(node: &Value) -> bool {
+/// A text field of a node.
+pub(super) fn field<'t>(node: &'t Node, key: &str) -> &'t str {
+    node[key].as_str().unwrap_or_default()
+}
+
+/// Whether a node or one below it is as wanted.
+pub(super) fn any_node<'t>(node: &'t Node, is_wanted: &mut impl FnMut(&'t Node) -> bool) -> bool {
     match node {
-        Value::Array(nodes) => nodes.iter().any(has_call),
-        Value::Object(fields) => kind(node) == "Call" || fields.values().any(has_call),
+        Node::Array(nodes) => nodes.iter().any(|node| any_node(node, is_wanted)),
+        Node::Object(fields) => is_wanted(node) || fields.values().any(|node| any_node(node, is_wanted)),
         _ => false,
     }
 }
 
-/// Whether a method of this name is called in a part of the tree.
-pub(super) fn calls(node: &Value, method: &str) -> bool {
-    let is_it = |function: String| function.rsplit('.').next() == Some(method);
-    match node {
-        Value::Array(nodes) => nodes.iter().any(|node| calls(node, method)),
-        Value::Object(fields) => called(node).is_some_and(is_it) || fields.values().any(|node| calls(node, method)),
-        _ => false,
-    }
+/// Whether a node of one of these kinds is in a part of the tree.
+pub(super) fn contains(node: &Node, kinds: &[&str]) -> bool {
+    any_node(node, &mut |node| kinds.contains(&kind(node)))
 }
 
-/// The function that is called and the call, if a node is one.
-pub(super) fn called(node: &Value) -> Option<String> {
+/// The name of the function that a node calls.
+pub(super) fn called(node: &Node) -> Option<String> {
     if kind(node) == "Call" { dotted(&node["func"]) } else { None }
 }

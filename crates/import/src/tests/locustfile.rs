@@ -1,40 +1,162 @@
-use super::*;
+//! What has a note, and the form of scenarios. `tests/differential/test_import.py` compares their requests with Locust's.
+
+use super::{imported, parsed_by_python};
+use crate::{ImportOptions, Imported, Tool, import};
+
+const IMPORTS: &str = "import json, logging, os, random, time; from locust import *\n";
+
+fn import_file(file: &str) -> Imported {
+    imported("locustfile.py", &parsed_by_python(&format!("{IMPORTS}{file}")), &ImportOptions::default())
+}
+
+/// A file with one task, whose body has these lines and a request.
+fn with_task(body: &str) -> String {
+    let body: String = body.lines().map(|line| format!("        {line}\n")).collect();
+    format!("class U(HttpUser):\n    @task\n    def t(self):\n        self.client.get('/')\n{body}")
+}
+
+fn refusal(file: &str) -> String {
+    let tree = parsed_by_python(&format!("{IMPORTS}{file}"));
+    import("locustfile.py", &tree, Some(Tool::Locust), &ImportOptions::default()).expect_err(file).to_string()
+}
+
+/// Asserts that there is a note with these words on the line that ends with `#!`.
+#[track_caller]
+fn assert_noted(file: &str, words: &str) {
+    let line = 2 + file.lines().position(|line| line.ends_with("#!")).expect("a marked line");
+    let notes = import_file(file).notes;
+    assert!(notes.iter().any(|note| note.at.line == line && note.message.contains(words)), "{file}\n{notes:#?}");
+}
+
+#[track_caller]
+fn assert_has_lines(scenario: &str, expected: &str) {
+    let (lines, expected): (Vec<_>, Vec<_>) =
+        (scenario.lines().map(str::trim).collect(), expected.split(" ; ").collect());
+    assert!(lines.windows(expected.len()).any(|lines| lines == expected), "{expected:?}\n{scenario}");
+}
 
 #[test]
-fn headers_and_forms_that_have_a_name_are_sent() {
-    let file = "
-from locust import HttpUser, task
-
-HEADERS = {'Accept': 'application/json'}
-LOGIN = {'user': 'ann'}
-
-class Visitor(HttpUser):
-    def on_start(self):
-        response = self.client.post('/login', data=LOGIN, headers=HEADERS)
-        token = response.json()['token']
-        self.client.headers.update({'Authorization': f'Bearer {token}'})
-        self.client.headers['X-Shop'] = 'north'
-        self.extra = {**HEADERS, 'X-Page': 'cart'}
-
-    @task
-    def browse(self):
-        self.client.get('/', headers=self.extra)
-";
-    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
-    assert!(made.notes.is_empty(), "{:?}", made.notes);
-    let (login, browse) = made.scenario.split_once("tasks:").expect("tasks");
-    assert!(login.contains("Accept: application/json") && login.contains("form:\n          user: ann"), "{login}");
-    assert!(!login.contains("Authorization"), "nobody has a token yet: {login}");
-    for header in ["Authorization: \"Bearer {{ token }}\"", "X-Shop: north", "X-Page: cart"] {
-        assert!(browse.contains(header), "{header}: {browse}");
+fn statements_and_arguments_that_are_not_translated_have_a_note_on_their_line() {
+    for (body, words) in [
+        ("self.client.get(path_of(1)) #!", "(because of path_of())"),
+        ("page = 1\npage = next_page()\nself.client.get(f'/{page}') #!", "(because of page)"),
+        ("page = 1\nwhile more():\n    page += 1\nself.client.get(f'/{page}') #!", "not translated"),
+        ("for i in range(3): #!\n    break", "not translated: for"),
+        ("self.client.get('/', cookies={'a': 'b'}) #!", "`cookies`"),
+        ("self.client.get('/', verify=False) #!", "--insecure"),
+        ("self.client.get('/', headers=make()) #!", "`headers`"),
+        ("self.client.post('/', json=2 ** 70) #!", "not translated"),
+        ("self.client.post('/', json=123456789012345678901234567890) #!", "not translated"),
+        ("self.client.post('/', data=self.client.get('/').json()) #!", "not translated"),
+        ("self.client.get(f'/{[1]}') #!", "not translated"),
+        ("self.client.get(os.getenv('PATH_OF', '/')) #!", "PATH_OF"),
+        ("self.wait_time = constant(1) #!", "not translated"),
+        ("print(self.client.get('/')) #!", "not translated"),
+        ("try:\n    a = self.client.get('/').json()['a']\nexcept KeyError: #!\n    pass", "`except`"),
+        (
+            "with self.client.get('/', catch_response=True) as r:\n    if len(r.text) < 9:\n        r.failure('') #!",
+            "`check`",
+        ),
+        (
+            "h = {}\nif random.random() < 0.5:\n    h['A'] = 'b'\nself.client.get('/', headers=h) #!",
+            "`A` is sent empty",
+        ),
+        ("a = self.client.get('/').json().get('a')\nself.client.get('/', params={'a': a}) #!", "`a` is sent as None"),
+    ] {
+        assert_noted(&with_task(body), words);
     }
 }
 
 #[test]
-fn what_the_only_set_of_tasks_does_at_its_start_its_users_do_at_theirs() {
-    let shopper = "
-from locust import HttpUser, TaskSet, task
+fn definitions_that_are_not_translated_have_a_note_on_their_line() {
+    let method = "    def u(self):\n        self.client.get('/u')\n";
+    for (before, after, words) in [
+        ("", format!("    @task(weight_of()) #!\n{method}"), "weight"),
+        ("", format!("    @task\n    @retry(3) #!\n{method}"), "the decorator retry"),
+        ("", format!("    @task\n    @tag(name()) #!\n{method}"), "tag"),
+        ("", "    wait_time = lambda self: 1 #!".into(), "not translated"),
+        ("", "    def wait_time(self): #!\n        return 1".into(), "`wait_time`"),
+        ("", "    network_timeout = 5 #!".into(), "`network_timeout`"),
+        ("", "    tasks = [elsewhere] #!".into(), "does not define"),
+        ("", "U.weight = 3 #!".into(), "not translated"),
+        ("", "class V(Mixin, U): #!\n    pass".into(), "Mixin"),
+        ("", "class V(User): #!\n    pass".into(), "not an HttpUser"),
+        ("", "    @task\n    def u(self): #!\n        page = 1\n        go(page)".into(), "the others run more often"),
+        ("from shop import AdminUser #!\n", String::new(), "shop.AdminUser"),
+        ("SEED = random.randint(1, 9) #!\n", String::new(), "not translated"),
+        ("@events.request.add_listener\ndef count(**_): #!\n    add()\n", String::new(), "listener"),
+        ("IDS = [1, 2]\n", "        self.client.get(f'/{IDS.pop()}') #!".into(), "is shared"),
+        ("", "        self.ids.append(1) #!\n    ids = []".into(), "is shared"),
+        ("n = 0\n", "        global n\n        n += 1 #!".into(), "is shared"),
+    ] {
+        assert_noted(&format!("{before}{}{after}", with_task("")), words);
+    }
+}
 
+#[test]
+fn what_has_no_effect_on_the_load_has_no_note() {
+    let before = "log = logging.getLogger(__name__)\ndef unused():\n    anything()\n\
+                  @events.test_start.add_listener\ndef hello(**_):\n    print('hello')\n";
+    let body = "'Looks.'\nr = self.client.get('/')\nif r.url != '/':\n    log.info(f'{r.json().get(\"a\")}')";
+    let made = import_file(&format!("{before}{}if __name__ == '__main__':\n    main()", with_task(body)));
+    assert_eq!(made.notes, []);
+    assert!(!made.scenario.contains("extract"), "{}", made.scenario);
+}
+
+#[test]
+fn a_file_without_a_translated_request_is_refused_with_the_reasons() {
+    let error = refusal(
+        "class U(HttpUser):\n    @task\n    def t(self):\n        page = 1\n        self.client.get(path_of(page))",
+    );
+    assert!(error.contains("no request could be imported") && error.contains("line 6: not translated"), "{error}");
+}
+
+#[test]
+fn a_file_that_computes_without_bounds_is_refused_or_noted() {
+    assert_noted(&with_task("self.client.post('/', data='a' * 10 ** 12) #!"), "not translated");
+    assert_noted(&format!("def again():\n    again() #!\n{}", with_task("again()")), "not translated");
+    let loops = "for a in range(9999):\n    for b in range(9999):\n        c = a\n";
+    assert!(refusal(&format!("{loops}{}", with_task(""))).contains("computes too much"));
+}
+
+#[test]
+fn wait_times_are_those_of_locust() {
+    let file = "
+class Calm(HttpUser):
+    abstract = True
+    wait_time = between(max_wait=2 * 3, min_wait=0.5)
+
+class Hasty(HttpUser):
+    abstract = True
+    wait_time = constant_throughput(10)
+    weight = 2
+
+class Visitor(Calm, Hasty):
+    @task
+    class Outer(TaskSet):
+        wait_time = constant_pacing(1)
+
+        @task
+        class Inner(TaskSet):
+            @task
+            def rest(self):
+                self.client.get('/')
+                time.sleep(random.uniform(1, 2))
+                time.sleep(random.randint(1, 3))
+                self.wait()
+";
+    let made = import_file(file).scenario;
+    assert_has_lines(&made, "weight: 2 ; wait_time: 0.5s..6s");
+    assert_has_lines(&made, "wait_time: pacing 1s ; tasks: ; Inner: ; iterations: forever ; wait_time: 0.5s..6s");
+    assert_has_lines(
+        &made,
+        "- wait: 1s..2s ; - repeat: \"{{ random_int(1, 3) }}\" ; steps: ; - wait: 1s ; - wait: 0.5s..6s",
+    );
+}
+
+#[test]
+fn the_only_task_set_starts_and_stops_with_its_user() {
+    let file = "
 class Shopping(TaskSet):
     def on_start(self):
         self.token = self.client.post('/login').json()['token']
@@ -49,105 +171,20 @@ class Shopping(TaskSet):
 class Shopper(HttpUser):
     tasks = [Shopping]
 ";
-    let made = imported("locustfile.py", &parsed_by_python(shopper), &ImportOptions::default());
-    assert!(made.notes.is_empty(), "{:?}", made.notes);
-    let (start, stop) = made.scenario.split_once("on_stop:").expect("both");
-    assert!(start.contains("on_start:") && start.contains("post: /login"), "{start}");
-    assert!(stop.contains("post: /logout") && stop.contains("X-Token: \"{{ token }}\""), "{stop}");
-
-    let other_task = "
-    @task
-    def look(self):
-        self.client.get('/look')
-";
-    let made =
-        imported("locustfile.py", &parsed_by_python(&format!("{shopper}{other_task}")), &ImportOptions::default());
-    assert!(!made.scenario.contains("post: /login"), "the set begins again and again: {}", made.scenario);
-    assert!(made.notes.iter().any(|note| note.message.contains("`on_start` of a set")), "{:?}", made.notes);
+    let made = import_file(file);
+    assert_eq!(made.notes, []);
+    assert_has_lines(
+        &made.scenario,
+        "on_start: ; - post: /login ; extract: ; token: $.token ; on_stop: ; - post: /logout",
+    );
+    assert_has_lines(&made.scenario, "X-Token: \"{{ token }}\"");
 }
 
 #[test]
-fn a_loop_in_a_loop_knows_the_rounds_of_both() {
-    let file = "
-from locust import HttpUser, task
-
-class Visitor(HttpUser):
-    @task
-    def browse(self):
-        for i in range(3):
-            for j in range(2):
-                self.client.get(f'/{i}/{j}')
-";
-    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
-    let expected = [
-        "- repeat: 3",
-        "steps:",
-        "- set:",
-        "i: \"{{ loop_index }}\"",
-        "- repeat: 2",
-        "steps:",
-        "- get: \"/{{ i }}/{{ loop_index }}\"",
-    ];
-    let lines: Vec<&str> = made.scenario.lines().map(str::trim).collect();
-    assert!(lines.windows(expected.len()).any(|lines| lines == expected), "{}", made.scenario);
-}
-
-#[test]
-fn a_value_is_kept_of_a_response_without_a_name() {
-    let file = "
-from locust import HttpUser, task
-
-class Visitor(HttpUser):
-    def on_start(self):
-        self.token = self.client.post('/login').json()['token']
-        self.prepare()
-
-    def on_stop(self):
-        self.client.post('/logout', json={'token': self.token})
-
-    @task
-    def browse(self):
-        self.client.get('/')
-";
-    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default());
-    let (start, stop) = made.scenario.split_once("on_stop:").expect("both");
-    assert!(start.contains("token: $.token") && start.contains("self.prepare()"), "{start}");
-    assert!(stop.contains("token: \"{{ token }}\"") && !stop.contains("prepare"), "{stop}");
-}
-
-#[test]
-fn signs_that_python_wants_doubled_are_sent_once() {
-    let file = "
-from locust import HttpUser, task
-
-class Visitor(HttpUser):
-    @task
-    def search(self):
-        page = 2
-        self.client.get('/search?q=a%%20b&page=%s&of=5%%' % page, name='{{all}} {}{{}}'.format(page))
-";
-    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default()).scenario;
-    assert!(made.contains(r#"- get: "/search?q=a%20b&page={{ page }}&of=5%""#), "{made}");
-    assert!(made.contains(r#"name: "{all} {{ page }}{}""#), "{made}");
-}
-
-#[test]
-fn the_first_base_that_says_something_counts() {
-    let file = "
-from locust import HttpUser, constant, task
-
-class Calm(HttpUser):
-    wait_time = constant(5)
-
-class Hasty(HttpUser):
-    wait_time = constant(1)
-    weight = 2
-
-class Visitor(Calm, Hasty):
-    @task
-    def browse(self):
-        self.client.get('/')
-";
-    let made = imported("locustfile.py", &parsed_by_python(file), &ImportOptions::default()).scenario;
-    assert!(made.contains("wait_time: 5s") && made.contains("weight: 2"), "{made}");
+fn an_overridden_task_stays_a_task_as_in_locust() {
+    let made = import_file(&format!(
+        "{}class V(U):\n    @task(3)\n    def t(self):\n        self.client.get('/v')",
+        with_task("")
+    ));
+    assert_has_lines(&made.scenario, "V: ; tasks: ; t: ; steps: ; - get: / ; t 2: ; weight: 3 ; steps: ; - get: /v");
 }
