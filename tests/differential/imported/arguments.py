@@ -3,6 +3,7 @@
 import json
 import random
 import string
+import uuid
 from urllib.parse import quote
 
 from locust import HttpUser, task
@@ -42,5 +43,18 @@ class Sender(HttpUser):
         alias["more"] = "".join(random.choices(string.digits[:1], k=3)).upper() + str(-seven // 2) + "{}"[0]
         self.client.post("/alias", fields)
         self.client.post("/chosen", data=random.choice([{"a": seven}]), name="chosen")
+        self.compute(seven, random.choice(["Ann Lee"]))
         self.client.get("/end")
         raise StopUser
+
+    def compute(self, seven: int, name: str) -> None:
+        data = self.client.get("/data").json()
+        texts = [name.lower(), name[1:-1], name.replace("n", "m").split(" "), "-".join(name.split(" ")), str(seven)]
+        numbers = [round(seven / 3, 2), round(seven / 3), max(seven, 2), abs(-seven), seven % 4, int(str(seven)) + 1]
+        tests = [name.startswith("Ann"), isinstance(data["items"], list), 5 < seven <= 7, "id" in data, not data["id"]]
+        drawn = [
+            random.choices(["a", "b", "c"], weights=[0, 0.5, 0])[0],
+            random.randrange(1),
+            len(uuid.uuid4().hex[:9]),
+        ]
+        self.client.post("/computed", json=[texts, numbers, tests, drawn, data.get("no") or data["items"][-1]["id"]])

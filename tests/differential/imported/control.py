@@ -52,6 +52,7 @@ class Round(SequentialTaskSet):
             self.client.get("/end")
             raise StopUser
         self.user.log_in("again")
+        self.client.headers["X-Round"] = f"{self.user.rounds}"
         self.interrupt()
 
 
@@ -64,6 +65,7 @@ class Base(HttpUser):
 
     def on_start(self) -> None:
         self.log_in("first")
+        self.client.headers["X-Round"] = "first"
 
     def log_in(self, reason: str) -> None:
         token = self.client.post("/login").json()["token"]

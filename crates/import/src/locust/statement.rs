@@ -74,6 +74,10 @@ impl<'t> Translator<'t> {
                 if !item["optional_vars"].is_null() {
                     self.assign(&item["optional_vars"], response)?;
                 }
+                if item["context_expr"]["func"]["attr"] == "rest" && contains(&statement["body"], &["Assert", "Raise"])
+                {
+                    self.note("an error in this block ends the task, where `rest` only fails the request");
+                }
                 prepend(rest, &statement["body"]);
             }
             "Try" => {

@@ -50,6 +50,7 @@ fn statements_and_arguments_that_are_not_translated_have_a_note_on_their_line() 
         ("self.client.post('/', data=self.client.get('/').json()) #!", "not translated"),
         ("self.client.get(f'/{[1]}') #!", "not translated"),
         ("self.client.get(os.getenv('PATH_OF', '/')) #!", "PATH_OF"),
+        ("with self.rest('GET', '/') as r: #!\n    assert r.js['a']", "only fails the request"),
         ("self.wait_time = constant(1) #!", "not translated"),
         ("print(self.client.get('/')) #!", "not translated"),
         ("try:\n    a = self.client.get('/').json()['a']\nexcept KeyError: #!\n    pass", "`except`"),
