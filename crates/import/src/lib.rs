@@ -7,23 +7,20 @@
 //! source: as a [`Note`], and as a comment in the scenario. A locustfile is read by Python's own parser, which whoever
 //! calls runs as [`locust::PARSER`] says; no code of the file is run.
 
-mod draft;
 mod har;
 mod json;
 pub mod limits;
-pub mod locust;
 mod node;
-mod note;
 mod openapi;
 mod postman;
 mod secret;
-mod task_names;
-mod text;
 mod tool;
 mod unread;
 mod write;
 mod yaml;
 
+use akrida_draft::{draft, note, task_names, text};
+pub use akrida_import_locust as locust;
 use akrida_model::document::problem::{Position, Problem, Problems};
 use akrida_model::document::{Format, Source, read_up_to};
 use akrida_model::limits::SCENARIO_BYTES_MAX;

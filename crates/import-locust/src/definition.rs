@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::binding::Owner;
-use super::translator::{Frame, Translator};
-use super::tree::{Node, contains, dotted, field, items, kind};
-use super::value::Value;
+use crate::binding::Owner;
+use crate::translator::{Frame, Translator};
+use crate::tree::{Node, contains, dotted, field, items, kind};
+use crate::value::Value;
 
 /// The classes that one class derives from, itself included.
 const ANCESTORS_MAX: usize = 32;
@@ -16,7 +16,7 @@ const TASKS_MAX: usize = 10_000;
 
 /// What Locust takes a class for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Role {
+pub(crate) enum Role {
     Other,
     Shape,
     User,
@@ -28,45 +28,45 @@ pub(super) enum Role {
 
 /// What `@task` and `@tag` specify.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Marks {
-    pub(super) weight: Option<u64>,
-    pub(super) tags: Vec<String>,
+pub(crate) struct Marks {
+    pub(crate) weight: Option<u64>,
+    pub(crate) tags: Vec<String>,
     is_static: bool,
     is_class_method: bool,
     /// Whether there is another decorator, which has a note.
     has_foreign: bool,
 }
 
-pub(super) struct FunctionDefinition<'t> {
-    pub(super) node: &'t Node,
+pub(crate) struct FunctionDefinition<'t> {
+    pub(crate) node: &'t Node,
     /// The class whose method it is.
-    pub(super) class: Option<usize>,
-    pub(super) defaults: BTreeMap<&'t str, Value>,
-    pub(super) is_generator: bool,
-    pub(super) marks: Marks,
+    pub(crate) class: Option<usize>,
+    pub(crate) defaults: BTreeMap<&'t str, Value>,
+    pub(crate) is_generator: bool,
+    pub(crate) marks: Marks,
 }
 
-pub(super) struct ClassDefinition<'t> {
-    pub(super) node: &'t Node,
-    pub(super) role: Role,
+pub(crate) struct ClassDefinition<'t> {
+    pub(crate) node: &'t Node,
+    pub(crate) role: Role,
     /// The classes of the file in which its attributes are looked for, itself first.
-    pub(super) ancestors: Vec<usize>,
+    pub(crate) ancestors: Vec<usize>,
     /// A base that is neither Locust's nor defined in the file.
-    pub(super) foreign_base: Option<String>,
+    pub(crate) foreign_base: Option<String>,
     /// Its own attributes in the order of their definition, each with its statement.
-    pub(super) members: Vec<(String, &'t Node, Value)>,
+    pub(crate) members: Vec<(String, &'t Node, Value)>,
     /// Functions and task sets with their weights, in Locust's order.
-    pub(super) tasks: Vec<(Value, u64)>,
-    pub(super) marks: Marks,
+    pub(crate) tasks: Vec<(Value, u64)>,
+    pub(crate) marks: Marks,
 }
 
 impl<'t> ClassDefinition<'t> {
-    pub(super) fn name(&self) -> &'t str {
+    pub(crate) fn name(&self) -> &'t str {
         field(self.node, "name")
     }
 
     /// Reserves the place of an attribute, whose value is known at the end of the class.
-    pub(super) fn declare(&mut self, name: &str, statement: Option<&'t Node>) {
+    pub(crate) fn declare(&mut self, name: &str, statement: Option<&'t Node>) {
         if self.members.iter().all(|(known, ..)| known != name) {
             self.members.push((name.to_owned(), statement.unwrap_or(self.node), Value::Unknown));
         }
@@ -74,7 +74,7 @@ impl<'t> ClassDefinition<'t> {
 }
 
 impl<'t> Translator<'t> {
-    pub(super) fn run_import(&mut self, statement: &'t Node) {
+    pub(crate) fn run_import(&mut self, statement: &'t Node) {
         let module = (kind(statement) == "ImportFrom").then(|| field(statement, "module"));
         for alias in items(&statement["names"]) {
             let (name, renamed) = (field(alias, "name"), alias["asname"].as_str());
@@ -105,7 +105,7 @@ impl<'t> Translator<'t> {
         self.frames.last().map_or(Some(None), |frame| frame.defines.map(Some))
     }
 
-    pub(super) fn define_function(&mut self, node: &'t Node) -> Option<()> {
+    pub(crate) fn define_function(&mut self, node: &'t Node) -> Option<()> {
         let (class, signature, name) = (self.defining_class()?, &node["args"], field(node, "name"));
         let positional = items(&signature["posonlyargs"]).iter().chain(items(&signature["args"])).rev();
         let defaults = positional.zip(items(&signature["defaults"]).iter().rev());
@@ -166,7 +166,7 @@ impl<'t> Translator<'t> {
         marks
     }
 
-    pub(super) fn define_class(&mut self, node: &'t Node) -> Option<()> {
+    pub(crate) fn define_class(&mut self, node: &'t Node) -> Option<()> {
         self.defining_class()?;
         let (class, marks) = (self.classes.len(), self.marks(node));
         let (mut role, mut foreign_base, mut ancestors, mut tasks) = (Role::Other, None, vec![class], Vec::new());
@@ -221,7 +221,7 @@ impl<'t> Translator<'t> {
         self.classes[class].members = members;
     }
 
-    pub(super) fn marks_of(&self, definition: &Value) -> Option<&Marks> {
+    pub(crate) fn marks_of(&self, definition: &Value) -> Option<&Marks> {
         match definition {
             Value::Function(function, _) => Some(&self.functions[*function].marks),
             Value::Class(class) => Some(&self.classes[*class].marks),
@@ -252,7 +252,7 @@ impl<'t> Translator<'t> {
     }
 
     /// An attribute of a class or its bases, or of the bases that come after one of them.
-    pub(super) fn member(&self, class: usize, name: &str, after: Option<usize>) -> Option<Value> {
+    pub(crate) fn member(&self, class: usize, name: &str, after: Option<usize>) -> Option<Value> {
         let ancestors = &self.classes[class].ancestors;
         let skipped =
             after.map_or(Some(0), |after| ancestors.iter().position(|known| *known == after).map(|at| at + 1))?;
@@ -266,7 +266,7 @@ impl<'t> Translator<'t> {
     }
 
     /// An attribute of a class as an attribute of one of its objects.
-    pub(super) fn bind_method(&self, member: Value, object: usize) -> Value {
+    pub(crate) fn bind_method(&self, member: Value, object: usize) -> Value {
         match member {
             Value::Function(function, None) if !self.functions[function].marks.is_static => {
                 Value::Function(function, Some(Box::new(Value::Object(object))))

@@ -2,25 +2,25 @@
 
 use std::collections::VecDeque;
 
-use super::expression::DEPTH_MAX;
-use super::render::without_parentheses;
-use super::translator::Translator;
-use super::tree::{Node, any_node, contains, dotted, field, items, kind};
-use super::value::{Part, Value};
-use crate::draft::{Action, Step};
-use crate::text::{literal, on_one_line};
+use crate::expression::DEPTH_MAX;
+use crate::render::without_parentheses;
+use crate::translator::Translator;
+use crate::tree::{Node, any_node, contains, dotted, field, items, kind};
+use crate::value::{Part, Value};
+use akrida_draft::draft::{Action, Step};
+use akrida_draft::text::{literal, on_one_line};
 
 /// The statements that remain of a block.
-pub(super) type Block<'t> = VecDeque<&'t Node>;
+pub(crate) type Block<'t> = VecDeque<&'t Node>;
 
 /// How a block ends.
-pub(super) enum Flow {
+pub(crate) enum Flow {
     Next,
     Return(Value),
 }
 
 impl<'t> Translator<'t> {
-    pub(super) fn run_block(&mut self, mut block: Block<'t>) -> Flow {
+    pub(crate) fn run_block(&mut self, mut block: Block<'t>) -> Flow {
         while let Some(statement) = block.pop_front() {
             if self.spend(256 + 16 * self.bindings.len()).is_none() {
                 break;
@@ -49,7 +49,7 @@ impl<'t> Translator<'t> {
         Flow::Next
     }
 
-    pub(super) fn note_untranslated(&mut self, statement: &Node) {
+    pub(crate) fn note_untranslated(&mut self, statement: &Node) {
         let code = on_one_line(field(statement, "code"));
         let cause = self.cause.take().filter(|cause| !code.starts_with(cause.trim_end_matches(')')));
         let cause = cause.map(|cause| format!(" (because of {})", on_one_line(&cause))).unwrap_or_default();
@@ -169,7 +169,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Ends the task with an exception unless a condition holds.
-    pub(super) fn fail_unless(&mut self, condition: Value, message: &str) -> Option<()> {
+    pub(crate) fn fail_unless(&mut self, condition: Value, message: &str) -> Option<()> {
         let fail = Action::Fail(literal(&on_one_line(message)));
         match condition.truth() {
             Some(true) => {}
@@ -183,6 +183,6 @@ impl<'t> Translator<'t> {
     }
 }
 
-pub(super) fn prepend<'t>(block: &mut Block<'t>, statements: &'t Node) {
+pub(crate) fn prepend<'t>(block: &mut Block<'t>, statements: &'t Node) {
     items(statements).iter().rev().for_each(|statement| block.push_front(statement));
 }

@@ -1,29 +1,29 @@
 //! Calls. A function of the file is translated in place, with its arguments.
 
-use super::binding::Owner;
-use super::statement::Flow;
-use super::translator::{Frame, Translator, USER};
-use super::tree::{Node, field, items, kind};
-use super::value::Value;
-use crate::draft::Action;
+use crate::binding::Owner;
+use crate::statement::Flow;
+use crate::translator::{Frame, Translator, USER};
+use crate::tree::{Node, field, items, kind};
+use crate::value::Value;
+use akrida_draft::draft::Action;
 
 /// Functions that call each other.
 const CALL_DEPTH_MAX: usize = 8;
 
 /// The arguments of a call. One that could not be translated is [`Value::Unknown`].
 #[derive(Clone, Debug, Default)]
-pub(super) struct Arguments {
-    pub(super) positional: Vec<Value>,
-    pub(super) keywords: Vec<(String, Value)>,
+pub(crate) struct Arguments {
+    pub(crate) positional: Vec<Value>,
+    pub(crate) keywords: Vec<(String, Value)>,
 }
 
 impl Arguments {
-    pub(super) fn keyword(&self, name: &str) -> Option<&Value> {
+    pub(crate) fn keyword(&self, name: &str) -> Option<&Value> {
         self.keywords.iter().find(|(known, _)| known == name).map(|(_, value)| value)
     }
 
     /// All arguments in the order of these parameters; `None` if one is skipped or has another name.
-    pub(super) fn in_order(mut self, parameters: &[&str]) -> Option<Vec<Value>> {
+    pub(crate) fn in_order(mut self, parameters: &[&str]) -> Option<Vec<Value>> {
         while !self.keywords.is_empty() {
             let next = parameters.get(self.positional.len())?;
             let at = self.keywords.iter().position(|(name, _)| name == next)?;
@@ -38,7 +38,7 @@ impl Arguments {
 }
 
 impl<'t> Translator<'t> {
-    pub(super) fn call(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn call(&mut self, node: &'t Node) -> Option<Value> {
         let function = &node["func"];
         if kind(function) != "Attribute" {
             let callee = self.evaluate(function)?;
@@ -121,7 +121,7 @@ impl<'t> Translator<'t> {
         Some(arguments)
     }
 
-    pub(super) fn freeze_all(&mut self, mut arguments: Arguments) -> Option<Arguments> {
+    pub(crate) fn freeze_all(&mut self, mut arguments: Arguments) -> Option<Arguments> {
         for value in arguments.positional.iter_mut().chain(arguments.keywords.iter_mut().map(|(_, value)| value)) {
             *value = self.freeze("value", value.clone())?;
         }
@@ -129,7 +129,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Translates the body of a function, and gives its result.
-    pub(super) fn inline(&mut self, function: usize, arguments: Arguments) -> Option<Value> {
+    pub(crate) fn inline(&mut self, function: usize, arguments: Arguments) -> Option<Value> {
         let definition = &self.functions[function];
         let node = definition.node;
         if self.frames.len() >= CALL_DEPTH_MAX || definition.is_generator {

@@ -2,12 +2,12 @@
 
 use std::cmp::Ordering;
 
-use super::translator::{Translator, VALUE_BYTES_MAX};
-use super::tree::{Node, items, kind};
-use super::value::{Kind, Part, Value};
+use crate::translator::{Translator, VALUE_BYTES_MAX};
+use crate::tree::{Node, items, kind};
+use crate::value::{Kind, Part, Value};
 
 impl<'t> Translator<'t> {
-    pub(super) fn binary(&mut self, operator: &str, left: Value, right: Value) -> Option<Value> {
+    pub(crate) fn binary(&mut self, operator: &str, left: Value, right: Value) -> Option<Value> {
         let is_text = |value: &Value| value.kind() == Kind::Text;
         match (operator, &left, &right) {
             ("Add", Value::List(_, first), Value::List(_, second)) => {
@@ -47,7 +47,7 @@ impl<'t> Translator<'t> {
         }
     }
 
-    pub(super) fn boolean(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn boolean(&mut self, node: &'t Node) -> Option<Value> {
         let is_and = kind(&node["op"]) == "And";
         let (first, rest) = items(&node["values"]).split_first()?;
         let mut value = self.evaluate(first)?;
@@ -66,7 +66,7 @@ impl<'t> Translator<'t> {
         Some(value)
     }
 
-    pub(super) fn comparison(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn comparison(&mut self, node: &'t Node) -> Option<Value> {
         let mut left = self.evaluate(&node["left"])?;
         let (mut all, operators) = (None, items(&node["ops"]));
         for (at, (operator, right)) in operators.iter().zip(items(&node["comparators"])).enumerate() {
@@ -115,7 +115,7 @@ fn calculate(operator: &str, left: &Value, right: &Value) -> Option<Value> {
     result.is_finite().then_some(Value::Float(result))
 }
 
-pub(super) fn compare(operator: &str, left: Value, right: Value) -> Option<Value> {
+pub(crate) fn compare(operator: &str, left: Value, right: Value) -> Option<Value> {
     let is_singleton = matches!(right, Value::None | Value::Bool(_));
     let sign = match operator {
         "NotEq" => return compare("Eq", left, right).map(Value::negate),
@@ -138,7 +138,7 @@ pub(super) fn compare(operator: &str, left: Value, right: Value) -> Option<Value
 }
 
 /// The result of a comparison, if it is known now.
-pub(super) fn compare_constants(sign: &str, left: &Value, right: &Value) -> Option<bool> {
+pub(crate) fn compare_constants(sign: &str, left: &Value, right: &Value) -> Option<bool> {
     let order = || match (left, right) {
         (Value::Int(left), Value::Int(right)) => Some(left.cmp(right)),
         _ => (left.as_str().zip(right.as_str()).map(|(left, right)| left.cmp(right)))

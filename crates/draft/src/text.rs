@@ -29,7 +29,7 @@ pub fn decoded(bytes: Vec<u8>) -> Result<String, usize> {
 }
 
 /// A text as a template that gives just this text, also with a template behind it.
-pub(crate) fn literal(text: &str) -> String {
+pub fn literal(text: &str) -> String {
     if !["{{", "{%", "{#", "${"].iter().any(|mark| text.contains(mark)) && !text.ends_with('{') {
         return text.to_owned();
     }
@@ -50,14 +50,15 @@ pub(crate) fn literal(text: &str) -> String {
 }
 
 /// A part of a template.
-pub(crate) enum Segment<'t> {
+pub enum Segment<'t> {
+    /// Text as it is sent.
     Text(&'t str),
     /// An expression or statement, with its braces.
     Code(&'t str),
 }
 
 /// Splits a template into text and code.
-pub(crate) fn segments(template: &str) -> impl Iterator<Item = Segment<'_>> {
+pub fn segments(template: &str) -> impl Iterator<Item = Segment<'_>> {
     let mut rest = template;
     std::iter::from_fn(move || {
         let is_code = |text: &str| text.starts_with("{{") || text.starts_with("{%");
@@ -74,7 +75,7 @@ pub(crate) fn segments(template: &str) -> impl Iterator<Item = Segment<'_>> {
 }
 
 /// The text of a template that [`literal`] made; `None` for one with variables.
-pub(crate) fn literal_text(template: &str) -> Option<String> {
+pub fn literal_text(template: &str) -> Option<String> {
     let texts = segments(template).map(|segment| match segment {
         Segment::Text(text) => Some(text),
         Segment::Code(code) => code.strip_prefix("{{ '")?.strip_suffix("' }}").filter(|text| !text.contains('\'')),
@@ -83,7 +84,7 @@ pub(crate) fn literal_text(template: &str) -> Option<String> {
 }
 
 /// A name for a variable that is like this one.
-pub(crate) fn identifier(name: &str) -> String {
+pub fn identifier(name: &str) -> String {
     let mut identifier: String =
         name.chars().map(|character| if character.is_ascii_alphanumeric() { character } else { '_' }).collect();
     let begins_well = identifier.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_');
@@ -116,12 +117,12 @@ pub(crate) fn identifier(name: &str) -> String {
 }
 
 /// Whether a text can be the type of a part.
-pub(crate) fn is_media_type(text: &str) -> bool {
+pub fn is_media_type(text: &str) -> bool {
     text.contains('/') && text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
 /// A URL without blanks outside of templates, and whether it is one as far as can be told.
-pub(crate) fn address(text: &str) -> (String, bool) {
+pub fn address(text: &str) -> (String, bool) {
     let mut url = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find("{{") {
@@ -140,7 +141,7 @@ pub(crate) fn address(text: &str) -> (String, bool) {
 }
 
 /// On one line, and not longer than a comment should be.
-pub(crate) fn on_one_line(text: &str) -> String {
+pub fn on_one_line(text: &str) -> String {
     const CHARS_MAX: usize = 80;
     let words: Vec<&str> = text.split_whitespace().collect();
     let line = words.join(" ");

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::binding::{Key, Owner};
-use super::render::without_parentheses;
-use super::statement::{Block, Flow, prepend};
-use super::translator::{Bindings, Translator};
-use super::tree::{Node, any_node, called, contains, field, items};
-use super::value::{Kind, Value};
-use crate::draft::{Action, Step};
+use crate::binding::{Key, Owner};
+use crate::render::without_parentheses;
+use crate::statement::{Block, Flow, prepend};
+use crate::translator::{Bindings, Translator};
+use crate::tree::{Node, any_node, called, contains, field, items};
+use crate::value::{Kind, Value};
+use akrida_draft::draft::{Action, Step};
 
 /// Branches and loops within each other; a scenario has a limited depth.
 const NESTING_MAX: usize = 12;
@@ -25,7 +25,7 @@ struct Branch {
 }
 
 impl<'t> Translator<'t> {
-    pub(super) fn run_if(&mut self, statement: &'t Node, rest: &mut Block<'t>) -> Option<Flow> {
+    pub(crate) fn run_if(&mut self, statement: &'t Node, rest: &mut Block<'t>) -> Option<Flow> {
         let test = self.evaluate(&statement["test"])?.into_condition();
         if let Some(truth) = test.truth() {
             prepend(rest, &statement[if truth { "body" } else { "orelse" }]);
@@ -110,7 +110,7 @@ impl<'t> Translator<'t> {
         Value::variable(variable, kind)
     }
 
-    pub(super) fn run_for(&mut self, statement: &'t Node) -> Option<()> {
+    pub(crate) fn run_for(&mut self, statement: &'t Node) -> Option<()> {
         let (target, body, source) = (&statement["target"], &statement["body"], &statement["iter"]);
         if contains(body, &["Return", "Break", "Continue"]) || !items(&statement["orelse"]).is_empty() {
             return None;

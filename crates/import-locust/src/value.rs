@@ -1,11 +1,11 @@
 //! What is known of a Python value while a locustfile is translated.
 
 /// The identity of a list or dictionary: a change through one name shows under all its names.
-pub(super) type Identity = usize;
+pub(crate) type Identity = usize;
 
 /// A value. Constants are computed during the import, the rest by templates.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Value {
+pub(crate) enum Value {
     /// The result of code that was not translated.
     Unknown,
     None,
@@ -42,7 +42,7 @@ pub(super) enum Value {
 
 /// A piece of a text.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Piece {
+pub(crate) enum Piece {
     Literal(String),
     Computed(Computed),
     /// `self.host`, which `-H` may replace.
@@ -51,17 +51,17 @@ pub(super) enum Piece {
 
 /// An expression of the template language.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Computed {
+pub(crate) struct Computed {
     /// It can be an operand without further parentheses.
-    pub(super) code: String,
-    pub(super) kind: Kind,
+    pub(crate) code: String,
+    pub(crate) kind: Kind,
     /// Whether it gives the same value whenever it is evaluated, and cannot fail.
-    pub(super) is_stable: bool,
+    pub(crate) is_stable: bool,
 }
 
 /// The type of a value.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Any,
     None,
     /// `None` or something else.
@@ -75,7 +75,7 @@ pub(super) enum Kind {
 
 /// A part of a response.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Part {
+pub(crate) enum Part {
     Whole,
     Status,
     Text,
@@ -92,12 +92,12 @@ pub(super) enum Part {
 }
 
 impl Value {
-    pub(super) fn text(text: impl Into<String>) -> Self {
+    pub(crate) fn text(text: impl Into<String>) -> Self {
         Self::join([Piece::Literal(text.into())])
     }
 
     /// A text of pieces, with adjacent literals merged.
-    pub(super) fn join(pieces: impl IntoIterator<Item = Piece>) -> Self {
+    pub(crate) fn join(pieces: impl IntoIterator<Item = Piece>) -> Self {
         let mut joined = Vec::new();
         for piece in pieces {
             match (joined.last_mut(), piece) {
@@ -110,17 +110,17 @@ impl Value {
     }
 
     /// An expression that may give another value each time, or fail.
-    pub(super) fn computed(code: String, kind: Kind) -> Self {
+    pub(crate) fn computed(code: String, kind: Kind) -> Self {
         Self::Computed(Computed { code, kind, is_stable: false })
     }
 
     /// A variable that is set once.
-    pub(super) fn variable(name: String, kind: Kind) -> Self {
+    pub(crate) fn variable(name: String, kind: Kind) -> Self {
         Self::Computed(Computed { code: name, kind, is_stable: true })
     }
 
     /// The value as a condition: a response is true unless its status is an error.
-    pub(super) fn into_condition(self) -> Self {
+    pub(crate) fn into_condition(self) -> Self {
         match self {
             Self::Response(exchange, Part::Whole) => {
                 Self::Compare("<", Box::new(Self::Response(exchange, Part::Status)), Box::new(Self::Int(400)))
@@ -129,14 +129,14 @@ impl Value {
         }
     }
 
-    pub(super) fn negate(self) -> Self {
+    pub(crate) fn negate(self) -> Self {
         match (self.truth(), self) {
             (Some(truth), _) => Self::Bool(!truth),
             (None, value) => Self::Not(Box::new(value)),
         }
     }
 
-    pub(super) fn as_str(&self) -> Option<&str> {
+    pub(crate) fn as_str(&self) -> Option<&str> {
         match self {
             Self::Text(pieces) => match &pieces[..] {
                 [] => Some(""),
@@ -147,7 +147,7 @@ impl Value {
         }
     }
 
-    pub(super) fn as_f64(&self) -> Option<f64> {
+    pub(crate) fn as_f64(&self) -> Option<f64> {
         match self {
             Self::Int(number) => Some(*number as f64),
             Self::Float(number) => Some(*number),
@@ -156,7 +156,7 @@ impl Value {
     }
 
     /// The values directly in this one.
-    pub(super) fn children(&self) -> Vec<&Self> {
+    pub(crate) fn children(&self) -> Vec<&Self> {
         match self {
             Self::List(_, items) => items.iter().collect(),
             Self::Dict(_, entries) => entries.iter().map(|(_, value)| value).collect(),
@@ -166,7 +166,7 @@ impl Value {
         }
     }
 
-    pub(super) fn is_constant(&self) -> bool {
+    pub(crate) fn is_constant(&self) -> bool {
         match self {
             Self::None | Self::Bool(_) | Self::Int(_) | Self::Float(_) => true,
             Self::List(..) | Self::Dict(..) => self.children().into_iter().all(Self::is_constant),
@@ -174,7 +174,7 @@ impl Value {
         }
     }
 
-    pub(super) fn is_stable(&self) -> bool {
+    pub(crate) fn is_stable(&self) -> bool {
         match self {
             Self::Computed(computed) => computed.is_stable,
             Self::Uniform(..) => false,
@@ -184,7 +184,7 @@ impl Value {
     }
 
     /// Whether Python takes it for true, if that is known now.
-    pub(super) fn truth(&self) -> Option<bool> {
+    pub(crate) fn truth(&self) -> Option<bool> {
         match self {
             Self::None => Some(false),
             Self::Bool(truth) => Some(*truth),
@@ -196,7 +196,7 @@ impl Value {
         }
     }
 
-    pub(super) fn kind(&self) -> Kind {
+    pub(crate) fn kind(&self) -> Kind {
         match self {
             Self::None => Kind::None,
             Self::Int(_) | Self::Response(_, Part::Status) => Kind::Int,
@@ -210,7 +210,7 @@ impl Value {
     }
 
     /// About how many bytes it takes; `None` if it nests deeper than allowed.
-    pub(super) fn size(&self, depth_max: usize) -> Option<usize> {
+    pub(crate) fn size(&self, depth_max: usize) -> Option<usize> {
         let own = match self {
             Self::Text(pieces) => pieces.iter().map(Piece::size).sum(),
             Self::Computed(computed) => computed.code.len(),
@@ -222,7 +222,7 @@ impl Value {
     }
 
     /// The same with a changed list or dictionary in place of its earlier state, wherever that is in it.
-    pub(super) fn replace(&self, changed: &Self) -> Self {
+    pub(crate) fn replace(&self, changed: &Self) -> Self {
         match (self, changed) {
             (Self::List(own, _), Self::List(other, _)) | (Self::Dict(own, _), Self::Dict(other, _)) if own == other => {
                 changed.clone()
@@ -251,7 +251,7 @@ impl Piece {
 
 impl Kind {
     /// The type of a value that is of this type or the other.
-    pub(super) fn union(self, other: Self) -> Self {
+    pub(crate) fn union(self, other: Self) -> Self {
         match (self, other) {
             (Self::Dict(mut keys), Self::Dict(others)) => {
                 for (key, is_certain) in &mut keys {
@@ -273,7 +273,7 @@ impl Kind {
 }
 
 /// Sets a key of a dictionary, which keeps its place if it is there.
-pub(super) fn insert(entries: &mut Vec<(String, Value)>, key: String, value: Value) {
+pub(crate) fn insert(entries: &mut Vec<(String, Value)>, key: String, value: Value) {
     match entries.iter_mut().find(|(known, _)| *known == key) {
         Some(entry) => entry.1 = value,
         None => entries.push((key, value)),

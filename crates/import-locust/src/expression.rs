@@ -1,18 +1,18 @@
 //! Evaluates expressions.
 
-use super::binding::{CLIENT_AUTH, CLIENT_HEADERS, Key, Owner};
-use super::response;
-use super::translator::{Translator, USER};
-use super::tree::{Node, dotted, field, index, items, kind};
-use super::value::{Kind, Part, Piece, Value, insert};
+use crate::binding::{CLIENT_AUTH, CLIENT_HEADERS, Key, Owner};
+use crate::response;
+use crate::translator::{Translator, USER};
+use crate::tree::{Node, dotted, field, index, items, kind};
+use crate::value::{Kind, Part, Piece, Value, insert};
 
 /// Expressions and blocks within each other, those of called functions included.
-pub(super) const DEPTH_MAX: usize = 100;
+pub(crate) const DEPTH_MAX: usize = 100;
 
 const LOWERCASE: &str = "abcdefghijklmnopqrstuvwxyz";
 
 impl<'t> Translator<'t> {
-    pub(super) fn evaluate(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn evaluate(&mut self, node: &'t Node) -> Option<Value> {
         self.depth += 1;
         let value = if self.depth > DEPTH_MAX { None } else { self.evaluate_kind(node) };
         self.depth -= 1;
@@ -23,12 +23,12 @@ impl<'t> Translator<'t> {
         value
     }
 
-    pub(super) fn evaluate_all(&mut self, nodes: &'t Node) -> Option<Vec<Value>> {
+    pub(crate) fn evaluate_all(&mut self, nodes: &'t Node) -> Option<Vec<Value>> {
         items(nodes).iter().map(|node| self.evaluate(node)).collect()
     }
 
     /// Evaluates what Python may skip, which therefore must not take steps.
-    pub(super) fn evaluate_pure(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn evaluate_pure(&mut self, node: &'t Node) -> Option<Value> {
         self.conditions.push(Value::Unknown);
         let (steps, value) = self.capture(|this| this.evaluate(node));
         self.conditions.pop();
@@ -70,7 +70,7 @@ impl<'t> Translator<'t> {
         }
     }
 
-    pub(super) fn attribute(&mut self, owner: Value, name: &str) -> Option<Value> {
+    pub(crate) fn attribute(&mut self, owner: Value, name: &str) -> Option<Value> {
         match (owner, name) {
             (Value::Imported(module), _) => Some(library_constant(Value::Imported(format!("{module}.{name}")))),
             (Value::Object(USER), "host") => Some(Value::Text(vec![Piece::Host])),
@@ -124,7 +124,7 @@ impl<'t> Translator<'t> {
     }
 
     /// The entries of a dictionary whose keys are known.
-    pub(super) fn entries(&mut self, dictionary: &Value) -> Option<Vec<(String, Value)>> {
+    pub(crate) fn entries(&mut self, dictionary: &Value) -> Option<Vec<(String, Value)>> {
         let keys = match (dictionary, dictionary.kind()) {
             (Value::Dict(_, entries), _) => return Some(entries.clone()),
             (_, Kind::Dict(keys)) => keys,
@@ -155,7 +155,7 @@ impl<'t> Translator<'t> {
         self.slice(&container, &from, &to)
     }
 
-    pub(super) fn slice(&mut self, container: &Value, from: &Value, to: &Value) -> Option<Value> {
+    pub(crate) fn slice(&mut self, container: &Value, from: &Value, to: &Value) -> Option<Value> {
         let range = |length: usize| {
             let offset = |bound: &Value, default| match *bound {
                 Value::None => Some(default),
@@ -185,7 +185,7 @@ impl<'t> Translator<'t> {
     }
 
     /// `container[key]`
-    pub(super) fn item(&mut self, container: Value, key: Value) -> Option<Value> {
+    pub(crate) fn item(&mut self, container: Value, key: Value) -> Option<Value> {
         if let Some(found) = response::item(&container, &key, false) {
             return Some(found);
         }
@@ -205,7 +205,7 @@ impl<'t> Translator<'t> {
     }
 
     /// `container.get(key, default)`
-    pub(super) fn item_or(&mut self, container: Value, key: Value, default: Value) -> Option<Value> {
+    pub(crate) fn item_or(&mut self, container: Value, key: Value, default: Value) -> Option<Value> {
         if matches!(container, Value::Dict(..)) && key.is_constant() {
             return Some(self.item(container, key).unwrap_or(default));
         }

@@ -1,6 +1,8 @@
-//! Locustfiles. The file is run symbolically: constants are computed, its own functions are translated in place, and what
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! Translates locustfiles. A file is run symbolically: constants are computed, its functions are inlined, and what
 //! depends on chance or on responses becomes templates, variables and steps. A statement, decorator, attribute or
-//! argument that is neither translated nor known to be [irrelevant] gets a note.
+//! argument that is neither translated nor known to be irrelevant gets a note.
 
 mod binding;
 mod call;
@@ -24,16 +26,16 @@ mod verdict;
 
 use std::collections::BTreeSet;
 
-use crate::draft::{Draft, Variable};
-use crate::note::Notes;
+use akrida_draft::draft::{Draft, Variable};
+use akrida_draft::note::Notes;
 use binding::Owner;
 use translator::{Translator, comment};
-pub(crate) use tree::tree;
 use tree::{Node, items};
+pub use tree::{SyntaxProblem, tree};
 use value::Value;
 
 /// A program for Python 3.8 or later that reads a locustfile from standard input and prints its syntax tree, which
-/// [`import`](crate::import) takes. It runs nothing of the file.
+/// [`tree()`] reads. It runs nothing of the file.
 pub const PARSER: &str = include_str!("parser.py");
 
 /// The notes that explain why a file is refused.
@@ -43,7 +45,7 @@ const REASONS_MAX: usize = 10;
 ///
 /// # Errors
 /// When no class of users has a request that can be translated.
-pub(crate) fn draft(module: &Node, notes: &mut Notes) -> Result<Draft, String> {
+pub fn draft(module: &Node, notes: &mut Notes) -> Result<Draft, String> {
     let mut translator = Translator::default();
     translator.run_block(items(&module["body"]).iter().collect());
     translator.shared_identities = translator.identities;

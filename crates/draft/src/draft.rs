@@ -8,36 +8,36 @@ use crate::text::identifier;
 
 /// A scenario.
 #[derive(Debug, Default)]
-pub(crate) struct Draft {
+pub struct Draft {
     /// What is said of all of it.
-    pub(crate) comments: Vec<String>,
+    pub comments: Vec<String>,
     /// The base URL, if the source says one.
-    pub(crate) host: Option<String>,
+    pub host: Option<String>,
     /// Variables with what is said about them.
-    pub(crate) variables: Vec<Variable>,
+    pub variables: Vec<Variable>,
     /// Credentials of all requests.
-    pub(crate) auth: Option<Auth>,
+    pub auth: Option<Auth>,
     /// Kinds of users; at least one.
-    pub(crate) classes: Vec<Class>,
+    pub classes: Vec<Class>,
 }
 
 /// A variable that each user begins with.
 #[derive(Debug, Default)]
-pub(crate) struct Variable {
-    pub(crate) name: String,
-    pub(crate) value: Value,
-    pub(crate) comment: Option<String>,
+pub struct Variable {
+    pub name: String,
+    pub value: Value,
+    pub comment: Option<String>,
     /// Whether the source declares it a secret, whatever its name.
-    pub(crate) is_secret: bool,
+    pub is_secret: bool,
     /// Where it is defined.
-    pub(crate) at: Option<Position>,
+    pub at: Option<Position>,
     /// The file of that position, unless it is the imported one.
-    pub(crate) file: Option<String>,
+    pub file: Option<String>,
 }
 
 impl Draft {
     /// Makes sure that there is a variable of this name, in front of those whose values may need it.
-    pub(crate) fn needs(&mut self, name: &str, comment: &str) {
+    pub fn needs(&mut self, name: &str, comment: &str) {
         if !self.variables.iter().any(|variable| variable.name == name) {
             let comment = Some(comment.to_owned());
             self.variables
@@ -46,7 +46,7 @@ impl Draft {
     }
 
     /// Visits all steps, nested ones too.
-    pub(crate) fn for_each_step(&mut self, visit: &mut dyn FnMut(&mut Step)) {
+    pub fn for_each_step(&mut self, visit: &mut dyn FnMut(&mut Step)) {
         for class in &mut self.classes {
             visit_steps(&mut class.on_start, visit);
             visit_tasks(&mut class.tasks, &mut |task| visit_steps(&mut task.steps, visit));
@@ -55,7 +55,7 @@ impl Draft {
     }
 
     /// Visits the texts that are only shown: comments, and the names of tasks, groups and requests.
-    pub(crate) fn for_each_label(&mut self, visit: &mut dyn FnMut(&mut String)) {
+    pub fn for_each_label(&mut self, visit: &mut dyn FnMut(&mut String)) {
         self.comments.iter_mut().for_each(&mut *visit);
         self.variables.iter_mut().flat_map(|variable| &mut variable.comment).for_each(&mut *visit);
         for class in &mut self.classes {
@@ -75,7 +75,7 @@ impl Draft {
     }
 
     /// Says credentials once that all requests of tasks have. If one does without them, each of the others keeps its own.
-    pub(crate) fn gather_auth(&mut self) {
+    pub fn gather_auth(&mut self) {
         let mut requests = Vec::new();
         let tasks = self.classes.iter_mut().flat_map(|class| &mut class.tasks);
         tasks.for_each(|task| requests_of_task(task, &mut requests));
@@ -89,51 +89,51 @@ impl Draft {
 
 /// A kind of user. What is `None` is not said.
 #[derive(Debug, Default)]
-pub(crate) struct Class {
-    pub(crate) comments: Vec<String>,
-    pub(crate) name: String,
-    pub(crate) weight: Option<Value>,
-    pub(crate) fixed_count: Option<Value>,
-    pub(crate) host: Option<String>,
-    pub(crate) wait_time: Option<String>,
-    pub(crate) sequential: bool,
-    pub(crate) tags: Vec<String>,
-    pub(crate) on_start: Vec<Step>,
-    pub(crate) on_stop: Vec<Step>,
-    pub(crate) tasks: Vec<Task>,
+pub struct Class {
+    pub comments: Vec<String>,
+    pub name: String,
+    pub weight: Option<Value>,
+    pub fixed_count: Option<Value>,
+    pub host: Option<String>,
+    pub wait_time: Option<String>,
+    pub sequential: bool,
+    pub tags: Vec<String>,
+    pub on_start: Vec<Step>,
+    pub on_stop: Vec<Step>,
+    pub tasks: Vec<Task>,
 }
 
 /// A task.
 #[derive(Debug, Default)]
-pub(crate) struct Task {
-    pub(crate) comments: Vec<String>,
-    pub(crate) name: String,
-    pub(crate) weight: Option<Value>,
-    pub(crate) tags: Vec<String>,
+pub struct Task {
+    pub comments: Vec<String>,
+    pub name: String,
+    pub weight: Option<Value>,
+    pub tags: Vec<String>,
     /// What it does, unless it is a set.
-    pub(crate) steps: Vec<Step>,
+    pub steps: Vec<Step>,
     /// The tasks that it is made of.
-    pub(crate) set: Option<Set>,
+    pub set: Option<Set>,
 }
 
 /// Tasks in a task, which go on until one of them interrupts.
 #[derive(Debug, Default)]
-pub(crate) struct Set {
-    pub(crate) sequential: bool,
-    pub(crate) wait_time: Option<String>,
-    pub(crate) tasks: Vec<Task>,
+pub struct Set {
+    pub sequential: bool,
+    pub wait_time: Option<String>,
+    pub tasks: Vec<Task>,
 }
 
 /// A step.
 #[derive(Debug)]
-pub(crate) struct Step {
-    pub(crate) comments: Vec<String>,
-    pub(crate) action: Action,
+pub struct Step {
+    pub comments: Vec<String>,
+    pub action: Action,
 }
 
 /// What a step does.
 #[derive(Debug)]
-pub(crate) enum Action {
+pub enum Action {
     /// Sends a request.
     Request(Box<Request>),
     /// Pauses, as `wait` says it.
@@ -170,33 +170,33 @@ impl Action {
 
 /// A request.
 #[derive(Debug, Default)]
-pub(crate) struct Request {
+pub struct Request {
     /// Where the source has it, for notes about its secrets.
-    pub(crate) at: Option<Position>,
+    pub at: Option<Position>,
     /// Tells it from the other requests of a locustfile, whose responses are used later.
-    pub(crate) number: usize,
+    pub number: usize,
     /// In upper case.
-    pub(crate) method: String,
+    pub method: String,
     /// A path or a URL.
-    pub(crate) url: String,
-    pub(crate) name: Option<String>,
-    pub(crate) headers: Vec<(String, String)>,
-    pub(crate) query: Vec<(String, String)>,
-    pub(crate) body: Body,
-    pub(crate) auth: Option<Auth>,
-    pub(crate) timeout: Option<String>,
-    pub(crate) redirects: Option<bool>,
+    pub url: String,
+    pub name: Option<String>,
+    pub headers: Vec<(String, String)>,
+    pub query: Vec<(String, String)>,
+    pub body: Body,
+    pub auth: Option<Auth>,
+    pub timeout: Option<String>,
+    pub redirects: Option<bool>,
     /// The statuses that are right, as `check` has them.
-    pub(crate) status: Option<Value>,
+    pub status: Option<Value>,
     /// The other keys of `check`.
-    pub(crate) checks: serde_json::Map<String, Value>,
+    pub checks: serde_json::Map<String, Value>,
     /// Variables and where they are found: a JSONPath, or an object as `extract` has it.
-    pub(crate) extract: Vec<(String, Value)>,
+    pub extract: Vec<(String, Value)>,
 }
 
 /// The body of a request.
 #[derive(Debug, Default)]
-pub(crate) enum Body {
+pub enum Body {
     #[default]
     None,
     Json(Value),
@@ -209,18 +209,18 @@ pub(crate) enum Body {
 
 /// A part of a form with files.
 #[derive(Debug, Default)]
-pub(crate) struct Part {
-    pub(crate) name: String,
-    pub(crate) content: String,
+pub struct Part {
+    pub name: String,
+    pub content: String,
     /// In place of `content`, if that is not UTF-8.
-    pub(crate) bytes: Option<Vec<u8>>,
-    pub(crate) file_name: Option<String>,
-    pub(crate) content_type: Option<String>,
+    pub bytes: Option<Vec<u8>>,
+    pub file_name: Option<String>,
+    pub content_type: Option<String>,
 }
 
 /// Credentials.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Auth {
+pub enum Auth {
     Basic { username: String, password: String },
     Bearer(String),
 }
@@ -228,7 +228,7 @@ pub(crate) enum Auth {
 impl Request {
     /// Adds a header; false if it is none that can be sent.
     #[must_use]
-    pub(crate) fn add_header(&mut self, name: &str, template: String) -> bool {
+    pub fn add_header(&mut self, name: &str, template: String) -> bool {
         let is_value = template.chars().all(|character| matches!(character, ' '..='~' | '\t'));
         let is_header = is_token(name) && is_value;
         if is_header {
@@ -241,13 +241,13 @@ impl Request {
 
 impl Step {
     /// A step about which nothing is said.
-    pub(crate) fn of(action: Action) -> Self {
+    pub fn of(action: Action) -> Self {
         Self { comments: Vec::new(), action }
     }
 }
 
 /// All requests in steps, those in groups and repetitions too.
-pub(crate) fn requests_of<'s>(steps: impl IntoIterator<Item = &'s mut Step>, requests: &mut Vec<&'s mut Request>) {
+pub fn requests_of<'s>(steps: impl IntoIterator<Item = &'s mut Step>, requests: &mut Vec<&'s mut Request>) {
     for step in steps {
         match &mut step.action {
             Action::Request(request) => requests.push(request),
@@ -271,19 +271,19 @@ fn visit_tasks(tasks: &mut [Task], visit: &mut dyn FnMut(&mut Task)) {
 }
 
 /// All requests of a task.
-pub(crate) fn requests_of_task<'t>(task: &'t mut Task, requests: &mut Vec<&'t mut Request>) {
+pub fn requests_of_task<'t>(task: &'t mut Task, requests: &mut Vec<&'t mut Request>) {
     requests_of(&mut task.steps, requests);
     task.set.iter_mut().flat_map(|set| &mut set.tasks).for_each(|task| requests_of_task(task, requests));
 }
 
 /// A name for a variable that is like this one and not taken.
-pub(crate) fn unique_identifier(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
+pub fn unique_identifier(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
     let name = identifier(name);
     unique(&name, |name| is_taken(&name.replace(' ', "_"))).replace(' ', "_")
 }
 
 /// The name, with a number behind it if it is taken.
-pub(crate) fn unique(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
+pub fn unique(name: &str, is_taken: impl Fn(&str) -> bool) -> String {
     if !is_taken(name) {
         return name.to_owned();
     }

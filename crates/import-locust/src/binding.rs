@@ -5,35 +5,35 @@
 
 use std::rc::Rc;
 
-use super::translator::{Translator, USER};
-use super::tree::{Node, any_node, dotted, field, index, items, kind};
-use super::value::{Kind, Value, insert};
-use crate::draft::Action;
+use crate::translator::{Translator, USER};
+use crate::tree::{Node, any_node, dotted, field, index, items, kind};
+use crate::value::{Kind, Value, insert};
+use akrida_draft::draft::Action;
 
 /// The methods that change a list or dictionary.
 const MUTATORS: &[&str] =
     &["append", "extend", "insert", "pop", "remove", "clear", "update", "add", "setdefault", "sort"];
 
 /// The attributes of the client that requests look at, as attributes of the user.
-pub(super) const CLIENT_HEADERS: &str = "client.headers";
-pub(super) const CLIENT_AUTH: &str = "client.auth";
+pub(crate) const CLIENT_HEADERS: &str = "client.headers";
+pub(crate) const CLIENT_AUTH: &str = "client.auth";
 
 /// Whose name it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Owner {
+pub(crate) enum Owner {
     Module,
     Object(usize),
     Frame(usize),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Key {
-    pub(super) owner: Owner,
-    pub(super) name: String,
+pub(crate) struct Key {
+    pub(crate) owner: Owner,
+    pub(crate) name: String,
 }
 
 impl Key {
-    pub(super) fn new(owner: Owner, name: &str) -> Self {
+    pub(crate) fn new(owner: Owner, name: &str) -> Self {
         Self { owner, name: name.to_owned() }
     }
 
@@ -49,8 +49,8 @@ impl Key {
 
 /// An attribute or global that tasks change.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Slot {
-    pub(super) variable: String,
+pub(crate) struct Slot {
+    pub(crate) variable: String,
     /// The type of all that is stored in it; `None` while nothing is.
     kind: Option<Kind>,
     /// Whether Python changes it in place while other users or attributes have it too.
@@ -58,19 +58,19 @@ pub(super) struct Slot {
 }
 
 impl<'t> Translator<'t> {
-    pub(super) fn get(&self, key: &Key) -> Option<Value> {
+    pub(crate) fn get(&self, key: &Key) -> Option<Value> {
         self.bindings.get(key).map(|value| Value::clone(value))
     }
 
     /// The key that an assignment to a name writes.
-    pub(super) fn key_of_name(&self, name: &str) -> Key {
+    pub(crate) fn key_of_name(&self, name: &str) -> Key {
         match self.frames.last() {
             Some(frame) if !frame.globals.contains(name) => Key::new(Owner::Frame(self.frames.len()), name),
             _ => Key::new(Owner::Module, name),
         }
     }
 
-    pub(super) fn look_up(&self, name: &str) -> Value {
+    pub(crate) fn look_up(&self, name: &str) -> Value {
         let bound = self.get(&self.key_of_name(name)).or_else(|| self.get(&Key::new(Owner::Module, name)));
         bound.unwrap_or_else(|| Value::Imported(name.to_owned()))
     }
@@ -79,7 +79,7 @@ impl<'t> Translator<'t> {
         self.is_loading() || key.object().is_none_or(|object| self.starting.contains(&object))
     }
 
-    pub(super) fn bind(&mut self, key: Key, value: Value) -> Option<()> {
+    pub(crate) fn bind(&mut self, key: Key, value: Value) -> Option<()> {
         if key.owner == Owner::Module && !self.is_loading() {
             self.note_shared();
         }
@@ -116,7 +116,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Ends the start of an object: from here on, its slots are read from their variables.
-    pub(super) fn publish_slots(&mut self, object: usize) {
+    pub(crate) fn publish_slots(&mut self, object: usize) {
         let keys: Vec<_> = self.slots.keys().filter(|key| key.object() == Some(object)).cloned().collect();
         for key in keys {
             if let Some(value) = self.get(&key) {
@@ -128,7 +128,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Evaluates what is random or may change in a value once, into variables.
-    pub(super) fn freeze(&mut self, hint: &str, value: Value) -> Option<Value> {
+    pub(crate) fn freeze(&mut self, hint: &str, value: Value) -> Option<Value> {
         match value {
             Value::Response(exchange, part) => self.freeze_response(hint, exchange, part),
             _ if value.is_stable() => Some(value),
@@ -146,7 +146,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Sets a new variable to a value.
-    pub(super) fn set_variable(&mut self, hint: &str, value: &Value) -> Option<Value> {
+    pub(crate) fn set_variable(&mut self, hint: &str, value: &Value) -> Option<Value> {
         let json = self.json(value)?;
         let variable = self.new_variable(hint);
         let is_slot = |code: &str| self.slots.values().any(|slot| slot.variable == code);
@@ -174,7 +174,7 @@ impl<'t> Translator<'t> {
         }
     }
 
-    pub(super) fn assign(&mut self, target: &'t Node, value: Value) -> Option<()> {
+    pub(crate) fn assign(&mut self, target: &'t Node, value: Value) -> Option<()> {
         match kind(target) {
             "Tuple" | "List" => {
                 let (value, targets) = (self.freeze("values", value)?, items(&target["elts"]));
@@ -198,7 +198,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Sets keys of the dictionary that `target` stands for.
-    pub(super) fn update(&mut self, target: &'t Node, dictionary: Value, more: Vec<(String, Value)>) -> Option<()> {
+    pub(crate) fn update(&mut self, target: &'t Node, dictionary: Value, more: Vec<(String, Value)>) -> Option<()> {
         let changed = match (&dictionary, dictionary.kind()) {
             (Value::Dict(identity, entries), _) => {
                 let mut entries = entries.clone();
@@ -217,7 +217,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Changes a list or dictionary under all its names.
-    pub(super) fn mutate(&mut self, target: &'t Node, before: &Value, after: Value) -> Option<()> {
+    pub(crate) fn mutate(&mut self, target: &'t Node, before: &Value, after: Value) -> Option<()> {
         if let Value::Computed(computed) = before {
             let mut key = self.key_of(target).filter(|_| !self.names.copies.contains(&computed.code))?;
             if kind(target) == "Name" && !self.bindings.contains_key(&key) {
@@ -250,7 +250,7 @@ impl<'t> Translator<'t> {
     }
 
     /// Forgets the values of all that an untranslated statement assigns or changes.
-    pub(super) fn forget(&mut self, statement: &'t Node) {
+    pub(crate) fn forget(&mut self, statement: &'t Node) {
         let mut targets: Vec<&'t Node> = Vec::new();
         any_node(statement, &mut |node| {
             targets.extend(items(&node["targets"]).iter().chain([&node["target"], &node["optional_vars"]]));
@@ -262,7 +262,7 @@ impl<'t> Translator<'t> {
         targets.into_iter().for_each(|target| self.forget_target(target));
     }
 
-    pub(super) fn forget_target(&mut self, target: &'t Node) {
+    pub(crate) fn forget_target(&mut self, target: &'t Node) {
         let mut targets = vec![target];
         while let Some(target) = targets.pop() {
             match kind(target) {

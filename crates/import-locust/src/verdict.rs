@@ -5,17 +5,17 @@ use std::collections::BTreeSet;
 use akrida_model::document::problem::Position;
 use serde_json::{Map, Value as Json, json};
 
-use super::library::seconds;
-use super::operator::compare_constants;
-use super::response::json_path;
-use super::translator::Translator;
-use super::value::{Part, Value};
-use crate::draft::Request;
+use crate::library::seconds;
+use crate::operator::compare_constants;
+use crate::response::json_path;
+use crate::translator::Translator;
+use crate::value::{Part, Value};
+use akrida_draft::draft::Request;
 
 type Statuses = BTreeSet<i64>;
 
 /// A call of `success()` or `failure()`.
-pub(super) struct Verdict {
+pub(crate) struct Verdict {
     exchange: usize,
     at: Position,
     is_success: bool,
@@ -27,13 +27,13 @@ pub(super) struct Verdict {
 type Test = (Value, bool);
 
 impl Translator<'_> {
-    pub(super) fn add_verdict(&mut self, exchange: usize, is_success: bool) {
+    pub(crate) fn add_verdict(&mut self, exchange: usize, is_success: bool) {
         let conditions = self.conditions.get(self.exchanges[exchange].conditions..).unwrap_or_default().to_vec();
         self.verdicts.push(Verdict { exchange, at: self.position(), is_success, conditions });
     }
 
     /// Gives a request the checks for its verdicts, and notes those that no check can express.
-    pub(super) fn add_checks(&mut self, request: &mut Request) {
+    pub(crate) fn add_checks(&mut self, request: &mut Request) {
         let exchange = request.number;
         let default: Statuses = (100..400).collect();
         let (mut passing, mut required, mut lost) = (default.clone(), Vec::<Test>::new(), Vec::new());
@@ -157,7 +157,7 @@ fn constant(value: &Value) -> Option<Json> {
         Value::Bool(truth) => Some((*truth).into()),
         Value::Int(number) => Some((*number).into()),
         Value::Float(number) => Some((*number).into()),
-        _ => value.as_str().map(|text| crate::text::literal(text).into()),
+        _ => value.as_str().map(|text| akrida_draft::text::literal(text).into()),
     }
 }
 

@@ -2,19 +2,19 @@
 
 use serde_json::Value as Json;
 
-use super::translator::Translator;
-use super::value::{Computed, Kind, Part, Piece, Value};
-use crate::text::literal;
+use crate::translator::Translator;
+use crate::value::{Computed, Kind, Part, Piece, Value};
+use akrida_draft::text::literal;
 
 /// A random number from 0 up to, but not including, 1.
-pub(super) const RANDOM: &str = "(random_int(0, 999999999) / 1000000000)";
+pub(crate) const RANDOM: &str = "(random_int(0, 999999999) / 1000000000)";
 
 /// A constant list or dictionary with more code than this goes under `variables`.
 const INLINE_BYTES_MAX: usize = 100;
 
 impl Translator<'_> {
     /// The expression that gives a value.
-    pub(super) fn code(&mut self, value: &Value) -> Option<String> {
+    pub(crate) fn code(&mut self, value: &Value) -> Option<String> {
         let code = match value {
             Value::None => "none".to_owned(),
             Value::Bool(truth) => truth.to_string(),
@@ -37,7 +37,7 @@ impl Translator<'_> {
         Some(code)
     }
 
-    pub(super) fn codes(&mut self, values: &[Value]) -> Option<Vec<String>> {
+    pub(crate) fn codes(&mut self, values: &[Value]) -> Option<Vec<String>> {
         values.iter().map(|value| self.code(value)).collect()
     }
 
@@ -75,7 +75,7 @@ impl Translator<'_> {
     }
 
     /// What `str()` makes of a value. Python writes lists and dictionaries in a way of its own.
-    pub(super) fn pieces(&mut self, value: &Value) -> Option<Vec<Piece>> {
+    pub(crate) fn pieces(&mut self, value: &Value) -> Option<Vec<Piece>> {
         let text = match value {
             Value::Text(pieces) => return Some(pieces.clone()),
             Value::None => "None".to_owned(),
@@ -93,7 +93,7 @@ impl Translator<'_> {
     }
 
     /// The template that gives the text of a value.
-    pub(super) fn template(&mut self, value: &Value) -> Option<String> {
+    pub(crate) fn template(&mut self, value: &Value) -> Option<String> {
         let write = |this: &Self, piece: Piece| match piece {
             Piece::Literal(text) => Some(literal(&text)),
             Piece::Computed(computed) => Some(format!("{{{{ {} }}}}", without_parentheses(&computed.code))),
@@ -103,7 +103,7 @@ impl Translator<'_> {
     }
 
     /// A value as `json`, `set` and `variables` take it, where a single expression keeps its type.
-    pub(super) fn json(&mut self, value: &Value) -> Option<Json> {
+    pub(crate) fn json(&mut self, value: &Value) -> Option<Json> {
         Some(match value {
             Value::None => Json::Null,
             Value::Bool(truth) => (*truth).into(),
@@ -120,7 +120,7 @@ impl Translator<'_> {
     }
 
     /// What `json.dumps` makes of a value.
-    pub(super) fn dump(&mut self, value: &Value, pieces: &mut Vec<Piece>) -> Option<()> {
+    pub(crate) fn dump(&mut self, value: &Value, pieces: &mut Vec<Piece>) -> Option<()> {
         let mut write = |text: &str| pieces.push(Piece::Literal(text.to_owned()));
         match value {
             Value::List(..) | Value::Dict(..) => {
@@ -160,12 +160,12 @@ fn dump_text(text: &str) -> String {
 }
 
 /// A string of the template language, without signs that could be taken for the end of an expression or for `${NAME}`.
-pub(super) fn quote(text: &str) -> String {
+pub(crate) fn quote(text: &str) -> String {
     Json::from(text).to_string().replace('{', "\\u007b").replace('}', "\\u007d")
 }
 
 /// An operand as a whole expression.
-pub(super) fn without_parentheses(code: &str) -> &str {
+pub(crate) fn without_parentheses(code: &str) -> &str {
     let Some(inner) = code.strip_prefix('(').and_then(|code| code.strip_suffix(')')) else { return code };
     let (mut depth, mut is_quoted, mut is_escaped) = (0_usize, false, false);
     for sign in inner.chars() {

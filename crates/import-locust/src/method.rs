@@ -1,15 +1,15 @@
 //! Methods of texts, lists and dictionaries.
 
-use super::call::Arguments;
-use super::render::without_parentheses;
-use super::translator::Translator;
-use super::tree::Node;
-use super::value::{Kind, Piece, Value};
-use crate::draft::Action;
+use crate::call::Arguments;
+use crate::render::without_parentheses;
+use crate::translator::Translator;
+use crate::tree::Node;
+use crate::value::{Kind, Piece, Value};
+use akrida_draft::draft::Action;
 
 impl<'t> Translator<'t> {
     /// Calls a method of `receiver`, which is the value of `target`.
-    pub(super) fn call_method(
+    pub(crate) fn call_method(
         &mut self,
         target: &'t Node,
         receiver: Value,

@@ -2,29 +2,29 @@
 
 use serde_json::{Value as Json, json};
 
-use super::translator::Translator;
-use super::value::{Part, Value};
-use crate::draft::Action;
-use crate::text::identifier;
+use crate::translator::Translator;
+use crate::value::{Part, Value};
+use akrida_draft::draft::Action;
+use akrida_draft::text::identifier;
 
 /// A request that was sent.
-pub(super) struct Exchange {
+pub(crate) struct Exchange {
     /// The number of conditions under which it is sent.
-    pub(super) conditions: usize,
+    pub(crate) conditions: usize,
 }
 
 /// A variable that a request sets.
-pub(super) struct Extraction {
-    pub(super) exchange: usize,
+pub(crate) struct Extraction {
+    pub(crate) exchange: usize,
     part: Part,
-    pub(super) variable: String,
+    pub(crate) variable: String,
     /// As `extract` has it.
-    pub(super) source: Json,
+    pub(crate) source: Json,
     /// Whether nothing else sets the variable.
     is_exclusive: bool,
 }
 
-pub(super) fn attribute(exchange: usize, part: &Part, name: &str) -> Option<Value> {
+pub(crate) fn attribute(exchange: usize, part: &Part, name: &str) -> Option<Value> {
     let part = match (part, name) {
         (Part::Whole, "ok") => return Some(Value::Response(exchange, Part::Whole).into_condition()),
         (Part::Whole, "status_code") => Part::Status,
@@ -39,7 +39,7 @@ pub(super) fn attribute(exchange: usize, part: &Part, name: &str) -> Option<Valu
 }
 
 /// A part of a part of a response, by a constant key.
-pub(super) fn item(container: &Value, key: &Value, is_optional: bool) -> Option<Value> {
+pub(crate) fn item(container: &Value, key: &Value, is_optional: bool) -> Option<Value> {
     let Value::Response(exchange, part) = container else { return None };
     let part = match (part, key) {
         (Part::Headers, _) => Part::Header(key.as_str()?.to_owned()),
@@ -53,7 +53,7 @@ pub(super) fn item(container: &Value, key: &Value, is_optional: bool) -> Option<
     Some(Value::Response(*exchange, part))
 }
 
-pub(super) fn json_path(keys: &[Value]) -> String {
+pub(crate) fn json_path(keys: &[Value]) -> String {
     let step = |key: &Value| match (key, key.as_str()) {
         (_, Some(name)) if identifier(name).ends_with(name) && name.starts_with(char::is_alphabetic) => {
             format!(".{name}")
@@ -65,7 +65,7 @@ pub(super) fn json_path(keys: &[Value]) -> String {
 }
 
 impl Translator<'_> {
-    pub(super) fn call_response_method(
+    pub(crate) fn call_response_method(
         &mut self,
         exchange: usize,
         part: &Part,
@@ -88,7 +88,7 @@ impl Translator<'_> {
     }
 
     /// The expression for a part of a response. Its extraction never fails, since Python may not get to where it is used.
-    pub(super) fn response_code(&mut self, exchange: usize, part: &Part) -> Option<String> {
+    pub(crate) fn response_code(&mut self, exchange: usize, part: &Part) -> Option<String> {
         let is_it = |known: &&Extraction| known.is_exclusive && known.exchange == exchange && known.part == *part;
         if let Some(known) = self.extractions.iter().find(is_it) {
             return Some(known.variable.clone());
@@ -137,7 +137,7 @@ impl Translator<'_> {
     }
 
     /// Has the request set a variable directly; false if a step must do it.
-    pub(super) fn extract_into(&mut self, variable: &str, value: &Value) -> bool {
+    pub(crate) fn extract_into(&mut self, variable: &str, value: &Value) -> bool {
         let Value::Response(exchange, part) = value else { return false };
         let is_taken = self.extractions.iter().any(|known| known.exchange == *exchange && known.variable == variable);
         let Some(source) = self.required_source(*exchange, part).filter(|_| !is_taken) else { return false };
@@ -147,7 +147,7 @@ impl Translator<'_> {
     }
 
     /// A part of a response under a name. It stays a part, so that a condition on it can still become a check.
-    pub(super) fn freeze_response(&mut self, hint: &str, exchange: usize, part: Part) -> Option<Value> {
+    pub(crate) fn freeze_response(&mut self, hint: &str, exchange: usize, part: Part) -> Option<Value> {
         let value = Value::Response(exchange, part.clone());
         if self.extractions.iter().any(|known| known.is_exclusive && known.exchange == exchange && known.part == part) {
             return Some(value);

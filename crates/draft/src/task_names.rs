@@ -6,11 +6,11 @@ use std::collections::HashMap;
 
 /// The names that are taken, and the number that was last put behind each.
 #[derive(Debug, Default)]
-pub(crate) struct TaskNames(HashMap<String, u64>);
+pub struct TaskNames(HashMap<String, u64>);
 
 impl TaskNames {
     /// Takes a name, with a number behind it if a task has it already. Recordings may have thousands of one name.
-    pub(crate) fn take(&mut self, name: &str) -> String {
+    pub fn take(&mut self, name: &str) -> String {
         let mut number = self.0.get(name).copied().unwrap_or(1);
         let mut free = name.to_owned();
         while self.0.contains_key(&free) {

@@ -35,7 +35,7 @@ impl fmt::Display for Note {
 
 /// The notes so far. Each becomes a comment of the innermost part of the scenario that takes it.
 #[derive(Debug, Default)]
-pub(crate) struct Notes {
+pub struct Notes {
     list: Vec<Note>,
     seen: BTreeSet<Note>,
     taken: usize,
@@ -45,19 +45,19 @@ pub(crate) struct Notes {
 
 impl Notes {
     /// Adds a note, once.
-    pub(crate) fn add(&mut self, at: Position, message: impl Into<String>) {
+    pub fn add(&mut self, at: Position, message: impl Into<String>) {
         let other = self.files.iter().rfind(|(lines_before, _)| at.line > *lines_before).cloned();
         let (lines_before, file) = other.unzip();
         self.add_in(file.as_deref(), Position { line: at.line - lines_before.unwrap_or(0), ..at }, message);
     }
 
     /// Attributes the positions behind so many lines to another file, whose nodes were moved down by them.
-    pub(crate) fn add_file(&mut self, file: String, lines_before: usize) {
+    pub fn add_file(&mut self, file: String, lines_before: usize) {
         self.files.push((lines_before, file));
     }
 
     /// Adds a note about another file than the imported one.
-    pub(crate) fn add_in(&mut self, file: Option<&str>, at: Position, message: impl Into<String>) {
+    pub fn add_in(&mut self, file: Option<&str>, at: Position, message: impl Into<String>) {
         let note = Note::new(file, at, &message.into());
         if self.seen.insert(note.clone()) {
             self.list.push(note);
@@ -65,7 +65,7 @@ impl Notes {
     }
 
     /// Adds a note that no later part takes, and returns its comment.
-    pub(crate) fn add_placed(&mut self, file: Option<&str>, at: Option<Position>, message: String) -> String {
+    pub fn add_placed(&mut self, file: Option<&str>, at: Option<Position>, message: String) -> String {
         let note = Note::new(file, at.unwrap_or(Position::START), &message);
         let comment = note.to_string();
         self.list.insert(self.taken, note);
@@ -73,19 +73,20 @@ impl Notes {
         comment
     }
 
-    pub(crate) fn messages_mut(&mut self) -> impl Iterator<Item = &mut String> {
+    /// The messages of all notes, to change them.
+    pub fn messages_mut(&mut self) -> impl Iterator<Item = &mut String> {
         self.list.iter_mut().map(|note| &mut note.message)
     }
 
     /// The comments for what has just been made: the notes that nothing has taken yet.
-    pub(crate) fn take(&mut self) -> Vec<String> {
+    pub fn take(&mut self) -> Vec<String> {
         let comments = self.list[self.taken..].iter().map(ToString::to_string).collect();
         self.taken = self.list.len();
         comments
     }
 
     /// All notes by their place.
-    pub(crate) fn in_order(mut self) -> Vec<Note> {
+    pub fn in_order(mut self) -> Vec<Note> {
         self.list.sort_by(|a, b| (&a.file, a.at).cmp(&(&b.file, b.at)));
         self.list
     }

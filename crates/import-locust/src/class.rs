@@ -4,15 +4,15 @@ use std::rc::Rc;
 
 use serde_json::Value as Json;
 
-use super::binding::{CLIENT_HEADERS, Key, Owner};
-use super::call::Arguments;
-use super::definition::Role;
-use super::translator::{Translator, USER};
-use super::tree::{any_node, field};
-use super::value::Value;
-use crate::draft::{Action, Class, Set, Step, Task, requests_of, requests_of_task};
-use crate::task_names::TaskNames;
-use crate::text::address;
+use crate::binding::{CLIENT_HEADERS, Key, Owner};
+use crate::call::Arguments;
+use crate::definition::Role;
+use crate::translator::{Translator, USER};
+use crate::tree::{any_node, field};
+use crate::value::Value;
+use akrida_draft::draft::{Action, Class, Set, Step, Task, requests_of, requests_of_task};
+use akrida_draft::task_names::TaskNames;
+use akrida_draft::text::address;
 
 /// Task sets within each other.
 const SET_DEPTH_MAX: usize = 8;
@@ -54,7 +54,7 @@ const UNTRANSLATED_SETTINGS: &[&str] = &[
 
 impl Translator<'_> {
     /// Translates a class that Locust would run; `None` for others, and if no request is left of it.
-    pub(super) fn translate_class(&mut self, class: usize) -> Option<Class> {
+    pub(crate) fn translate_class(&mut self, class: usize) -> Option<Class> {
         let definition = &self.classes[class];
         let (node, name) = (definition.node, definition.name());
         if definition.members.iter().any(|(name, _, value)| name == "abstract" && value.truth() == Some(true)) {
@@ -201,12 +201,12 @@ impl Translator<'_> {
         converted
     }
 
-    pub(super) fn host(&self) -> Option<String> {
+    pub(crate) fn host(&self) -> Option<String> {
         self.member(self.objects.first()?.0, "host", None)?.as_str().map(str::to_owned)
     }
 
     /// The wait time of the user or a set. A set without one has that of its user, not of the set around it.
-    pub(super) fn wait_time(&mut self, object: usize) -> Option<String> {
+    pub(crate) fn wait_time(&mut self, object: usize) -> Option<String> {
         let own = self.setting(self.objects[object].0, "wait_time", |value| match value {
             Value::WaitTime(time) => Some(time.clone()),
             _ => None,

@@ -3,20 +3,22 @@
 use akrida_model::document::problem::Position;
 
 /// A node of the tree, or a list of nodes.
-pub(super) type Node = serde_json::Value;
+pub(crate) type Node = serde_json::Value;
 
 /// Why there is no tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct SyntaxProblem {
-    pub(crate) at: Position,
-    pub(crate) message: String,
+pub struct SyntaxProblem {
+    /// Where Python found the problem.
+    pub at: Position,
+    /// What it is.
+    pub message: String,
 }
 
-/// Reads what [`super::PARSER`] printed.
+/// Reads what [`crate::PARSER`] printed.
 ///
 /// # Errors
 /// What Python says is wrong with the file.
-pub(crate) fn tree(printed: &str) -> Result<Node, SyntaxProblem> {
+pub fn tree(printed: &str) -> Result<Node, SyntaxProblem> {
     let mut answer: Node = serde_json::from_str(printed).map_err(|error| SyntaxProblem {
         at: Position::START,
         message: format!("Python's answer is not JSON: {error}"),
@@ -31,23 +33,23 @@ pub(crate) fn tree(printed: &str) -> Result<Node, SyntaxProblem> {
 }
 
 /// The place of a node.
-pub(super) fn position(node: &Node) -> Position {
+pub(crate) fn position(node: &Node) -> Position {
     let number = |key: &str| node[key].as_u64().map_or(1, |number| number.max(1) as usize);
     Position { line: number("line"), column: number("column") }
 }
 
 /// What a node is: `Call`, `Name`, …
-pub(super) fn kind(node: &Node) -> &str {
+pub(crate) fn kind(node: &Node) -> &str {
     node["_"].as_str().unwrap_or_default()
 }
 
 /// The items of a list.
-pub(super) fn items(node: &Node) -> &[Node] {
+pub(crate) fn items(node: &Node) -> &[Node] {
     node.as_array().map_or(&[], Vec::as_slice)
 }
 
 /// A name with what is asked of it: `random.choice`, `self.client.get`.
-pub(super) fn dotted(node: &Node) -> Option<String> {
+pub(crate) fn dotted(node: &Node) -> Option<String> {
     match kind(node) {
         "Name" => node["id"].as_str().map(str::to_owned),
         "Attribute" => Some(format!("{}.{}", dotted(&node["value"])?, node["attr"].as_str()?)),
@@ -56,18 +58,18 @@ pub(super) fn dotted(node: &Node) -> Option<String> {
 }
 
 /// What stands between the brackets of `a[b]`.
-pub(super) fn index(node: &Node) -> &Node {
+pub(crate) fn index(node: &Node) -> &Node {
     // Python 3.8 wraps it.
     if kind(&node["slice"]) == "Index" { &node["slice"]["value"] } else { &node["slice"] }
 }
 
 /// A text field of a node.
-pub(super) fn field<'t>(node: &'t Node, key: &str) -> &'t str {
+pub(crate) fn field<'t>(node: &'t Node, key: &str) -> &'t str {
     node[key].as_str().unwrap_or_default()
 }
 
 /// Whether a node or one below it is as wanted.
-pub(super) fn any_node<'t>(node: &'t Node, is_wanted: &mut impl FnMut(&'t Node) -> bool) -> bool {
+pub(crate) fn any_node<'t>(node: &'t Node, is_wanted: &mut impl FnMut(&'t Node) -> bool) -> bool {
     match node {
         Node::Array(nodes) => nodes.iter().any(|node| any_node(node, is_wanted)),
         Node::Object(fields) => is_wanted(node) || fields.values().any(|node| any_node(node, is_wanted)),
@@ -76,11 +78,11 @@ pub(super) fn any_node<'t>(node: &'t Node, is_wanted: &mut impl FnMut(&'t Node) 
 }
 
 /// Whether a node of one of these kinds is in a part of the tree.
-pub(super) fn contains(node: &Node, kinds: &[&str]) -> bool {
+pub(crate) fn contains(node: &Node, kinds: &[&str]) -> bool {
     any_node(node, &mut |node| kinds.contains(&kind(node)))
 }
 
 /// The name of the function that a node calls.
-pub(super) fn called(node: &Node) -> Option<String> {
+pub(crate) fn called(node: &Node) -> Option<String> {
     if kind(node) == "Call" { dotted(&node["func"]) } else { None }
 }

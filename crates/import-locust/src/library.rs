@@ -1,10 +1,10 @@
 //! Functions of Python, its standard library and Locust that a scenario has a counterpart of.
 
-use super::call::Arguments;
-use super::render::{RANDOM, quote};
-use super::translator::Translator;
-use super::value::{Kind, Part, Value, insert};
-use crate::draft::{Action, Step};
+use crate::call::Arguments;
+use crate::render::{RANDOM, quote};
+use crate::translator::Translator;
+use crate::value::{Kind, Part, Value, insert};
+use akrida_draft::draft::{Action, Step};
 
 /// The items of a list that is written out, such as a `range`.
 const ITEMS_MAX: usize = 10_000;
@@ -13,7 +13,7 @@ const ITEMS_MAX: usize = 10_000;
 const LOOKAROUNDS: [&str; 6] = ["(?=", "(?!", "(?<=", "(?<!", "(?P=", "\\1"];
 
 impl Translator<'_> {
-    pub(super) fn call_library(&mut self, name: &str, arguments: Arguments) -> Option<Value> {
+    pub(crate) fn call_library(&mut self, name: &str, arguments: Arguments) -> Option<Value> {
         match name.split_once('.') {
             Some(("locust", _)) => wait_time(name.rsplit('.').next()?, arguments),
             Some(("random", "choices")) => self.random_choices(arguments),
@@ -29,7 +29,7 @@ impl Translator<'_> {
     }
 
     /// Applies a filter of the template language.
-    pub(super) fn filter(&mut self, value: &Value, filter: &str, kind: Kind) -> Option<Value> {
+    pub(crate) fn filter(&mut self, value: &Value, filter: &str, kind: Kind) -> Option<Value> {
         Some(Value::computed(format!("({} | {filter})", self.code(value)?), kind))
     }
 
@@ -95,7 +95,7 @@ impl Translator<'_> {
     }
 
     /// The values that a loop over a container sees, if their number is known.
-    pub(super) fn iterate(&self, container: &Value) -> Option<Vec<Value>> {
+    pub(crate) fn iterate(&self, container: &Value) -> Option<Vec<Value>> {
         match container {
             Value::List(_, values) => Some(values.clone()),
             Value::Dict(_, entries) => Some(entries.iter().map(|(key, _)| Value::text(key)).collect()),
@@ -144,7 +144,7 @@ impl Translator<'_> {
     }
 
     /// The default of a variable of the environment, or else a variable to fill in.
-    pub(super) fn environment_variable(&mut self, name: &Value, default: Option<&Value>) -> Option<Value> {
+    pub(crate) fn environment_variable(&mut self, name: &Value, default: Option<&Value>) -> Option<Value> {
         let name = name.as_str()?;
         if let Some(default) = default {
             self.note(format!("the environment variable {name} is not read: its default is used"));
@@ -242,7 +242,7 @@ fn wait_time(function: &str, arguments: Arguments) -> Option<Value> {
 }
 
 /// A duration, to the microsecond.
-pub(super) fn seconds(time: f64) -> String {
+pub(crate) fn seconds(time: f64) -> String {
     format!("{}s", (time.max(0.0) * 1e6).round() / 1e6)
 }
 

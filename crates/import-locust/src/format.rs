@@ -1,16 +1,16 @@
 //! The three ways to format a text: f-strings, `str.format` and `%`.
 
-use super::call::Arguments;
-use super::render::quote;
-use super::translator::Translator;
-use super::tree::{Node, items, kind};
-use super::value::{Kind, Piece, Value};
+use crate::call::Arguments;
+use crate::render::quote;
+use crate::translator::Translator;
+use crate::tree::{Node, items, kind};
+use crate::value::{Kind, Piece, Value};
 
 /// The `conversion` of a field without one, and with `!s`.
 const PLAIN_CONVERSIONS: [i64; 2] = [-1, 115];
 
 impl<'t> Translator<'t> {
-    pub(super) fn formatted_string(&mut self, node: &'t Node) -> Option<Value> {
+    pub(crate) fn formatted_string(&mut self, node: &'t Node) -> Option<Value> {
         let mut pieces = Vec::new();
         for part in items(&node["values"]) {
             if kind(part) != "FormattedValue" {
@@ -56,7 +56,7 @@ impl<'t> Translator<'t> {
     }
 
     /// `text % values`
-    pub(super) fn percent_format(&mut self, text: &str, values: Value) -> Option<Value> {
+    pub(crate) fn percent_format(&mut self, text: &str, values: Value) -> Option<Value> {
         let mut values = match values {
             Value::List(_, values) => values.into_iter(),
             value => vec![value].into_iter(),
@@ -76,7 +76,7 @@ impl<'t> Translator<'t> {
     }
 
     /// `text.format(…)`
-    pub(super) fn format_method(&mut self, text: &str, arguments: Arguments) -> Option<Value> {
+    pub(crate) fn format_method(&mut self, text: &str, arguments: Arguments) -> Option<Value> {
         // A field that is named twice has the same value both times.
         let arguments = if text.matches('{').count() > text.matches("{}").count() {
             self.freeze_all(arguments)?

@@ -1,20 +1,20 @@
 //! Translates calls of `self.client` into requests.
 
-use super::binding::{CLIENT_AUTH, CLIENT_HEADERS, Key, Owner};
-use super::call::Arguments;
-use super::definition::Role;
-use super::library::seconds;
-use super::response::Exchange;
-use super::translator::{Translator, USER};
-use super::value::{Kind, Part, Piece, Value};
-use crate::draft::{self, Action, Auth, Body, Request};
-use crate::text::address;
+use crate::binding::{CLIENT_AUTH, CLIENT_HEADERS, Key, Owner};
+use crate::call::Arguments;
+use crate::definition::Role;
+use crate::library::seconds;
+use crate::response::Exchange;
+use crate::translator::{Translator, USER};
+use crate::value::{Kind, Part, Piece, Value};
+use akrida_draft::draft::{self, Action, Auth, Body, Request};
+use akrida_draft::text::address;
 
 const JSON: &str = "application/json";
 
 impl Translator<'_> {
     /// Sends the request of a method of the client, or of `rest`.
-    pub(super) fn send(&mut self, function: &str, arguments: Arguments) -> Option<Value> {
+    pub(crate) fn send(&mut self, function: &str, arguments: Arguments) -> Option<Value> {
         let parameters: &[&str] = match function {
             "get" | "delete" | "head" | "options" => &["url"],
             "post" => &["url", "data", "json"],

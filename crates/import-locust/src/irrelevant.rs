@@ -1,8 +1,8 @@
 //! Statements that are known to have no effect on the load: documentation, output and the setup of logging.
 
-use super::translator::Translator;
-use super::tree::{Node, any_node, dotted, field, items, kind};
-use super::value::Value;
+use crate::translator::Translator;
+use crate::tree::{Node, any_node, dotted, field, items, kind};
+use crate::value::Value;
 
 const LOG_METHODS: &[&str] = &["debug", "info", "warning", "warn", "error", "exception", "critical", "setLevel"];
 
@@ -23,7 +23,7 @@ const PURE_METHODS: &[&str] =
     &["format", "json", "dumps", "join", "decode", "total_seconds", "now", "time", "strftime", "items"];
 
 impl Translator<'_> {
-    pub(super) fn is_irrelevant(&self, statement: &Node) -> bool {
+    pub(crate) fn is_irrelevant(&self, statement: &Node) -> bool {
         let are_irrelevant = |part: &str| items(&statement[part]).iter().all(|inner| self.is_irrelevant(inner));
         let value = &statement["value"];
         match kind(statement) {
