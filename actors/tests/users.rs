@@ -74,6 +74,50 @@ users:
 }
 
 #[actix::test]
+async fn a_body_keeps_the_content_type_that_it_needs() {
+    let served = answering().await;
+    let scenario = "\
+host: HOST
+headers: { Content-Type: application/vnd.api+json }
+users:
+  User:
+    tasks:
+      only:
+        - { post: /, multipart: { a: b } }
+        - { post: /, multipart: { a: b }, headers: { content-type: multipart/form-data } }
+        - { post: /, multipart: { a: b }, headers: { Content-Type: 'multipart/{{ \"related\" }}; Boundary=x; start=a' } }
+        - { post: /, form: { a: b } }
+        - { post: /, json: { a: b } }
+        - stop_user
+";
+    let users = Users::with_data(scenario, &served.url(), HttpOptions::default(), functions::register, "");
+    let _user = users.start();
+    assert_eq!(failures(&users.end().await), []);
+    let log = served.log().join("\r\n").to_ascii_lowercase();
+    assert_eq!(
+        log.lines().filter_map(|line| line.strip_prefix("content-type: ")).collect::<Vec<_>>(),
+        [
+            "multipart/form-data; boundary=akrida-part-5e1b7c0f9d2a4863",
+            "multipart/form-data; boundary=akrida-part-5e1b7c0f9d2a4863",
+            "multipart/related; start=a; boundary=akrida-part-5e1b7c0f9d2a4863",
+            "application/x-www-form-urlencoded",
+            "application/vnd.api+json",
+        ]
+    );
+}
+
+#[actix::test]
+async fn values_arrive_in_the_url_as_they_are() {
+    let served = answering().await;
+    let steps = "\
+- set: { word: 'C# & C++ 100%', pin: 0042, sim: 89000000001234567891 }
+- get: /{{ sim }}?q={{ word }}&pin={{ pin }}
+  query: { page: 2 }";
+    assert_eq!(failures(&run_steps(steps, &served.url()).await), []);
+    assert_eq!(served.lines(), ["GET /89000000001234567891?q=C%23%20%26%20C%2B%2B%20100%25&pin=0042&page=2"]);
+}
+
+#[actix::test]
 async fn a_loop_ends_after_the_round_in_which_its_condition_holds() {
     let served = Served::with(|request, _| {
         let state = if request.starts_with("GET /2 ") { "done" } else { "running" };

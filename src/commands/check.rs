@@ -25,6 +25,9 @@ pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<
             Ok(scenario) => {
                 let names: Vec<_> = scenario.classes.iter().map(|class| &*class.name).collect();
                 print_all(format!("{}: good, user classes {}\n", file.display(), names.join(", ")))?;
+                for remark in &scenario.remarks {
+                    print_to_stderr(&format!("warning: {remark}\n"));
+                }
                 for unknown in unknown_names(&scenario.thresholds, &scenario) {
                     print_to_stderr(&format!("{}: warning: {unknown}\n", file.display()));
                 }

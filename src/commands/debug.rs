@@ -26,6 +26,7 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
         bail!("--debug-user does not see what users of a locustfile do; Locust has run_single_user for that");
     }
     logging::start(&options.log, std::io::stderr())?;
+    scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
     print_all(format!("user class {}\n", scenario.classes[0].name))?;
     actix_rt::System::new().block_on(async {
         let http = http_setup::http_options(&scenario, options).await?;

@@ -9,6 +9,7 @@ use akrida_http::observe::{Event, Sent, Took};
 use akrida_http::response::Response;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
+use akrida_scenario::value::json;
 use minijinja::Value;
 
 use super::secrets::masked;
@@ -44,7 +45,7 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
         Event::Checks { check, failure: None } => format!("  ok      {check}\n"),
         Event::Checks { check, failure: Some(failure) } => format!("  FAILED  {check}: {failure}\n"),
         Event::Extracts { variable, value: Ok(value) } => {
-            format!("  extract {variable} = {}\n", cut(&value.to_string()))
+            format!("  extract {variable} = {}\n", cut(&json::to_string(value)))
         }
         Event::Extracts { value: Err(reason), .. } => format!("  FAILED  {reason}\n"),
         Event::Samples { latency, failure: None } => format!("  passed in {}\n", milliseconds(*latency)),
@@ -62,11 +63,11 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
     }
 }
 
-/// The variables that are not as they were shown last.
+/// The variables that are not as they were shown last; as JSON, so that the text `7` and the number 7 look different.
 pub(super) fn changes(shown: &mut BTreeMap<String, String>, variables: &[(Arc<str>, Value)]) -> String {
     let mut lines = String::new();
     for (name, value) in variables {
-        let value = cut(&value_text(value));
+        let value = cut(&json::to_string(value));
         if shown.get(&**name) != Some(&value) {
             let _ = writeln!(lines, "  set     {name} = {value}");
             shown.insert(name.to_string(), value);
@@ -80,11 +81,6 @@ pub(super) fn changes(shown: &mut BTreeMap<String, String>, variables: &[(Arc<st
         is_set
     });
     lines
-}
-
-/// As JSON, so that the text `7` and the number 7 look different.
-fn value_text(value: &Value) -> String {
-    serde_json::to_string(value).unwrap_or_else(|_| value.to_string())
 }
 
 fn request(sent: &Sent<'_>, shown: Shown) -> String {

@@ -11,6 +11,7 @@ use akrida_scenario::plain_function::{PlainFunction, Prepare, Write};
 use fastrand::Rng;
 use jiff::Timestamp;
 use jiff::fmt::strtime;
+use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, ErrorKind, Value};
 
 /// Adds the functions to an environment.
@@ -91,6 +92,11 @@ fn random_int_within(low: i64, high: i64) -> i64 {
 }
 
 fn random_choice(list: &Value) -> Result<Value, Error> {
+    if list.kind() == ValueKind::Map {
+        return Err(invalid(
+            "random_choice: expected a list, found an object; extract it with `all: true`, or use `| list` for its keys",
+        ));
+    }
     let length = list.len().filter(|&length| length > 0);
     let length = length.ok_or_else(|| invalid("random_choice: expected a list with at least one element"))?;
     let at = RANDOM.with_borrow_mut(|random| random.usize(..length));
@@ -235,6 +241,7 @@ mod tests {
         assert_eq!(drawn.into_iter().collect::<Vec<_>>(), ["3", "4", "5"]);
         assert!(render("{{ random_int(2, 1) }}", 0).expect_err("refused").contains("low bound"));
         assert!(render("{{ random_choice([]) }}", 0).is_err());
+        assert!(render("{{ random_choice({'id': 1}) }}", 0).is_err_and(|reason| reason.contains("`all: true`")));
         assert!(render("{{ random_string(1048577) }}", 0).is_err());
     }
 

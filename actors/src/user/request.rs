@@ -15,7 +15,6 @@ use akrida_scenario::extract::Extract;
 use akrida_scenario::render::Renderer;
 use akrida_scenario::response::ResponseView;
 use minijinja::Value;
-use minijinja::value::Serde;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use super::runner::{Flow, Runner};
@@ -174,7 +173,7 @@ impl Runner {
             let value = extracted.as_ref().map_err(String::as_str);
             self.context.show(&Event::Extracts { variable: &extract.variable, value });
             match extracted {
-                Ok(value) => self.session.set(&extract.variable, Value::from(Serde(&value))),
+                Ok(value) => self.session.set(&extract.variable, value),
                 Err(reason) => return Some(reason),
             }
         }

@@ -20,10 +20,7 @@ pub(super) fn rendered(renderer: &Renderer<'_>, body: &Body) -> Result<Option<By
         Body::None => None,
         Body::Raw(template) => Some(text(renderer, template)?.into_owned().into()),
         Body::File(content) => Some(Bytes::from_owner(Arc::clone(&content.0))),
-        Body::Json(value) => {
-            let value = renderer.value(value).map_err(|error| error.to_string())?;
-            Some(value.to_string().into())
-        }
+        Body::Json(value) => Some(renderer.json(value).map_err(|error| error.to_string())?.into()),
         Body::Form(fields) => Some(encoded_pairs(renderer, fields)?.into()),
         Body::Multipart(parts) => Some(multipart(renderer, parts)?.into()),
     })
@@ -37,6 +34,25 @@ pub(super) fn content_type(body: &Body) -> Option<&'static str> {
         Body::Form(_) => Some("application/x-www-form-urlencoded"),
         Body::Multipart(_) => Some("multipart/form-data; boundary=akrida-part-5e1b7c0f9d2a4863"),
     }
+}
+
+/// Whether a `Content-Type` is that of another kind of body, as `application/json` is for a form.
+pub(super) fn contradicts(content_type: &str, body: &Body) -> bool {
+    let others = match body {
+        Body::Json(_) => ["urlencoded", "multipart/"],
+        Body::Form(_) => ["json", "multipart/"],
+        // `with_boundary` corrects that of a multipart body.
+        Body::None | Body::Raw(_) | Body::File(_) | Body::Multipart(_) => return false,
+    };
+    others.iter().any(|other| content_type.to_ascii_lowercase().contains(other))
+}
+
+/// The `Content-Type` of a multipart body for which a header gives one: its subtype and parameters, and our boundary.
+pub(super) fn with_boundary(content_type: &str) -> String {
+    let begins = |text: &str, start: &str| text.get(..start.len()).is_some_and(|head| head.eq_ignore_ascii_case(start));
+    let content_type = if begins(content_type.trim(), "multipart/") { content_type } else { "multipart/form-data" };
+    let parts = content_type.split(';').map(str::trim).filter(|part| !part.is_empty() && !begins(part, "boundary="));
+    format!("{}; boundary={BOUNDARY}", parts.collect::<Vec<_>>().join("; "))
 }
 
 /// Whether it is the same every time.

@@ -13,7 +13,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_model::url_credentials::url_without_login;
 use akrida_scenario::check::{Check, HeaderExpectation, JsonExpectation};
-use akrida_scenario::extract::{Extract, ExtractFrom};
+use akrida_scenario::extract::Extract;
 use akrida_scenario::model::{Auth, Body, Request, RequestDefaults, ValueTemplate};
 use akrida_scenario::render::Renderer;
 use akrida_scenario::template::Template;
@@ -24,7 +24,7 @@ use minijinja::Value;
 use url::form_urlencoded;
 
 use super::program::Compiler;
-use super::request_body::{body_is_literal, content_type, rendered};
+use super::request_body::{body_is_literal, content_type, contradicts, rendered, with_boundary};
 
 /// A compiled request.
 #[derive(Debug)]
@@ -94,7 +94,8 @@ impl RequestProgram {
     pub(super) fn compile(compiler: &mut Compiler<'_>, request: &Request) -> Self {
         let within = |reason: &str| format!("{} {}: {reason}", request.method, url_without_login(request.url.source()));
         let endpoint = EndpointSource::compile(compiler, &request.method.0, &request.name);
-        let keep_body = request.checks.iter().any(check_needs_body) || request.extracts.iter().any(extract_needs_body);
+        let keep_body = request.checks.iter().any(check_needs_body)
+            || request.extracts.iter().any(|extract| extract.from.reads_body());
         let outgoing = RequestTemplate::compile(compiler, request, keep_body).and_then(|template| {
             compiler.targets.extend(template.target.clone());
             if !template.is_fixed() {
@@ -191,7 +192,8 @@ impl RequestTemplate {
     }
 
     fn render_target(&self, renderer: &Renderer<'_>) -> Result<Rc<Target>, String> {
-        let mut url = text(renderer, &self.url)?;
+        let mut url =
+            renderer.templates.render_url(&self.url, renderer.variables).map_err(|error| error.to_string())?;
         if !self.query.is_empty() {
             let pairs = encoded_pairs(renderer, &self.query)?;
             url = Cow::Owned(with_query(&url, &pairs).into_owned());
@@ -211,7 +213,11 @@ impl RequestTemplate {
     ) -> Result<Rc<[(HeaderName, HeaderValue)]>, String> {
         let mut headers = Vec::with_capacity(self.headers.len() + 5);
         for (name, value) in &self.headers {
-            headers.push((name.clone(), header_value(name, &text(renderer, value)?)?));
+            let mut value = text(renderer, value)?;
+            if matches!(self.body, Body::Multipart(_)) && *name == CONTENT_TYPE {
+                value = Cow::Owned(with_boundary(&value));
+            }
+            headers.push((name.clone(), header_value(name, &value)?));
         }
         if let Some(credentials) = self.auth.as_ref().map(|auth| credentials(renderer, auth)).transpose()?.flatten() {
             headers.retain(|(name, _)| *name != AUTHORIZATION);
@@ -221,11 +227,14 @@ impl RequestTemplate {
     }
 }
 
-/// The class's headers, but for its credentials if the request has none.
+/// The class's headers, but for its credentials if the request has none, and the type of another kind of body.
 fn inherited_headers(defaults: &RequestDefaults, request: &Request) -> Vec<(Arc<str>, Template)> {
     let is_anonymous = matches!(request.auth, Some(Auth::Absent));
     let is_kept = |name: &str| !is_anonymous || !name.eq_ignore_ascii_case(AUTHORIZATION.as_str());
-    defaults.headers.iter().filter(|(name, _)| is_kept(name)).cloned().collect()
+    let is_wrong_type = |name: &str, value: &Template| {
+        name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()) && contradicts(value.source(), &request.body)
+    };
+    defaults.headers.iter().filter(|(name, value)| is_kept(name) && !is_wrong_type(name, value)).cloned().collect()
 }
 
 /// The class's headers but for those that the request names itself, then the request's.
@@ -342,14 +351,11 @@ fn wants_unauthorized(check: &Check) -> bool {
 fn check_needs_body(check: &Check) -> bool {
     match check {
         Check::Status(_) | Check::Header { .. } | Check::Time(_) => false,
-        Check::BodyContains(_) | Check::BodyLacks(_) | Check::BodyMatches(_) | Check::Json { .. } => true,
-    }
-}
-
-fn extract_needs_body(extract: &Extract) -> bool {
-    match extract.from {
-        ExtractFrom::Header(_) | ExtractFrom::HeaderPart { .. } | ExtractFrom::Cookie(_) | ExtractFrom::Status => false,
-        ExtractFrom::Json(_) | ExtractFrom::Regex { .. } | ExtractFrom::Css { .. } => true,
+        Check::BodyContains(_)
+        | Check::BodyLacks(_)
+        | Check::BodyMatches(_)
+        | Check::Json { .. }
+        | Check::XPath { .. } => true,
     }
 }
 
@@ -361,7 +367,7 @@ fn check_renders(check: &Check) -> bool {
             HeaderExpectation::Equals(template) | HeaderExpectation::Contains(template) => !is_literal(template),
             HeaderExpectation::Present | HeaderExpectation::Absent | HeaderExpectation::Matches(_) => false,
         },
-        Check::Json { expected, .. } => match expected {
+        Check::Json { expected, .. } | Check::XPath { expected, .. } => match expected {
             JsonExpectation::Equals(value) => !value_is_literal(value),
             JsonExpectation::Contains(template) => !is_literal(template),
             JsonExpectation::Exists | JsonExpectation::Absent | JsonExpectation::Matches(_) => false,

@@ -7,7 +7,6 @@ use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::model::ValueTemplate;
 use akrida_scenario::template::{Condition, Template};
 use minijinja::Value;
-use minijinja::value::Serde;
 
 use super::program::{Action, Times, repetitions};
 use super::runner::{Flow, Runner};
@@ -145,17 +144,7 @@ impl Runner {
     /// Sets variables in order; each sees the ones before it.
     pub(super) fn set_variables(&mut self, values: &[(Arc<str>, ValueTemplate)]) -> Flow {
         for (name, template) in values {
-            let value = match template {
-                ValueTemplate::Literal(value) => Ok(Value::from(Serde(value))),
-                ValueTemplate::Expression(expression) => self.session.render(&self.program.templates, |renderer| {
-                    renderer.templates.evaluate_value(expression, renderer.variables)
-                }),
-                other => self
-                    .session
-                    .render(&self.program.templates, |renderer| renderer.value(other))
-                    .map(|value| Value::from(Serde(&value))),
-            };
-            match value {
+            match self.session.render(&self.program.templates, |renderer| renderer.value(template)) {
                 Ok(value) => self.session.set(name, value),
                 Err(error) => return self.exception(&error.to_string()),
             }

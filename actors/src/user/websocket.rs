@@ -286,8 +286,7 @@ fn message(said: &OutgoingMessage, renderer: &Renderer<'_>) -> Result<(MessageKi
     Ok(match said {
         OutgoingMessage::Text(template) => (MessageKind::Text, text(template)?.into_owned().into_bytes()),
         OutgoingMessage::Json(value) => {
-            let value = renderer.value(value).map_err(|error| error.to_string())?;
-            (MessageKind::Text, value.to_string().into_bytes())
+            (MessageKind::Text, renderer.json(value).map_err(|error| error.to_string())?.into_bytes())
         }
         OutgoingMessage::Binary(template) => (MessageKind::Binary, bytes_of(&text(template)?)?),
     })

@@ -45,7 +45,7 @@ pub enum Event<'a> {
         /// Its name.
         variable: &'a str,
         /// Its value, or why there is none.
-        value: Result<&'a serde_json::Value, &'a str>,
+        value: Result<&'a minijinja::Value, &'a str>,
     },
     /// A sample was recorded.
     Samples {

@@ -1,16 +1,19 @@
-//! The body of a response, read as text, JSON or HTML at most once however many checks and extractions look at it.
+//! The body of a response, read as text, JSON, HTML or XML at most once however many checks look at it.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
+use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
-use scraper::Html;
 
 use crate::charset::{self, Fidelity, Text};
 use crate::coding::codings_of;
+use crate::json_document::JsonDocument;
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
+use crate::markup::Markup;
 use crate::response::{Headers, ResponseView};
+use crate::value::json;
 
 const INVALID_BYTES_NOTE: &str = ", but bytes that are invalid in its charset may hide it";
 
@@ -23,9 +26,9 @@ pub struct ParsedBody<'a> {
     cut: bool,
     headers: &'a dyn Headers,
     text: OnceCell<Text<'a>>,
-    json: OnceCell<Result<serde_json::Value, String>>,
+    json: OnceCell<Result<JsonDocument, String>>,
     outline: OnceCell<Option<JsonOutline<'a>>>,
-    html: OnceCell<Result<Html, String>>,
+    markup: OnceCell<Result<Box<Markup>, String>>,
 }
 
 impl<'a> ParsedBody<'a> {
@@ -39,7 +42,7 @@ impl<'a> ParsedBody<'a> {
             text: OnceCell::new(),
             json: OnceCell::new(),
             outline: OnceCell::new(),
-            html: OnceCell::new(),
+            markup: OnceCell::new(),
         }
     }
 
@@ -139,7 +142,7 @@ impl<'a> ParsedBody<'a> {
     ///
     /// # Errors
     /// When the body was cut or is not JSON.
-    pub fn json(&self) -> Result<&serde_json::Value, String> {
+    pub(super) fn json(&self) -> Result<&JsonDocument, String> {
         self.json.get_or_init(|| self.parse_json()).as_ref().map_err(Clone::clone)
     }
 
@@ -148,14 +151,19 @@ impl<'a> ParsedBody<'a> {
     ///
     /// # Errors
     /// When the body was cut or is not JSON, wherever in it the query looks.
-    pub fn find(&self, query: &JsonQuery) -> Result<Option<serde_json::Value>, String> {
+    pub fn find(&self, query: &JsonQuery) -> Result<Option<Value>, String> {
         if let Some(steps) = query.steps()
             && self.json.get().is_none()
             && let Some(outline) = self.outline.get_or_init(|| self.outlined())
         {
-            return outline.find(steps).map(serde_json::from_str).transpose().map_err(|error| not_json(&error));
+            return Ok(outline.find(steps).and_then(json::read));
         }
         Ok(query.find(self.json()?))
+    }
+
+    /// The empty list that a query without a match stands for, if it asks for the elements of something that is there.
+    pub(super) fn empty_list(&self, query: &JsonQuery) -> Option<Value> {
+        query.lists_collection_of(self.json().ok()?).then(|| Value::from(Vec::<Value>::new()))
     }
 
     fn outlined(&self) -> Option<JsonOutline<'a>> {
@@ -165,7 +173,7 @@ impl<'a> ParsedBody<'a> {
         JsonOutline::of(std::str::from_utf8(without_mark(self.bytes)).ok()?)
     }
 
-    fn parse_json(&self) -> Result<serde_json::Value, String> {
+    fn parse_json(&self) -> Result<JsonDocument, String> {
         if self.cut {
             return Err(format!("body is longer than the {} bytes kept, so it is not read as JSON", self.bytes.len()));
         }
@@ -173,29 +181,24 @@ impl<'a> ParsedBody<'a> {
             return Err("body is empty, expected JSON".to_owned());
         }
         // JSON is UTF-8 whatever the response claims, and only what fails as that gets a second look.
-        let error = match serde_json::from_slice(without_mark(self.bytes)) {
-            Ok(value) => return Ok(value),
-            Err(error) => error,
+        let error = match std::str::from_utf8(without_mark(self.bytes)).map(JsonDocument::parse) {
+            Ok(Ok(document)) => return Ok(document),
+            Ok(Err(error)) => format!("body is not JSON: {error}"),
+            Err(_) => "body is not UTF-8, expected JSON".to_owned(),
         };
         if let Some(reason) = self.undecoded_reason() {
             return Err(format!("body is no JSON, {reason}"));
         }
-        serde_json::from_str(self.text()).map_err(|_| match std::str::from_utf8(self.bytes) {
-            Ok(_) => not_json(&error),
-            Err(_) => "body is not UTF-8, expected JSON".to_owned(),
-        })
+        JsonDocument::parse(self.text()).map_err(|_| error)
     }
 
-    /// The body as HTML. Of a body that was cut, the part that was kept.
+    /// The body as HTML or XML. Of a body that was cut, the part that was kept.
     ///
     /// # Errors
-    /// When the body could not be decoded.
-    pub fn html(&self) -> Result<&Html, String> {
-        self.html.get_or_init(|| self.parse_html()).as_ref().map_err(Clone::clone)
-    }
-
-    fn parse_html(&self) -> Result<Html, String> {
-        Ok(Html::parse_document(self.document_text("HTML")?))
+    /// When the body could not be decoded, is XML that is not well-formed, or is beyond a limit.
+    pub(super) fn markup(&self) -> Result<&Markup, String> {
+        let parse = || Markup::parse(self.document_text("HTML")?, self.headers.header("content-type"), self.cut);
+        self.markup.get_or_init(|| parse().map(Box::new)).as_deref().map_err(Clone::clone)
     }
 
     /// [`Self::text`] for the parser of a format such as `HTML`, unless the body is still compressed or encoded.
@@ -220,8 +223,4 @@ fn is_noise(text: &str) -> bool {
     let start = || text.chars().take(1_024);
     let controls = start().filter(|c| matches!(c, '\x01'..='\x08' | '\x0e'..='\x1a' | '\x1c'..='\x1f')).count();
     controls > 2 && controls > start().count() / 32
-}
-
-fn not_json(error: &serde_json::Error) -> String {
-    format!("body is not JSON: {error}")
 }

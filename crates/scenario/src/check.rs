@@ -10,15 +10,20 @@ use std::time::Duration;
 
 use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
+use minijinja::Value;
+use minijinja::value::ValueKind;
 use regex::Regex;
 use regex::bytes::Regex as BytesRegex;
 
 use crate::body::ParsedBody;
-use crate::json_query::{JsonQuery, json_equal, json_text};
+use crate::json_query::JsonQuery;
+use crate::markup::XPathQuery;
 use crate::model::ValueTemplate;
 use crate::render::Renderer;
 use crate::response::{Field, ResponseView};
 use crate::template::Template;
+use crate::value::compare::{equal_loosely, equal_strictly};
+use crate::value::json;
 
 /// One check of a response.
 #[derive(Clone, Debug)]
@@ -42,6 +47,13 @@ pub enum Check {
     Json {
         /// Where to look.
         query: JsonQuery,
+        /// What is expected there.
+        expected: JsonExpectation,
+    },
+    /// What an XPath expression finds in the body is as expected.
+    XPath {
+        /// Where to look.
+        query: XPathQuery,
         /// What is expected there.
         expected: JsonExpectation,
     },
@@ -73,7 +85,7 @@ pub enum HeaderExpectation {
     Matches(Regex),
 }
 
-/// What is expected of a JSON value.
+/// What is expected of the value that a JSONPath or an XPath expression finds.
 #[derive(Clone, Debug)]
 pub enum JsonExpectation {
     /// The path finds something, `null` included.
@@ -130,6 +142,7 @@ impl Check {
                 Err(format!("body does not match {}{}", quoted(pattern.as_str()), body.unseen_note()))
             }
             Self::Json { query, expected } => check_json(body, query, expected, renderer),
+            Self::XPath { query, expected } => check_xpath(body, query, expected, renderer),
             Self::Time(limit) if response.elapsed < *limit => Ok(()),
             Self::Time(limit) => Err(format!("response took too long, expected less than {limit:?}")),
         };
@@ -205,8 +218,40 @@ fn check_json(
     expected: &JsonExpectation,
     renderer: &Renderer<'_>,
 ) -> Result<(), String> {
-    let path = query.source();
-    let found = body.find(query)?;
+    let is_compared = matches!(expected, JsonExpectation::Equals(_));
+    let found = body.find(query)?.or_else(|| is_compared.then(|| body.empty_list(query)).flatten());
+    check_value(body, query.source(), found, expected, equal_strictly, renderer)
+}
+
+/// Markup has no types, so its text equals the number that it spells. A list is compared with all nodes.
+fn check_xpath(
+    body: &ParsedBody<'_>,
+    query: &XPathQuery,
+    expected: &JsonExpectation,
+    renderer: &Renderer<'_>,
+) -> Result<(), String> {
+    let (path, markup) = (query.source(), body.markup()?);
+    let wanted = match expected {
+        JsonExpectation::Equals(template) => Some(renderer.value(template).map_err(|error| error.to_string())?),
+        _ => None,
+    };
+    let is_list = wanted.as_ref().is_some_and(|wanted| wanted.kind() == ValueKind::Seq);
+    let found = if is_list { Some(query.find(markup, usize::MAX)?.into()) } else { query.find(markup, 1)?.pop() };
+    if !body.is_seen_whole() && (found.is_none() || is_list || !query.selects_nodes()) {
+        return Err(format!("{path} was inconclusive on the body{}", body.unseen_note()));
+    }
+    let rendered = wanted.map(|wanted| JsonExpectation::Equals(ValueTemplate::Literal(wanted)));
+    check_value(body, path, found, rendered.as_ref().unwrap_or(expected), equal_loosely, renderer)
+}
+
+fn check_value(
+    body: &ParsedBody<'_>,
+    path: &str,
+    found: Option<Value>,
+    expected: &JsonExpectation,
+    equal: fn(&Value, &Value) -> bool,
+    renderer: &Renderer<'_>,
+) -> Result<(), String> {
     if let JsonExpectation::Absent = expected {
         if let (None, Some(note)) = (&found, body.doubt_about_query(path)) {
             return Err(format!("{path} found nothing{note}"));
@@ -221,23 +266,32 @@ fn check_json(
                 ValueTemplate::Literal(value) => Cow::Borrowed(value),
                 other => Cow::Owned(renderer.value(other).map_err(|error| error.to_string())?),
             };
-            let message = || format!("{path} was {}, expected {}", shortened(&value), shortened(&wanted));
-            json_equal(&value, &wanted).then_some(()).ok_or_else(message)
+            equal(&value, &wanted).then_some(()).ok_or_else(|| {
+                let hint = if equal_loosely(&value, &wanted) { OTHER_TYPE } else { "" };
+                format!("{path} was {}, expected {}{hint}", shortened(&value), shortened(&wanted))
+            })
         }
         JsonExpectation::Contains(template) => {
             let text = rendered(template, renderer)?;
-            let held = match &value {
-                serde_json::Value::String(value) => value.contains(&*text),
-                serde_json::Value::Array(items) => items.iter().any(|item| json_text(item) == text),
-                _ => false,
+            let held = match value.as_str() {
+                Some(value) => value.contains(&*text),
+                None if value.kind() != ValueKind::Seq => false,
+                None => value.try_iter().is_ok_and(|mut items| items.any(|item| text_of(&item) == text)),
             };
             let message = || format!("{path} was {}, expected it to contain {}", shortened(&value), quoted(&text));
             held.then_some(()).ok_or_else(message)
         }
-        JsonExpectation::Matches(pattern) => pattern.is_match(&json_text(&value)).then_some(()).ok_or_else(|| {
+        JsonExpectation::Matches(pattern) => pattern.is_match(&text_of(&value)).then_some(()).ok_or_else(|| {
             format!("{path} was {}, expected it to match {}", shortened(&value), quoted(pattern.as_str()))
         }),
     }
+}
+
+const OTHER_TYPE: &str = "; only the type differs: add or remove quotes, or use `| int`, `| float` or `| string`";
+
+/// A string's own text, and any other value's JSON.
+fn text_of(value: &Value) -> Cow<'_, str> {
+    value.as_str().map_or_else(|| Cow::Owned(json::to_string(value)), Cow::Borrowed)
 }
 
 fn rendered<'t>(template: &'t Template, renderer: &Renderer<'_>) -> Result<Cow<'t, str>, String> {
@@ -251,6 +305,6 @@ fn quoted(text: &str) -> String {
     format!("{:?}", cut_text(text, SHOWN_CHARS_MAX))
 }
 
-fn shortened(value: &serde_json::Value) -> String {
-    cut_text(&value.to_string(), SHOWN_CHARS_MAX)
+fn shortened(value: &Value) -> String {
+    cut_text(&json::to_string(value), SHOWN_CHARS_MAX)
 }

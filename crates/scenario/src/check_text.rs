@@ -4,6 +4,7 @@ use std::fmt;
 
 use crate::check::{Check, HeaderExpectation, JsonExpectation};
 use crate::model::ValueTemplate;
+use crate::value::json;
 
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -17,6 +18,7 @@ impl fmt::Display for Check {
             Self::BodyLacks(text) => write!(f, "body does not contain {:?}", text.source()),
             Self::BodyMatches(pattern) => write!(f, "body matches {:?}", pattern.as_str()),
             Self::Json { query, expected } => write!(f, "{} {expected}", query.source()),
+            Self::XPath { query, expected } => write!(f, "{} {expected}", query.source()),
             Self::Time(limit) => write!(f, "time less than {limit:?}"),
         }
     }
@@ -39,7 +41,7 @@ impl fmt::Display for JsonExpectation {
         match self {
             Self::Exists => f.write_str("exists"),
             Self::Absent => f.write_str("does not exist"),
-            Self::Equals(ValueTemplate::Literal(value)) => write!(f, "equals {value}"),
+            Self::Equals(ValueTemplate::Literal(value)) => write!(f, "equals {}", json::to_string(value)),
             Self::Equals(ValueTemplate::Text(text)) => write!(f, "equals {:?}", text.source()),
             Self::Equals(_) => f.write_str("equals a value with templates"),
             Self::Contains(text) => write!(f, "contains {:?}", text.source()),

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
+use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
-use scraper::Selector;
-use serde_json::Value;
+use scraper::{ElementRef, Selector};
 
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
+use crate::markup::{XPathQuery, find_attribute};
 use crate::response::{Field, ResponseView};
 
 /// One extraction from a response.
@@ -19,6 +20,8 @@ pub struct Extract {
     pub variable: Arc<str>,
     /// Where its value is found.
     pub from: ExtractFrom,
+    /// Whether the value is a list of all matches, or the first; without it, that depends on the source.
+    pub all: Option<bool>,
     /// The value when nothing is found; without one, finding nothing fails the sample.
     pub default: Option<Value>,
 }
@@ -35,7 +38,7 @@ pub enum ExtractFrom {
         /// The group, 0 for the whole match.
         group: usize,
     },
-    /// The first element of the HTML that a CSS selector finds.
+    /// The first element of the HTML or XML that a CSS selector finds.
     Css {
         /// The selector as it was written.
         source: Arc<str>,
@@ -44,6 +47,8 @@ pub enum ExtractFrom {
         /// The attribute to take; the trimmed text of the element when there is none.
         attribute: Option<Arc<str>>,
     },
+    /// The text of the first node that an XPath expression finds, or the value that it calculates.
+    XPath(XPathQuery),
     /// The header of this name, its lines joined.
     Header(Arc<str>),
     /// A group of the first match of a pattern in it.
@@ -62,7 +67,9 @@ pub enum ExtractFrom {
 }
 
 impl ExtractFrom {
-    fn reads_body(&self) -> bool {
+    /// Whether it searches the body.
+    #[must_use]
+    pub fn reads_body(&self) -> bool {
         !matches!(self, Self::Header(_) | Self::HeaderPart { .. } | Self::Cookie(_) | Self::Status)
     }
 }
@@ -72,10 +79,12 @@ impl Extract {
     ///
     /// # Errors
     /// Why there is no value, in at most [`ERROR_TEXT_CHARS_MAX`] characters. A default prevents that, unless the
-    /// body was searched and is truncated or not decoded.
+    /// body was searched and is truncated, not decoded, or markup that cannot be parsed.
     pub fn apply(&self, response: &ResponseView<'_>, body: &ParsedBody<'_>) -> Result<Value, String> {
         let found = match &self.from {
-            ExtractFrom::Json(query) => from_json(query, body),
+            _ if self.all == Some(true) => self.find_all(body),
+            ExtractFrom::Json(query) => self.find_json(query, body),
+            ExtractFrom::XPath(query) => from_xpath(query, body),
             ExtractFrom::Regex { pattern, group } => from_regex(pattern, *group, body),
             ExtractFrom::Css { source, selector, attribute } => from_css(source, selector, attribute.as_deref(), body),
             ExtractFrom::Header(name) => header(response, name).map(|field| Value::from(field.value())),
@@ -102,11 +111,46 @@ impl Extract {
             }
             (Ok(value), _) => Ok(value),
             // A default stands for "it is not there", which is not known of a body that was not read in full.
-            (Err(_), Some(default)) if !self.from.reads_body() || body.is_seen_whole() => Ok(default.clone()),
+            (Err(_), Some(default)) if self.has_searched_all(body) => Ok(default.clone()),
             (Err(reason), _) => {
                 Err(cut_text(&format!("cannot extract {}: {reason}", self.variable), ERROR_TEXT_CHARS_MAX))
             }
         }
+    }
+
+    fn has_searched_all(&self, body: &ParsedBody<'_>) -> bool {
+        let reads_markup = matches!(self.from, ExtractFrom::Css { .. } | ExtractFrom::XPath(_));
+        !self.from.reads_body() || (body.is_seen_whole() && (!reads_markup || body.markup().is_ok()))
+    }
+
+    fn find_json(&self, query: &JsonQuery, body: &ParsedBody<'_>) -> Result<Value, String> {
+        let found = match self.all {
+            None => body.find(query)?.or_else(|| body.empty_list(query).filter(|_| self.default.is_none())),
+            Some(_) => query.find_all(body.json()?).into_iter().next(),
+        };
+        found.ok_or_else(|| format!("{} found nothing", query.source()))
+    }
+
+    /// The list of all matches in the body, or the default in place of an empty one.
+    fn find_all(&self, body: &ParsedBody<'_>) -> Result<Value, String> {
+        if !body.is_seen_whole() {
+            return Err(format!("not all matches can be found in the body{}", body.unseen_note()));
+        }
+        let found: Vec<Value> = match &self.from {
+            ExtractFrom::Json(query) => query.find_all(body.json()?),
+            ExtractFrom::XPath(query) => query.find(body.markup()?, usize::MAX)?,
+            ExtractFrom::Css { selector, attribute, .. } => {
+                body.markup()?.select(selector).filter_map(|element| value_of(element, attribute.as_deref())).collect()
+            }
+            ExtractFrom::Regex { pattern, group } => {
+                let groups = pattern.captures_iter(body.text_bytes()).filter_map(|captures| captures.get(*group));
+                groups.map(|matched| text_of(pattern, matched.as_bytes())).collect::<Result<_, _>>()?
+            }
+            ExtractFrom::Header(_) | ExtractFrom::HeaderPart { .. } | ExtractFrom::Cookie(_) | ExtractFrom::Status => {
+                Vec::new()
+            }
+        };
+        Ok(self.default.clone().filter(|_| found.is_empty()).unwrap_or_else(|| Value::from(found)))
     }
 }
 
@@ -114,8 +158,10 @@ fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<Field<'r>, Stri
     Field::find(response.headers, name).ok_or_else(|| format!("header {name} is missing"))
 }
 
-fn from_json(query: &JsonQuery, body: &ParsedBody<'_>) -> Result<Value, String> {
-    body.find(query)?.ok_or_else(|| format!("{} found nothing", query.source()))
+fn from_xpath(query: &XPathQuery, body: &ParsedBody<'_>) -> Result<Value, String> {
+    // A count or a sum over a part of the body would be wrong.
+    let found = query.find(body.markup()?, 1)?.pop().filter(|_| query.selects_nodes() || body.is_seen_whole());
+    found.ok_or_else(|| format!("{} found nothing{}", query.source(), body.unseen_note()))
 }
 
 fn from_regex(pattern: &BytesRegex, group: usize, body: &ParsedBody<'_>) -> Result<Value, String> {
@@ -132,7 +178,11 @@ fn group_of(
 ) -> Result<Value, String> {
     let captures = pattern.captures(text).ok_or_else(no_match)?;
     let matched = captures.get(group).ok_or_else(|| format!("group {group} of {:?} took no part", pattern.as_str()))?;
-    std::str::from_utf8(matched.as_bytes())
+    text_of(pattern, matched.as_bytes())
+}
+
+fn text_of(pattern: &BytesRegex, matched: &[u8]) -> Result<Value, String> {
+    std::str::from_utf8(matched)
         .map(Value::from)
         .map_err(|_| format!("what {:?} matches is not UTF-8", pattern.as_str()))
 }
@@ -144,15 +194,18 @@ fn from_css(
     body: &ParsedBody<'_>,
 ) -> Result<Value, String> {
     let element = body
-        .html()?
+        .markup()?
         .select(selector)
         .next()
         .ok_or_else(|| format!("{source:?} finds no element{}", body.unseen_note()))?;
+    value_of(element, attribute)
+        .ok_or_else(|| format!("element {source:?} has no attribute {}", attribute.unwrap_or_default()))
+}
+
+fn value_of(element: ElementRef<'_>, attribute: Option<&str>) -> Option<Value> {
     match attribute {
-        None => Ok(Value::from(element.text().collect::<String>().trim())),
-        Some(name) => {
-            element.attr(name).map(Value::from).ok_or_else(|| format!("element {source:?} has no attribute {name}"))
-        }
+        None => Some(Value::from(element.text().collect::<String>().trim())),
+        Some(name) => find_attribute(element, name).map(Value::from),
     }
 }
 

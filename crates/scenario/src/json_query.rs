@@ -3,9 +3,10 @@
 use std::str::Chars;
 use std::sync::Arc;
 
-use serde_json::Value;
+use minijinja::Value;
 use serde_json_path::JsonPath;
 
+use crate::json_document::JsonDocument;
 use crate::json_outline::Step;
 use crate::limits::{JSONPATH_BRACKETS_MAX, JSONPATH_FILTERS_MAX};
 
@@ -16,8 +17,7 @@ pub struct JsonQuery {
     path: JsonPath,
     /// The steps of a query that leads to one place at most.
     steps: Option<Arc<[Step]>>,
-    /// Whether what it finds is a list however many values there are.
-    is_for_list: bool,
+    shape: Shape,
 }
 
 impl JsonQuery {
@@ -37,8 +37,7 @@ impl JsonQuery {
             ));
         }
         let path = JsonPath::parse(source).map_err(|error| error.to_string())?;
-        let (steps, is_for_list) = (steps(source).map(Into::into), is_for_list(source));
-        Ok(Self { source: source.into(), path, steps, is_for_list })
+        Ok(Self { source: source.into(), path, steps: steps(source).map(Into::into), shape: shape_of(source) })
     }
 
     /// The query as it was written.
@@ -52,27 +51,61 @@ impl JsonQuery {
         self.steps.as_deref()
     }
 
+    /// Whether it gives a value for one match and a list for several, as a filter and `..` do.
+    pub(crate) fn has_varying_shape(&self) -> bool {
+        matches!(self.shape, Shape::Varying)
+    }
+
     /// What the query finds: a list of the values when it finds several or asks for a list, else the value; `None` when
     /// it finds nothing.
-    #[must_use]
-    pub fn find(&self, document: &Value) -> Option<Value> {
-        let mut found = self.path.query(document).all();
+    pub(super) fn find(&self, document: &JsonDocument) -> Option<Value> {
+        let mut found = self.find_all(document);
         match found.len() {
             0 => None,
-            1 if !self.is_for_list => found.pop().cloned(),
-            _ => Some(Value::Array(found.into_iter().cloned().collect())),
+            1 if !matches!(self.shape, Shape::List { .. }) => found.pop(),
+            _ => Some(Value::from(found)),
         }
+    }
+
+    /// Every match, in order.
+    pub(super) fn find_all(&self, document: &JsonDocument) -> Vec<Value> {
+        document.query(&self.path, &self.source)
+    }
+
+    /// Whether it asks for a list, of a list or an object that the document has. Then no match is an empty list, and
+    /// not a sign of the wrong document.
+    pub(super) fn lists_collection_of(&self, document: &JsonDocument) -> bool {
+        matches!(&self.shape, Shape::List { collection } if document.has_collection(collection))
     }
 }
 
-/// Whether a valid JSONPath asks for elements by several places: `[*]`, `.*`, `[1:3]` or `[0,2]`. Who counts the accounts
-/// of a customer must not count the letters of the only one. A filter mostly looks for one element.
-fn is_for_list(source: &str) -> bool {
+/// What a query gives.
+#[derive(Clone, Debug)]
+enum Shape {
+    /// A value: it has only names and indexes.
+    Value,
+    /// A list however many matches there are: it has `[*]`, `.*`, `[1:3]` or `[0,2]`. Who counts the accounts of a
+    /// customer must not count the letters of the only one.
+    List {
+        /// The query up to the first segment that can match several times.
+        collection: JsonPath,
+    },
+    /// A value or a list. A filter mostly looks for one element.
+    Varying,
+}
+
+/// The shape of a valid JSONPath.
+fn shape_of(source: &str) -> Shape {
     let mut characters = source.chars();
-    let mut open = 0_i32;
+    let (mut open, mut segment) = (0_i32, 0);
     // How many brackets are open within the filter.
     let mut filter: Option<i32> = None;
+    // Where the first filter or `..` begins.
+    let mut varying: Option<usize> = None;
     while let Some(character) = characters.next() {
+        if open == 0 && matches!(character, '[' | '.') {
+            segment = source.len() - characters.as_str().len() - 1;
+        }
         match character {
             '\'' | '"' => skip_quoted(&mut characters, character),
             '[' => open += 1,
@@ -80,12 +113,16 @@ fn is_for_list(source: &str) -> bool {
                 filter = filter.filter(|within| *within < open);
                 open -= 1;
             }
-            '?' => filter = filter.or(Some(open)),
-            '*' | ':' | ',' if filter.is_none() => return true,
+            '?' => (filter, varying) = (filter.or(Some(open)), varying.or(Some(segment))),
+            '.' if open == 0 && characters.as_str().starts_with('.') => varying = varying.or(Some(segment)),
+            '*' | ':' | ',' if filter.is_none() => {
+                let collection = JsonPath::parse(source[..varying.unwrap_or(segment)].trim_end());
+                return Shape::List { collection: collection.unwrap_or_default() };
+            }
             _ => {}
         }
     }
-    false
+    if varying.is_some() { Shape::Varying } else { Shape::Value }
 }
 
 fn skip_quoted(characters: &mut Chars<'_>, quote: char) {
@@ -127,47 +164,21 @@ fn bracketed(text: &str) -> Option<(Step, &str)> {
     Some((Step::Element(text[..end].parse().ok()?), &text[end..]))
 }
 
-/// Whether two JSON values are equal, numbers by their value: 1 and 1.0 are.
-#[must_use]
-pub(super) fn json_equal(left: &Value, right: &Value) -> bool {
-    match (left, right) {
-        // Whole numbers beyond 2^53 share a float without being equal.
-        (Value::Number(left), Value::Number(right)) if is_whole(left) && is_whole(right) => left == right,
-        (Value::Number(left), Value::Number(right)) => left.as_f64() == right.as_f64(),
-        (Value::Array(left), Value::Array(right)) => {
-            left.len() == right.len() && left.iter().zip(right).all(|(left, right)| json_equal(left, right))
-        }
-        (Value::Object(left), Value::Object(right)) => {
-            left.len() == right.len()
-                && left.iter().all(|(key, value)| right.get(key).is_some_and(|other| json_equal(value, other)))
-        }
-        _ => left == right,
-    }
-}
-
-fn is_whole(number: &serde_json::Number) -> bool {
-    number.is_i64() || number.is_u64()
-}
-
-/// The text that a pattern is held against: a string's own text, any other value's JSON.
-#[must_use]
-pub(super) fn json_text(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
 
+    fn find_in(document: &serde_json::Value, path: &str) -> Option<serde_json::Value> {
+        let document = JsonDocument::parse(&document.to_string()).expect("JSON");
+        JsonQuery::parse(path).expect("valid").find(&document).map(|found| json!(found))
+    }
+
     #[test]
     fn one_hit_is_a_value_and_several_are_a_list() {
         let document = json!({"id": 3, "items": [{"n": "a"}, {"n": "b"}], "none": null});
-        let find = |path: &str| JsonQuery::parse(path).expect("valid").find(&document);
+        let find = |path: &str| find_in(&document, path);
         assert_eq!(find("$.id"), Some(json!(3)));
         assert_eq!(find("$.items[*].n"), Some(json!(["a", "b"])));
         assert_eq!(find("$.none"), Some(json!(null)));
@@ -178,7 +189,7 @@ mod tests {
     #[test]
     fn a_query_for_several_places_finds_a_list_also_of_one() {
         let document = json!({"items": [{"n": "a*", "t": [1]}], "a,b": 2, "c'*": 3});
-        let find = |path: &str| JsonQuery::parse(path).expect("valid").find(&document);
+        let find = |path: &str| find_in(&document, path);
         for path in ["$.items[*].n", "$.items.*.n", "$.items[0:2].n", "$['items'][0,5].n", "$.items[?@.n=='a*'].t[*]"] {
             assert!(find(path).is_some_and(|found| found.is_array()), "{path}");
         }
@@ -206,13 +217,5 @@ mod tests {
         for path in ["$", "$.*", "$..a", "$[-1]", "$[0:2]", "$['a','b']", "$[?@.a]", "$['a\\'b']", "$[ 0 ]", "$ .a"] {
             assert_eq!(steps(path), None, "{path}");
         }
-    }
-
-    #[test]
-    fn numbers_are_equal_by_value() {
-        assert!(json_equal(&json!({"a": [1, 2.0]}), &json!({"a": [1.0, 2]})));
-        assert!(!json_equal(&json!(1), &json!("1")));
-        assert!(!json_equal(&json!(9_007_199_254_740_993_u64), &json!(9_007_199_254_740_992_u64)));
-        assert!(!json_equal(&json!({"a": 1}), &json!({"a": 1, "b": 2})));
     }
 }

@@ -29,6 +29,27 @@ pub const JSONPATH_FILTERS_MAX: usize = 8;
 /// Opening brackets of one JSONPath.
 pub const JSONPATH_BRACKETS_MAX: usize = 64;
 
+/// Length of one XPath expression.
+pub const XPATH_BYTES_MAX: usize = 512;
+
+/// Opening brackets of one XPath expression.
+pub const XPATH_BRACKETS_MAX: usize = 32;
+
+/// Elements of an HTML body that are open at once.
+pub const HTML_DEPTH_MAX: usize = 1_024;
+
+/// Depth of nesting of an XML body. The parser is recursive, with 12 KiB of stack a level when it is not optimised.
+pub const XML_DEPTH_MAX: u32 = 100;
+
+/// Entities that an XML body declares.
+pub const XML_ENTITIES_MAX: usize = 100;
+
+/// What the entities of an XML body expand to.
+pub const XML_ENTITY_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Warnings about one scenario.
+pub const WARNINGS_MAX: usize = 20;
+
 /// Largest rate of a `throughput` or `poisson` wait time of one user.
 pub const USER_RATE_MAX_PER_S: f64 = 1_000_000.0;
 

@@ -37,7 +37,7 @@ pub struct Scenario {
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,
-    /// What people should know of how a part of it was selected.
+    /// Warnings about its file, and about how a part of it was selected.
     pub remarks: Vec<String>,
     /// The compiled templates that the steps refer to.
     pub templates: Arc<Templates>,
@@ -392,7 +392,7 @@ pub enum PartContent {
 #[derive(Clone, Debug)]
 pub enum ValueTemplate {
     /// A value without templates.
-    Literal(serde_json::Value),
+    Literal(minijinja::Value),
     /// Text with templates.
     Text(Template),
     /// A single expression, whose value is kept as it is.

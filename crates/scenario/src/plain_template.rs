@@ -69,6 +69,15 @@ impl PlainTemplate {
 
     /// The text; `None` when a variable is not there, which is for the engine to explain. Then nothing has been drawn.
     pub(super) fn render(&self, variables: &Value) -> Option<String> {
+        self.render_observed(variables, |_, _, _| ())
+    }
+
+    /// The same; `observe` gets the value of each variable, the text up to its end, and where it starts in that.
+    pub(super) fn render_observed(
+        &self,
+        variables: &Value,
+        mut observe: impl FnMut(&Value, &str, usize),
+    ) -> Option<String> {
         if self.has_calls && !self.pieces.iter().all(|piece| piece.is_certain(variables)) {
             return None;
         }
@@ -77,11 +86,12 @@ impl PlainTemplate {
             match piece {
                 Piece::Text(text) => rendered.push_str(text),
                 Piece::Path(path) => {
-                    let value = look_up(path, variables)?;
+                    let (value, start) = (look_up(path, variables)?, rendered.len());
                     match value.as_str() {
                         Some(text) => rendered.push_str(text),
                         None => write!(rendered, "{value}").ok()?,
                     }
+                    observe(&value, &rendered, start);
                 }
                 Piece::Call(_, write) => write(&mut rendered),
             }

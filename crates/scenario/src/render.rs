@@ -6,6 +6,7 @@ use minijinja::Value;
 
 use crate::model::ValueTemplate;
 use crate::template::{Template, TemplateError, Templates};
+use crate::value::json;
 
 /// The templates of a scenario together with the variables of one user.
 #[derive(Clone, Copy)]
@@ -25,36 +26,53 @@ impl Renderer<'_> {
         self.templates.render(template, self.variables)
     }
 
-    /// Renders a JSON value; a single expression in it keeps its type.
+    /// Renders a value; a single expression in it keeps its type.
     ///
     /// # Errors
-    /// When a variable is missing, an expression fails or its value has no JSON form.
-    pub fn value(&self, template: &ValueTemplate) -> Result<serde_json::Value, TemplateError> {
+    /// When a variable is missing or an expression fails.
+    pub fn value(&self, template: &ValueTemplate) -> Result<Value, TemplateError> {
         Ok(match template {
             ValueTemplate::Literal(value) => value.clone(),
-            ValueTemplate::Text(text) => serde_json::Value::String(self.text(text)?.into_owned()),
-            ValueTemplate::Expression(expression) => {
-                let value = self.templates.evaluate_value(expression, self.variables)?;
-                serde_json::to_value(&value)
-                    .map_err(|error| TemplateError { template: value.to_string(), reason: error.to_string() })?
+            ValueTemplate::Text(text) => Value::from(self.text(text)?),
+            ValueTemplate::Expression(expression) => self.templates.evaluate_value(expression, self.variables)?,
+            ValueTemplate::List(items) => items.iter().map(|item| self.value(item)).collect::<Result<_, _>>()?,
+            ValueTemplate::Object(entries) => {
+                let members = entries.iter().map(|(key, item)| Ok((key, self.value(item)?)));
+                Value::from_pairs(members.collect::<Result<Vec<_>, TemplateError>>()?)
             }
-            ValueTemplate::List(items) => {
-                serde_json::Value::Array(items.iter().map(|item| self.value(item)).collect::<Result<_, _>>()?)
-            }
-            ValueTemplate::Object(entries) => serde_json::Value::Object(
-                entries
-                    .iter()
-                    .map(|(key, item)| Ok((key.clone(), self.value(item)?)))
-                    .collect::<Result<_, TemplateError>>()?,
-            ),
         })
+    }
+
+    /// Renders a value as JSON text.
+    ///
+    /// # Errors
+    /// When a variable is missing or an expression fails.
+    pub fn json(&self, template: &ValueTemplate) -> Result<String, TemplateError> {
+        let mut text = String::with_capacity(128);
+        self.write_json(template, &mut text)?;
+        Ok(text)
+    }
+
+    fn write_json(&self, template: &ValueTemplate, text: &mut String) -> Result<(), TemplateError> {
+        // The usual body is an object, which need not be built to be written.
+        let ValueTemplate::Object(entries) = template else {
+            return self.value(template).map(|value| json::write(&value, text));
+        };
+        text.push('{');
+        for (index, (key, member)) in entries.iter().enumerate() {
+            text.push_str(if index == 0 { "" } else { "," });
+            json::write_string(key, text);
+            text.push(':');
+            self.write_json(member, text)?;
+        }
+        text.push('}');
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use minijinja::context;
-    use serde_json::json;
 
     use super::*;
 
@@ -65,11 +83,13 @@ mod tests {
         let name = templates.text("n-{{ id }}").expect("compiles");
         let value = ValueTemplate::Object(vec![
             ("id".into(), ValueTemplate::Expression(id)),
-            ("tags".into(), ValueTemplate::List(vec![ValueTemplate::Text(name), ValueTemplate::Literal(json!(null))])),
+            ("tags".into(), ValueTemplate::List(vec![ValueTemplate::Text(name), ValueTemplate::Literal(().into())])),
         ]);
         let variables = context! { id => 7 };
         let renderer = Renderer { templates: &templates, variables: &variables };
-        assert_eq!(renderer.value(&value).expect("renders"), json!({"id": 7, "tags": ["n-7", null]}));
+        let expected = r#"{"id":7,"tags":["n-7",null]}"#;
+        assert_eq!(renderer.json(&value).expect("renders"), expected);
+        assert_eq!(json::to_string(&renderer.value(&value).expect("renders")), expected);
         let nothing = context! {};
         assert!(Renderer { templates: &templates, variables: &nothing }.value(&value).is_err());
     }

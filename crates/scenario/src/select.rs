@@ -70,7 +70,7 @@ pub fn select(scenario: &Scenario, selection: &BundleSelection) -> Result<Select
     let mut chosen = scenario.clone();
     choose_classes(&mut chosen, &selection.classes)?;
     let without_tasks = choose_tags(&mut chosen, &selection.tags, &selection.exclude_tags)?;
-    chosen.remarks = unknown_tags(scenario, selection);
+    chosen.remarks.extend(unknown_tags(scenario, selection));
     if selection.equal_weights {
         equalise(&mut chosen);
     }

@@ -10,6 +10,8 @@ use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, ErrorKind, Value};
 use sha2::Sha256;
 
+use crate::value::number;
+
 /// Reads base64 with and without `=` at its end.
 const PADDED_OR_NOT: GeneralPurpose = GeneralPurpose::new(
     &alphabet::STANDARD,
@@ -68,6 +70,7 @@ fn bytes_of(value: &Value) -> Result<Cow<'_, [u8]>, Error> {
         ValueKind::String | ValueKind::Bytes | ValueKind::Number => {
             Ok(value.as_bytes().map_or_else(|| Cow::Owned(value.to_string().into_bytes()), Cow::Borrowed))
         }
+        _ if number::is_numeral(value) => Ok(Cow::Owned(value.to_string().into_bytes())),
         other => Err(invalid(format!("expected a text, found a value of type {other}; `tojson` makes a text of it"))),
     }
 }

@@ -2,17 +2,25 @@
 //!
 //! The engine is minijinja. An undefined variable is an error, never an empty string.
 
+mod filters;
+mod rewrite;
+mod tokens;
+mod url;
+
 use std::borrow::Cow;
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 
 use minijinja::syntax::SyntaxConfig;
-use minijinja::{Environment, ErrorKind, UndefinedBehavior, Value};
+use minijinja::value::ValueKind;
+use minijinja::{Environment, ErrorKind, OutputSpanKind, UndefinedBehavior, Value};
 
 use crate::plain_function::{PlainFunction, Write};
 use crate::plain_template::PlainTemplate;
 use crate::template_size::{check_expression, check_text, filters_of};
 use crate::{limits, signature};
+pub(crate) use rewrite::VariableHints;
 
 /// Adds functions that templates may call (`random_int`, `uuid`, …). They need a clock or randomness, so the caller
 /// brings them.
@@ -124,6 +132,7 @@ impl Parsed for ValueExpression {
 #[derive(Clone, Debug)]
 pub struct Templates {
     environment: Environment<'static>,
+    hints: VariableHints,
     count: usize,
 }
 
@@ -143,8 +152,14 @@ impl Templates {
         // A user whose template loops on and on would keep its whole arbiter from running, and from stopping.
         environment.set_fuel(Some(limits::TEMPLATE_INSTRUCTIONS_MAX));
         signature::register(&mut environment);
+        filters::register(&mut environment);
         register(&mut environment);
-        Self { environment, count: 0 }
+        Self { environment, hints: VariableHints::default(), count: 0 }
+    }
+
+    /// The same set, for the templates of a scenario with such variables.
+    pub(crate) fn with_hints(self, hints: VariableHints) -> Self {
+        Self { hints, ..self }
     }
 
     /// Compiles text. Text without `{{`, `{%` and `{#` becomes a literal.
@@ -207,6 +222,56 @@ impl Templates {
         rendered.map_err(|error| self.run_failure(compiled, variables, &error))
     }
 
+    /// Renders a URL, with its values encoded as far as they would change its structure.
+    ///
+    /// # Errors
+    /// When a variable is missing, an expression fails or a value cannot be part of a path.
+    pub fn render_url<'t>(&self, template: &'t Template, variables: &Value) -> Result<Cow<'t, str>, TemplateError> {
+        let compiled = match template {
+            Template::Literal(text) => return Ok(Cow::Borrowed(text)),
+            Template::Dynamic(compiled) => compiled,
+        };
+        let (mut values, mut has_list) = (Vec::new(), false);
+        let observe = |value: &Value, text: &str, start: usize| {
+            // A query may hold a list, but not one that is a single value on other data.
+            has_list |= value.kind() == ValueKind::Seq
+                && (!text[..start].contains('?') || self.find_several_matches(compiled, variables).is_some());
+            if url::is_suspect(&text[start..]) {
+                values.push(start..text.len());
+            }
+        };
+        let encoded = match compiled.plain.as_ref().and_then(|plain| plain.render_observed(variables, observe)) {
+            Some(_) if has_list => {
+                Err("a value in the URL is a list; take one element, as `all: false` in its extraction does")
+            }
+            Some(text) => url::encode_values(text, &values),
+            None => {
+                let rendered = self.render_url_by_engine(compiled, variables);
+                let (text, values) = rendered.map_err(|error| self.run_failure(compiled, variables, &error))?;
+                url::encode_values(text, &values)
+            }
+        };
+        let failure = |reason: &str| TemplateError { template: compiled.source.to_string(), reason: reason.to_owned() };
+        encoded.map(Cow::Owned).map_err(failure)
+    }
+
+    /// The text, and where the values are in it that may need encoding.
+    fn render_url_by_engine(
+        &self,
+        compiled: &Compiled,
+        variables: &Value,
+    ) -> Result<(String, Vec<Range<usize>>), minijinja::Error> {
+        let template = self.environment.get_template(&compiled.id)?;
+        let (text, spans) = template.render_with_spans(variables)?;
+        let values = spans.iter().filter(|span| {
+            span.kind() == OutputSpanKind::Expression
+                && url::is_suspect(&text[span.output_range()])
+                && !template.source().get(span.source_range()).is_some_and(url::is_verbatim)
+        });
+        let values = values.map(|span| span.output_range()).collect();
+        Ok((text, values))
+    }
+
     /// Evaluates a condition.
     ///
     /// # Errors
@@ -262,7 +327,17 @@ impl Templates {
         if !missing.is_empty() {
             reason.push_str(&format!(" (not set: {})", missing.join(", ")));
         }
+        if let Some(name) = self.find_several_matches(compiled, variables) {
+            reason.push_str(&format!("; `{name}` is a list of matches, and `all: false` extracts the first"));
+        }
         TemplateError { template: compiled.source.to_string(), reason }
+    }
+
+    /// A variable of a template that is a list because its JSONPath matched more than once.
+    fn find_several_matches(&self, compiled: &Compiled, variables: &Value) -> Option<&str> {
+        let is_list = |name: &&str| variables.get_attr(name).is_ok_and(|value| value.kind() == ValueKind::Seq);
+        let is_used = |name: &&str| self.free_names(compiled).iter().any(|used| used.split('.').next() == Some(name));
+        self.hints.matches.iter().map(String::as_str).filter(is_list).find(is_used)
     }
 
     fn expression(&mut self, source: &str, expression: &str, body: String) -> Result<Compiled, TemplateError> {
@@ -280,7 +355,12 @@ impl Templates {
     fn add(&mut self, source: &str, body: String) -> Result<Compiled, TemplateError> {
         let unknown_filter = filters_of(&body).into_iter().find(|filter| !self.has_filter(filter)).map(str::to_owned);
         let id: Arc<str> = format!("t{}", self.count).into();
-        self.environment.add_template_owned(id.to_string(), body).map_err(|error| failure(source, &error))?;
+        // As it is written first, so that errors are about the user's own code.
+        self.environment.add_template_owned(id.to_string(), body.clone()).map_err(|error| failure(source, &error))?;
+        let rewritten = self.hints.rewrite(&body);
+        if rewritten != body {
+            self.environment.add_template_owned(id.to_string(), rewritten).map_err(|error| failure(source, &error))?;
+        }
         if let Some(unknown) = unknown_filter {
             let reason = format!("there is no filter `{unknown}`");
             return Err(TemplateError { template: source.to_owned(), reason });
@@ -338,135 +418,4 @@ fn odd_letter(source: &str, error: &minijinja::Error) -> Option<char> {
 }
 
 #[cfg(test)]
-mod tests {
-    use minijinja::context;
-
-    use super::*;
-
-    fn templates() -> Templates {
-        Templates::new(|_| ())
-    }
-
-    #[test]
-    fn text_without_marks_is_a_literal_and_needs_no_variables() {
-        let mut templates = templates();
-        let template = templates.text("/plain?a=}}").expect("literal");
-        assert!(matches!(template, Template::Literal(_)));
-        assert_eq!(templates.render(&template, &context! {}).expect("renders"), "/plain?a=}}");
-    }
-
-    #[test]
-    fn text_is_rendered_from_variables() {
-        let mut templates = templates();
-        let template = templates.text("/p/{{ id }}/{{ name | upper }}\n").expect("template");
-        assert_eq!(templates.render(&template, &context! { id => 7, name => "x" }).expect("renders"), "/p/7/X\n");
-    }
-
-    #[test]
-    fn a_filter_that_does_not_exist_is_found_before_it_is_used() {
-        let mut templates = templates();
-        let expected = "there is no filter `b64encode`";
-        assert!(templates.text("a {{ id | b64encode }}").is_err_and(|error| error.reason == expected));
-        assert!(templates.condition("id | b64encode == 'x'").is_err_and(|error| error.reason == expected));
-        assert!(templates.value("{{ id | b64encode }}").expect("single").is_err_and(|error| error.reason == expected));
-        assert!(templates.text("{{ id | default(7) | tojson }}{{ id | urlencode }}").is_ok());
-    }
-
-    #[test]
-    fn a_letter_that_no_name_may_have_is_told() {
-        let mut templates = templates();
-        let found = [
-            templates.text("Größe {{ row.Straße }}").err(),
-            templates.condition("row.Straße == 'x'").err(),
-            templates.value("{{ row.Straße }}").and_then(Result::err),
-        ];
-        let reasons = found.map(|error| error.map(|error| error.reason).unwrap_or_default());
-        assert!(reasons.iter().all(|reason| reason.contains("not `ß`")), "{reasons:?}");
-        assert!(templates.text("Größe {{ a ? b }}").is_err_and(|error| !error.reason.contains("letters")));
-    }
-
-    #[test]
-    fn a_missing_variable_is_an_error_that_names_the_template() {
-        let mut templates = templates();
-        let template = templates.text("/p/{{ id }}").expect("template");
-        let error = templates.render(&template, &context! {}).expect_err("no id");
-        assert!(error.to_string().contains("/p/{{ id }}"), "{error}");
-    }
-
-    #[test]
-    fn an_undefined_variable_is_an_error_that_names_it() {
-        let mut templates = templates();
-        let variables = context! { id => 7, cart => context! { size => 1 } };
-        for (source, missing) in [
-            ("Bearer {{ token }}", "token"),
-            ("{{ id }}{{ cart.id }}{{ cart.size }}", "cart.id"),
-            ("{{ basket.id }}{{ basket.size }}", "basket"),
-            ("{% if late %}{% endif %}", "late"),
-        ] {
-            let template = templates.text(source).expect("template");
-            let error = templates.render(&template, &variables).expect_err("undefined");
-            assert_eq!(error.reason, format!("undefined value (not set: {missing})"), "{source}");
-        }
-        for (source, missing) in [("{{ cart_id }}", "cart_id"), ("{{ cart.id }}", "cart.id")] {
-            let value = templates.value(source).expect("single").expect("compiles");
-            let error = templates.evaluate_value(&value, &variables).expect_err("undefined");
-            assert_eq!(error.reason, format!("undefined value (not set: {missing})"), "{source}");
-        }
-        let condition = templates.condition("late").expect("compiles");
-        assert!(templates.holds(&condition, &variables).is_err_and(|error| error.reason.contains("not set: late")));
-    }
-
-    #[test]
-    fn a_value_may_be_none_or_a_default() {
-        let mut templates = templates();
-        for (source, expected) in [("{{ nothing }}", Value::from(())), ("{{ id | default(7) }}", Value::from(7))] {
-            let value = templates.value(source).expect("single").expect("compiles");
-            let variables = Value::from_pairs([("nothing", Value::from(()))]);
-            assert_eq!(templates.evaluate_value(&value, &variables).expect("evaluates"), expected, "{source}");
-        }
-    }
-
-    #[test]
-    fn a_single_expression_keeps_its_type() {
-        let mut templates = templates();
-        let value = templates.value("{{ id + 1 }}").expect("single").expect("compiles");
-        let evaluated = templates.evaluate_value(&value, &context! { id => 41 }).expect("evaluates");
-        assert_eq!(serde_json::to_value(evaluated).expect("json"), serde_json::json!(42));
-        assert!(templates.value("a {{ id }}").is_none());
-    }
-
-    #[test]
-    fn a_condition_is_written_with_or_without_braces() {
-        let mut templates = templates();
-        for source in ["n > 3", "{{ n > 3 }}"] {
-            let condition = templates.condition(source).expect("compiles");
-            assert!(templates.holds(&condition, &context! { n => 4 }).expect("holds"));
-            assert!(!templates.holds(&condition, &context! { n => 3 }).expect("does not hold"));
-        }
-        assert!(templates.condition("n >").is_err());
-    }
-
-    #[test]
-    fn free_names_are_what_a_template_takes_from_outside() {
-        let mut templates = templates();
-        let source = "{% for i in range(n) %}{{ i }}{{ loop.index }}{{ a.b | default(c) }}{% endfor %}{{ f(1) }}";
-        let Template::Dynamic(compiled) = templates.text(source).expect("compiles") else { panic!("a template") };
-        assert_eq!(templates.free_names(&compiled), ["a.b", "c", "f", "n"]);
-        let condition = templates.condition("x > 1").expect("compiles");
-        assert_eq!(templates.free_names(condition.compiled().expect("compiled")), ["x"]);
-    }
-
-    #[test]
-    fn a_template_that_takes_too_long_fails() {
-        let mut templates = templates();
-        let source = "{% for i in range(10000) %}{% for j in range(10000) %}{% endfor %}{% endfor %}";
-        let template = templates.text(source).expect("template");
-        let error = templates.render(&template, &context! {}).expect_err("ends");
-        assert!(error.reason.contains("instructions"), "{error}");
-    }
-
-    #[test]
-    fn a_broken_template_is_refused_when_it_is_compiled() {
-        assert!(templates().text("/p/{{ id").is_err());
-    }
-}
+mod tests;

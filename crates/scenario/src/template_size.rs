@@ -4,6 +4,8 @@
 //! follows with one stack frame or more a link: a long one would overflow the stack and end the process. The measure
 //! follows the engine's own tokens, so that no text can look shorter than it is.
 
+use std::ops::Range;
+
 use crate::limits::TEMPLATE_CODE_BYTES_MAX;
 
 /// Checks a text with `{{ … }}` and `{% … %}` in it.
@@ -11,28 +13,37 @@ use crate::limits::TEMPLATE_CODE_BYTES_MAX;
 /// # Errors
 /// When one expression, or all statements together, are too long. Strings in them do not count.
 pub(super) fn check_text(source: &str) -> Result<(), String> {
-    scanned(source).map(|_| ())
+    bounded(scan(source).bytes)
 }
 
 /// The names of the filters in a text with `{{ … }}` and `{% … %}` in it, which the engine first looks for when it
-/// renders; none if [`check_text`] refuses the text.
+/// renders.
 pub(super) fn filters_of(source: &str) -> Vec<&str> {
-    scanned(source).map(|scan| scan.filters).unwrap_or_default()
+    scan(source).filters
 }
 
-fn scanned(source: &str) -> Result<Scan<'_>, String> {
+/// Where the code between the marks of a valid template is, and whether it is a statement.
+pub(super) fn code_of(source: &str) -> Vec<(Range<usize>, bool)> {
+    scan(source).code
+}
+
+fn scan(source: &str) -> Scan<'_> {
     let mut scan = Scan::of(source);
     let mut statements = 0;
     while let Some(mark) = scan.next_mark() {
+        let start = source.len() - scan.rest.len();
         match mark {
-            b'#' => scan.skip_past("#}"),
-            b'%' if scan.skip_raw() => {}
+            b'#' => {
+                scan.skip_past("#}");
+                continue;
+            }
+            b'%' if scan.skip_raw() => continue,
             b'%' => statements += scan.code("%}"),
-            _ => bounded(scan.code("}}"))?,
+            _ => scan.bytes = scan.code("}}").max(scan.bytes),
         }
+        scan.code.push((start..(source.len() - scan.rest.len()).saturating_sub("}}".len()), mark == b'%'));
     }
-    bounded(statements)?;
-    Ok(scan)
+    Scan { bytes: scan.bytes.max(statements), ..scan }
 }
 
 /// Checks an expression without braces around it.
@@ -56,11 +67,15 @@ struct Scan<'a> {
     balance: i64,
     /// The words behind a `|`.
     filters: Vec<&'a str>,
+    /// The expressions and the statements.
+    code: Vec<(Range<usize>, bool)>,
+    /// The length of the longest expression, or of all statements.
+    bytes: usize,
 }
 
 impl<'a> Scan<'a> {
     fn of(source: &'a str) -> Self {
-        Self { rest: source, balance: 0, filters: Vec::new() }
+        Self { rest: source, balance: 0, filters: Vec::new(), code: Vec::new(), bytes: 0 }
     }
 
     /// Moves past the next `{{`, `{%` or `{#` and gives its second byte.

@@ -30,15 +30,15 @@ impl Headers for Fixed {
 }
 
 /// A response of status 200 with a JSON content type, a cookie and this body.
-struct Response {
+pub(crate) struct Response {
     status: u16,
     body: Vec<u8>,
-    cut: bool,
+    pub(crate) cut: bool,
     headers: Fixed,
 }
 
 impl Response {
-    fn of(body: impl Into<Vec<u8>>) -> Self {
+    pub(crate) fn of(body: impl Into<Vec<u8>>) -> Self {
         let headers = Fixed(vec![("Content-Type", "application/json"), ("Set-Cookie", "sid=abc; Path=/")]);
         Self { status: 200, body: body.into(), cut: false, headers }
     }
@@ -68,7 +68,7 @@ fn request(scenario: &Scenario) -> &Request {
 }
 
 /// What the checks find wrong with a response.
-fn failures(check: &str, response: &Response) -> Vec<String> {
+pub(crate) fn failures(check: &str, response: &Response) -> Vec<String> {
     let scenario = scenario(&format!("check: {check}"));
     let variables = minijinja::context! { id => 7, word => "two" };
     let renderer = Renderer { templates: &scenario.templates, variables: &variables };
@@ -79,7 +79,11 @@ fn failures(check: &str, response: &Response) -> Vec<String> {
     checks.iter().filter_map(|check| check.evaluate(&view, &body, &renderer).err()).collect()
 }
 
-fn extracted(from: &str, response: &Response) -> Result<Value, String> {
+pub(crate) fn extracted(from: &str, response: &Response) -> Result<Value, String> {
+    extracted_value(from, response).map(|value| json!(value))
+}
+
+pub(crate) fn extracted_value(from: &str, response: &Response) -> Result<minijinja::Value, String> {
     let scenario = scenario(&format!("extract: {{ v: {from} }}"));
     let view = response.view();
     request(&scenario).extracts[0].apply(&view, &ParsedBody::of(&view))
@@ -173,7 +177,7 @@ fn text_is_found_in_the_charset_that_the_response_names() {
     assert_eq!(extracted("{ regex: '>(.*)<' }", &latin), Ok(json!("héllo")));
 }
 
-fn typed(content_type: &'static str, body: &[u8]) -> Response {
+pub(crate) fn typed(content_type: &'static str, body: &[u8]) -> Response {
     Response { headers: Fixed(vec![("Content-Type", content_type)]), ..Response::of(body) }
 }
 

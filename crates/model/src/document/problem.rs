@@ -122,8 +122,13 @@ impl Problems {
             self.left_out += 1;
             return;
         }
+        self.list.push(self.locate(at, path, message));
+    }
+
+    /// A message with its file and line, without adding it.
+    pub fn locate(&self, at: Position, path: &str, message: impl Into<String>) -> Problem {
         let (file, line) = self.place(at.line);
-        self.list.push(Problem { file, line, column: at.column, path: path.to_owned(), message: message.into() });
+        Problem { file, line, column: at.column, path: path.to_owned(), message: message.into() }
     }
 
     /// Whether further problems are only counted, so that there is no use in finding words for them.

@@ -71,7 +71,12 @@ impl Reader<'_, '_> {
         let at = self.position(value.span(), key_at);
         let value = match value {
             Value::String(text) => NodeValue::Text(text.value().clone()),
-            Value::Integer(number) => NodeValue::Number((*number.value()).into(), number.value().to_string()),
+            Value::Integer(number) => {
+                // `+15550100` may be a phone number.
+                let has_plus = number.span().is_some_and(|span| self.text[span].starts_with('+'));
+                let sign = if has_plus { "+" } else { "" };
+                NodeValue::Number((*number.value()).into(), format!("{sign}{}", number.value()))
+            }
             Value::Float(number) => match Number::from_f64(*number.value()) {
                 Some(finite) => {
                     // As it is written: `1.10` may be a version.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use akrida_model::limits::DATA_BYTES_MAX;
 use minijinja::Value;
-use minijinja::value::Serde;
 
 use super::error::{DataError, DataProblem};
 use crate::limits::{DATA_COLUMNS_MAX, DATA_ROWS_MAX};
@@ -59,9 +58,7 @@ impl Table {
         let cell = self.cell(row, column)?;
         match self.kind {
             CellKind::Text => Some(Value::from(cell)),
-            CellKind::Json => {
-                serde_json::from_str::<serde_json::Value>(cell).ok().map(|value| Value::from(Serde(value)))
-            }
+            CellKind::Json => crate::value::json::read(cell),
         }
     }
 

@@ -25,6 +25,7 @@ impl<'n> Decoder<'n> {
             "body" => decoder.body_checks(&at),
             "regex" => decoder.body_patterns(&at),
             "json" => decoder.json_checks(&at),
+            "xpath" => decoder.xpath_checks(&at),
             _ => decoder.time_check(&at).map(|check| vec![check]),
         })?;
         Some(checks.into_iter().flatten().collect())
@@ -107,6 +108,22 @@ impl<'n> Decoder<'n> {
             let expected = decoder.json_expectations(&cursor.entry(entry));
             let query = query?;
             Some(expected?.into_iter().map(move |expected| Check::Json { query: query.clone(), expected }))
+        })?;
+        Some(checks.into_iter().flatten().collect())
+    }
+
+    fn xpath_checks(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Check>> {
+        let entries = self.entries(cursor, "an object of XPath expressions and what is expected there")?;
+        let checks = self.all(entries, |decoder, entry| {
+            let at = cursor.entry(entry);
+            let (query, expected) = (decoder.xpath_query(&at, &entry.key), decoder.json_expectations(&at));
+            let (query, expected) = (query?, expected?);
+            let is_about_nodes = |one: &_| matches!(one, JsonExpectation::Exists | JsonExpectation::Absent);
+            if !query.selects_nodes() && expected.iter().any(is_about_nodes) {
+                decoder.problem(&at, "`exists` needs nodes, and this expression always has a value: use `equals`");
+                return None;
+            }
+            Some(expected.into_iter().map(move |expected| Check::XPath { query: query.clone(), expected }))
         })?;
         Some(checks.into_iter().flatten().collect())
     }

@@ -5,11 +5,19 @@ use akrida_model::document::node::Entry;
 
 use super::Decoder;
 use super::keys::Keys;
+use crate::limits::WARNINGS_MAX;
 
 impl<'n> Decoder<'n> {
     /// Reports a problem of a node.
     pub(super) fn problem(&mut self, cursor: &Cursor<'_>, message: impl Into<String>) {
         self.problems.of_node(cursor, message);
+    }
+
+    /// Notes a warning about a node, once however often the node is decoded.
+    pub(super) fn warn(&mut self, cursor: &Cursor<'_>, message: String) {
+        if self.warnings.len() < WARNINGS_MAX {
+            self.warnings.insert(self.problems.locate(cursor.at(), &cursor.path, message));
+        }
     }
 
     /// Reports a node of the wrong kind.

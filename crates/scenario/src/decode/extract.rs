@@ -1,5 +1,7 @@
 //! The value of `extract`.
 
+use std::sync::Arc;
+
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use regex::bytes::Regex;
@@ -10,8 +12,9 @@ use super::cursor::{Cursor, Object};
 use super::keys::EXTRACT;
 use crate::extract::{Extract, ExtractFrom};
 use crate::json_query::JsonQuery;
+use crate::markup::XPathQuery;
 
-const SOURCES: &[&str] = &["json", "regex", "css", "header", "cookie", "status"];
+const SOURCES: &[&str] = &["json", "regex", "css", "xpath", "header", "cookie", "status"];
 
 impl<'n> Decoder<'n> {
     /// All extractions of a request.
@@ -20,15 +23,15 @@ impl<'n> Decoder<'n> {
         self.all(entries, |decoder, entry| {
             let at = cursor.entry(entry);
             let variable = decoder.variable(&at, &entry.key);
-            let source = decoder.extract(&at);
-            let (from, default) = source?;
-            Some(Extract { variable: variable?, from, default })
+            let extract = decoder.extract(&at, entry.key.as_str().into());
+            variable.and(extract)
         })
     }
 
-    fn extract(&mut self, cursor: &Cursor<'n>) -> Option<(ExtractFrom, Option<serde_json::Value>)> {
+    fn extract(&mut self, cursor: &Cursor<'n>, variable: Arc<str>) -> Option<Extract> {
         if let NodeValue::Text(_) = cursor.node.value {
-            return self.json_query(cursor).map(|query| (ExtractFrom::Json(query), None));
+            let from = ExtractFrom::Json(self.json_query(cursor)?);
+            return Some(Extract { variable, from, all: None, default: None });
         }
         let object = self.object(cursor, &EXTRACT)?;
         let mut given = object.given(SOURCES);
@@ -48,6 +51,10 @@ impl<'n> Decoder<'n> {
             "json" => self.json_query(&at).map(ExtractFrom::Json),
             "regex" => self.regex_source(&at, &object),
             "css" => self.css_source(&at, &object),
+            "xpath" => {
+                let text = self.text(&at, "an XPath expression")?;
+                self.xpath_query(&at, text).map(ExtractFrom::XPath)
+            }
             "header" => {
                 let name = self.text(&at, "a header name")?;
                 self.header_name(&at, name).map(ExtractFrom::Header)
@@ -63,7 +70,24 @@ impl<'n> Decoder<'n> {
             (from, _) => from,
         };
         let default = self.optional(&object, "default", |decoder, at| decoder.literal(at));
-        Some((from?, default?))
+        let all = self.optional(&object, "all", |decoder, at| decoder.all_matches(at, from.as_ref()?));
+        Some(Extract { variable, from: from?, all: all?, default: default? })
+    }
+
+    /// The value of `all`.
+    fn all_matches(&mut self, cursor: &Cursor<'n>, from: &ExtractFrom) -> Option<bool> {
+        if !from.reads_body() {
+            self.problem(cursor, "`all` has a meaning only beside `json`, `css`, `xpath` and a `regex` for the body");
+            return None;
+        }
+        self.switch(cursor)
+    }
+
+    /// Compiles an XPath expression that stands at a node, or is its key.
+    pub(super) fn xpath_query(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<XPathQuery> {
+        let query =
+            if text.contains("{{") { Err("it cannot hold templates".to_owned()) } else { XPathQuery::parse(text) };
+        query.map_err(|reason| self.problem(cursor, format!("invalid XPath {:?}: {reason}", shown(text)))).ok()
     }
 
     /// Reports a key that has a meaning only beside another source.

@@ -86,15 +86,15 @@ tables! {
     /// The value of `body` when it is bytes.
     BODY_FILE = "body_file" ["file" "base64"];
     /// The value of `check`.
-    CHECK = "check" ["status" "header" "body" "regex" "json" "time"];
+    CHECK = "check" ["status" "header" "body" "regex" "json" "xpath" "time"];
     /// What `check.header` expects of one header.
     HEADER_CHECK = "header_check" ["equals" "contains" "regex" "present"];
     /// The value of `check.body`.
     BODY_CHECK = "body_check" ["contains" "not_contains"];
-    /// What `check.json` expects at one path.
+    /// What `check.json` and `check.xpath` expect at one path.
     JSON_CHECK = "json_check" ["equals" "contains" "regex" "exists"];
     /// An entry of `extract`.
-    EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "header" "cookie" "status" "default"];
+    EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "xpath" "header" "cookie" "status" "all" "default"];
     /// An entry of `data` that says more than its file.
     FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per"];
     /// The value of `connection`.

@@ -12,6 +12,7 @@ mod cursor;
 mod data;
 mod default_steps;
 mod extract;
+mod hints;
 pub(crate) mod keys;
 mod load;
 mod names;
@@ -25,7 +26,7 @@ mod values;
 mod wait_time;
 mod websocket;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use akrida_model::bundle::FileContent;
@@ -36,7 +37,7 @@ use crate::data::Feeder;
 use crate::limits::SCENARIO_REUSED_BYTES_MAX;
 use crate::model::Scenario;
 use crate::native::Settings;
-use crate::problem::Problems;
+use crate::problem::{Problem, Problems};
 use crate::template::Templates;
 use cursor::Cursor;
 use data::Tables;
@@ -47,6 +48,7 @@ use tasks::NamedSets;
 /// What decoding needs at hand.
 struct Decoder<'n> {
     problems: Problems,
+    warnings: BTreeSet<Problem>,
     templates: Templates,
     /// The variables that are set and used.
     names: Names<'n>,
@@ -74,7 +76,8 @@ impl<'n> Decoder<'n> {
     fn new(document: &'n Node, outside: DecodeContext<'n>, problems: Problems) -> Self {
         Self {
             problems,
-            templates: outside.templates,
+            warnings: BTreeSet::new(),
+            templates: outside.templates.with_hints(hints::collect(document)),
             read_file: outside.read_file,
             names: Names::of(document),
             sets: NamedSets::default(),
@@ -120,7 +123,7 @@ pub(super) fn decode<'n>(
     let cursor = Cursor { node: document, path: String::new() };
     let decoded = decoder.document(&cursor);
     decoder.check_names();
-    let Decoder { problems, templates, feeders, .. } = decoder;
+    let Decoder { problems, warnings, templates, feeders, .. } = decoder;
     let scenario = decoded.filter(|_| problems.is_empty()).map(|decoded| Scenario {
         name: file.into(),
         host: decoded.host,
@@ -128,7 +131,7 @@ pub(super) fn decode<'n>(
         load: decoded.load,
         thresholds: decoded.thresholds,
         validity: decoded.validity,
-        remarks: Vec::new(),
+        remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,
         templates: Arc::new(templates),
     });

@@ -7,12 +7,14 @@ use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::http_token::is_token;
-use serde_json::Value;
+use minijinja::Value;
+use minijinja::value::Serde;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use crate::model::ValueTemplate;
 use crate::template::{Parsed, Template, TemplateError};
+use crate::value::number;
 
 /// Values with names, in the order of the file.
 pub(super) type Named<T> = Vec<(Arc<str>, T)>;
@@ -59,9 +61,9 @@ impl<'n> Decoder<'n> {
     /// A JSON value with templates in its texts.
     pub(super) fn value(&mut self, cursor: &Cursor<'n>) -> Option<ValueTemplate> {
         Some(match &cursor.node.value {
-            NodeValue::Null => ValueTemplate::Literal(Value::Null),
-            NodeValue::Bool(value) => ValueTemplate::Literal(Value::Bool(*value)),
-            NodeValue::Number(number, _) => ValueTemplate::Literal(Value::Number(number.clone())),
+            NodeValue::Null => ValueTemplate::Literal(Value::from(())),
+            NodeValue::Bool(value) => ValueTemplate::Literal(Value::from(*value)),
+            NodeValue::Number(number, text) => ValueTemplate::Literal(self.number(cursor, number, text)),
             NodeValue::NotFinite(_) => {
                 self.wrong_kind(cursor, "a finite number, as JSON has no other");
                 return None;
@@ -78,6 +80,19 @@ impl<'n> Decoder<'n> {
                 object(entries)
             }
         })
+    }
+
+    /// A number that renders as it is written. One that looks like an identifier, such as a PIN, gets a warning.
+    fn number(&mut self, cursor: &Cursor<'n>, number: &serde_json::Number, text: &str) -> Value {
+        let value = number::parse_as_written(text).unwrap_or_else(|| Value::from(Serde(number)));
+        if matches!(text.trim_start_matches('-').as_bytes(), [b'+', ..] | [b'0', b'0'..=b'9' | b'x' | b'o', ..]) {
+            let (text, plain) = (shown(text), shown(&number::strip_spelling(&value).to_string()));
+            self.warn(
+                cursor,
+                format!("{text} is the number {plain}: put it in quotes if it is text, or write {plain}"),
+            );
+        }
+        value
     }
 
     fn value_of_text(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<ValueTemplate> {
@@ -191,14 +206,14 @@ impl<'n> Decoder<'n> {
 /// A list, a literal when all of its items are.
 fn list(items: Vec<ValueTemplate>) -> ValueTemplate {
     let literals: Option<Vec<Value>> = items.iter().map(literal_of).collect();
-    literals.map_or(ValueTemplate::List(items), |values| ValueTemplate::Literal(Value::Array(values)))
+    literals.map_or(ValueTemplate::List(items), |values| ValueTemplate::Literal(Value::from(values)))
 }
 
 /// An object, a literal when all of its values are.
 fn object(entries: Vec<(String, ValueTemplate)>) -> ValueTemplate {
     let literals = entries.iter().map(|(key, value)| Some((key.clone(), literal_of(value)?))).collect();
-    let literals: Option<serde_json::Map<String, Value>> = literals;
-    literals.map_or(ValueTemplate::Object(entries), |values| ValueTemplate::Literal(Value::Object(values)))
+    let literals: Option<Vec<(String, Value)>> = literals;
+    literals.map_or(ValueTemplate::Object(entries), |values| ValueTemplate::Literal(Value::from_pairs(values)))
 }
 
 fn literal_of(value: &ValueTemplate) -> Option<Value> {

@@ -7,7 +7,6 @@ use super::cursor::{Cursor, Object};
 use super::keys::{WEBSOCKET_MATCH, WEBSOCKET_ONLY_STEPS, WEBSOCKET_STEP, websocket_steps};
 use super::request::{as_written, empty_request};
 use crate::check::Check;
-use crate::extract::{Extract, ExtractFrom};
 use crate::model::{Method, Request};
 use crate::template::Template;
 use crate::websocket::{Expectation, METHOD, WebSocket, WebSocketStep, bytes_of};
@@ -112,10 +111,7 @@ impl<'n> Decoder<'n> {
         let timeout = self.optional(object, "timeout", Self::timeout);
         let extracts = self.optional(object, "extract", Self::extracts);
         let extracts = extracts?.unwrap_or_default();
-        let is_in_head = |extract: &Extract| {
-            !matches!(extract.from, ExtractFrom::Json(_) | ExtractFrom::Regex { .. } | ExtractFrom::Css { .. })
-        };
-        if extracts.iter().any(is_in_head) {
+        if !extracts.iter().all(|extract| extract.from.reads_body()) {
             self.problem(&object.cursor, "a message has no status, headers and cookies");
             return None;
         }

@@ -25,18 +25,15 @@ fn view(body: &[u8]) -> ResponseView<'_> {
 }
 
 /// What a query finds in a body, and what it finds when all of it is parsed first.
-fn both(body: &[u8], query: &str) -> [Result<Option<Value>, String>; 2] {
+fn both(body: &[u8], query: &str) -> [Result<Option<String>, String>; 2] {
     let query = JsonQuery::parse(query).expect("valid");
-    let parsed_whole = ParsedBody::of(&view(body)).json().cloned().map(|document| query.find(&document));
-    [ParsedBody::of(&view(body)).find(&query), parsed_whole]
+    let parsed_whole = ParsedBody::of(&view(body)).json().map(|document| query.find(document));
+    let as_json = |found: Option<minijinja::Value>| found.map(|value| crate::value::json::to_string(&value));
+    [ParsedBody::of(&view(body)).find(&query).map(as_json), parsed_whole.map(as_json)]
 }
 
 fn assert_same(body: &[u8], query: &str) {
     let [found, expected] = both(body, query);
-    // As text, too: the order of keys and the kind of numbers are to be the same.
-    let text =
-        |result: &Result<Option<Value>, String>| result.clone().map(|found| found.map(|value| value.to_string()));
-    assert_eq!(text(&found), text(&expected), "{query} in {:?}", String::from_utf8_lossy(body));
     assert_eq!(found, expected, "{query} in {:?}", String::from_utf8_lossy(body));
 }
 

@@ -145,12 +145,12 @@ fn extractions_are_compiled() {
         r#"7:16: users.A.tasks.t[0].extract.a: "id" is no JSONPath: it does not begin with $"#,
         r#"8:23: users.A.tasks.t[0].extract.b.css: "a[" is no CSS selector: Unexpected EOL"#,
         "8:36: users.A.tasks.t[0].extract.b.group: `group` has a meaning only beside `regex`",
-        "9:16: users.A.tasks.t[0].extract.c: expected exactly one of json, regex, css, header, cookie, status",
+        "9:16: users.A.tasks.t[0].extract.c: expected exactly one of json, regex, css, xpath, header, cookie, status",
         r#"10:37: users.A.tasks.t[0].extract.d.group: the pattern has no group "2", its groups are 0 to 1"#,
         r#"11:43: users.A.tasks.t[0].extract.e.group: the pattern has no group "y", its groups are 0 to 1"#,
         r#"12:26: users.A.tasks.t[0].extract.f.header: "a b" is no header name: letters, digits and !#$%&'*+-.^_`|~"#,
         "13:38: users.A.tasks.t[0].extract.g.default: templates are not allowed in this value",
-        "14:16: users.A.tasks.t[0].extract.h: expected exactly one of json, regex, css, header, cookie, status",
+        "14:16: users.A.tasks.t[0].extract.h: expected exactly one of json, regex, css, xpath, header, cookie, status",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
