@@ -148,6 +148,9 @@ fn from_params(context: &mut Context<'_>, params: &[Node], media_type: &str) -> 
         };
         return Body::Multipart(params.iter().map(|param| part(context, raw(param), false)).collect());
     }
+    if media_type.contains("json") {
+        return json_from_params(context, params);
+    }
     if media_type != FORM && !media_type.is_empty() {
         let message = format!("the recording has only fields of the {} body: a form is sent", on_one_line(media_type));
         context.notes.add(context.entry.at, message);
@@ -160,6 +163,16 @@ fn from_params(context: &mut Context<'_>, params: &[Node], media_type: &str) -> 
     let decode = |text: String| if is_encoded { decode_field(&text) } else { text };
     let fields = params.iter().map(|param| (decode(text(param, "name")), decode(text(param, "value"))));
     Body::Form(context.fields(fields.collect()))
+}
+
+/// Some recorders list the members of an object, or the items of an array by their indexes, as fields.
+fn json_from_params(context: &mut Context<'_>, params: &[Node]) -> Body {
+    let names = || params.iter().map(|param| param.str_of("name").unwrap_or_default().to_owned());
+    let values = params.iter().map(|param| param.field("value").map_or(Value::Null, Node::json));
+    let is_array = names().enumerate().all(|(index, name)| name == index.to_string());
+    let value: Value = if is_array { values.collect() } else { names().zip(values).collect() };
+    context.notes.add(context.entry.at, "the recording has only the fields of the JSON body: it is rebuilt from them");
+    from_text(context, &value.to_string(), "application/json")
 }
 
 /// `is_exact`: the size of the body confirms that its bytes are those that were sent.

@@ -102,22 +102,32 @@ fn is_implied(body: &Body, media_type: &str) -> bool {
 /// Tells the cookies that a user of the scenario gets from responses from those that only the browser had.
 #[derive(Default)]
 pub(super) struct Cookies {
-    set: BTreeSet<String>,
-    left_out: BTreeSet<String>,
-    first_left_out: Option<Position>,
+    /// The values that responses have set, by name.
+    set: BTreeMap<String, BTreeSet<String>>,
+    /// The first request with a cookie that is left out, and with one that is not as it was set.
+    left_out: BTreeMap<String, Position>,
+    changed: BTreeMap<String, Position>,
 }
 
 impl Cookies {
     /// Remembers what the response to a request that is sent sets.
     pub(super) fn keep(&mut self, entry: &Recorded<'_>) {
-        self.set.extend(entry.cookies_set().into_iter().map(|(name, _)| name.to_owned()));
+        for (name, value) in entry.cookies_set() {
+            self.set.entry(name.to_owned()).or_default().insert(value.to_owned());
+        }
     }
 
     /// Adds the cookies that no response has set, or leaves them out as secrets.
     pub(super) fn add(&mut self, context: &mut Context<'_>, with_secrets: bool, request: &mut Request) {
         let at = context.entry.at;
         let mut own = context.entry.cookies_sent();
-        own.retain(|(name, _)| !self.set.contains(*name));
+        own.retain(|(name, value)| {
+            let values = self.set.get(*name);
+            if values.is_some_and(|values| !values.contains(*value)) {
+                self.changed.entry(on_one_line(name)).or_insert(at);
+            }
+            values.is_none()
+        });
         if own.is_empty() {
             return;
         }
@@ -127,19 +137,21 @@ impl Cookies {
                 context.notes.add(at, "`Cookie` is left out: it is not ASCII");
             }
         } else {
-            self.first_left_out.get_or_insert(at);
-            self.left_out.extend(own.iter().map(|(name, _)| on_one_line(name)));
+            for (name, _) in own {
+                self.left_out.entry(on_one_line(name)).or_insert(at);
+            }
         }
     }
 
     pub(super) fn report(&self, notes: &mut Notes) {
-        let Some(at) = self.first_left_out else { return };
-        let mut names: Vec<&str> = self.left_out.iter().take(NAMED_COOKIES_MAX).map(|name| &**name).collect();
-        names.extend((self.left_out.len() > NAMED_COOKIES_MAX).then_some("…"));
-        let names = names.join(", ");
-        notes.add(
-            at,
-            format!("cookies that no earlier response sets are left out (--with-secrets copies them): {names}"),
-        );
+        for (cookies, message) in [
+            (&self.left_out, "cookies that no earlier response sets are left out (--with-secrets copies them)"),
+            (&self.changed, "cookies that the browser changed are sent as the responses set them"),
+        ] {
+            let Some(at) = cookies.values().min() else { continue };
+            let mut names: Vec<&str> = cookies.keys().take(NAMED_COOKIES_MAX).map(|name| &**name).collect();
+            names.extend((cookies.len() > NAMED_COOKIES_MAX).then_some("…"));
+            notes.add(*at, format!("{message}: {}", names.join(", ")));
+        }
     }
 }

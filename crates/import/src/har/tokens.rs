@@ -162,7 +162,7 @@ fn is_token(word: &str) -> bool {
 }
 
 /// A token that is no slug such as `the-best-of-2025`.
-fn is_random(word: &str) -> bool {
+pub(super) fn is_random(word: &str) -> bool {
     let is_mixed =
         |part: &str| part.len() >= 8 && part.contains(char::is_numeric) && part.contains(char::is_alphabetic);
     is_token(word) && (word.split(['-', '_']).any(is_mixed) || word.split('-').map(str::len).eq([8, 4, 4, 4, 12]))

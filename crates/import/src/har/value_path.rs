@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::tokens::{is_token_char, words};
+use super::tokens::{is_random, is_token_char, words};
 
 /// Occurrences of a value that are tried.
 const OCCURRENCES_MAX: usize = 8;
@@ -60,7 +60,8 @@ pub(super) fn pattern(word: &str, text: &str) -> Option<String> {
 fn constant_end(before: &str) -> &str {
     let parameter = before.rfind(['?', '&']).filter(|_| before.ends_with('='));
     let path = before.rfind("://").and_then(|scheme| Some(scheme + 3 + before[scheme + 3..].find('/')?));
-    let token = words(before).filter_map(|word| Some(before.rfind(word)? + word.len())).max();
+    let token = words(before).filter(|word| is_random(word) && !word.contains('/'));
+    let token = token.filter_map(|word| Some(before.rfind(word)? + word.len())).max();
     &before[[parameter, path, token].into_iter().flatten().max().unwrap_or(0)..]
 }
 
@@ -92,7 +93,7 @@ mod tests {
             ("token=WORD&a=1", by_pattern("token=")),
             ("<a href=/x?a=WORD>", by_pattern(r"\?a=")),
             ("https://a.test/in?code=0a1b2c3d4e5f6a7b8c&state=WORD", by_pattern(r"\&state=")),
-            ("https://a.test/orders/WORD/pay", json!({ "regex": "/orders/([A-Za-z0-9_-]+)" })),
+            ("https://a.test:8443/customers/orders/WORD/pay", json!({ "regex": "/customers/orders/([A-Za-z0-9_-]+)" })),
         ] {
             assert_eq!(of(WORD, &body.replace("WORD", WORD)), Some(place), "{body}");
         }

@@ -39,7 +39,8 @@ impl Syntax {
 pub(super) fn apply<'n>(values: &mut Values<'_, 'n>, body: &'n Node, request: &mut Request) {
     // An optional body is sent, too.
     body.field("required");
-    let offered = body.field("content").map_or(&[][..], Node::entries);
+    let offered = body.field("content").and_then(|content| values.document.resolve(content, values.notes));
+    let offered = offered.map_or(&[][..], Node::entries);
     let Some(chosen) = offered.iter().min_by_key(|entry| (Syntax::of(&entry.key), entry.key.contains('*'))) else {
         return values.notes.add(body.at, "the body is left out: it has no `content`");
     };

@@ -35,6 +35,9 @@ use values::Values;
 
 const METHODS: &[&str] = &["get", "put", "post", "delete", "options", "head", "patch", "trace", "query"];
 
+/// Bytes of values and checks of schemas in all; a short description can ask for endless amounts of both.
+const EFFORT_MAX: usize = 32_000_000;
+
 /// Fields that never change what is sent.
 pub(crate) const IRRELEVANT: &[&str] = &[
     // Documentation.
@@ -104,6 +107,12 @@ pub(crate) fn draft(root: &Node, files: &Files, notes: &mut Notes) -> Result<Dra
     let (mut tasks, mut names) = (Vec::new(), TaskNames::default());
     for operation in &operations {
         let request = operation.request(&document, &server, is_swagger, &mut draft, notes);
+        if document.effort.get() > EFFORT_MAX {
+            return Err(format!(
+                "the schemas up to {:?} are too large: import a part of the description",
+                operation.name()
+            ));
+        }
         let (name, tags) = (names.take(&operation.name()), operation.tags());
         unread::report(operation.node, IRRELEVANT, notes);
         let steps = vec![Step::of(Action::Request(Box::new(request)))];
@@ -147,6 +156,7 @@ impl<'n> Operation<'n> {
         let mut values = Values::new(document, notes);
         parameters::apply(&mut values, &parameters, (self.entry.at, &path), &mut request);
         body.into_iter().for_each(|body| body::apply(&mut values, body, &mut request));
+        document.effort.set(document.effort.get() + values.effort());
         values.report(self.entry.at);
         Security { document }.apply(self.node, draft, &mut request, notes);
         security::apply_parameter(&parameters, draft, &mut request);

@@ -22,7 +22,8 @@ pub(super) fn collect<'n>(
     notes: &mut Notes,
 ) -> Vec<&'n Node> {
     let mut parameters: Vec<&Node> = Vec::new();
-    for parameter in operation.items_of("parameters").iter().chain(item.items_of("parameters")) {
+    let lists = [operation, item].map(|holder| document.resolve(holder.peek("parameters")?, notes));
+    for parameter in lists.into_iter().flatten().flat_map(Node::items) {
         let Some(parameter) = document.resolve(parameter, notes) else { continue };
         let is_same = |known: &&Node| ["name", "in"].iter().all(|key| known.str_of(key) == parameter.str_of(key));
         if !parameters.iter().any(is_same) {

@@ -44,8 +44,8 @@ pub(super) fn samples(pattern: &str, length: usize, variant: usize) -> Vec<Strin
     samples
 }
 
-/// A pattern in the syntax of Rust's engines, with or without its lookarounds.
-fn translate(pattern: &str, with_lookarounds: bool) -> String {
+/// A pattern in the syntax of Rust's engines, whole or without its lookarounds and backreferences.
+fn translate(pattern: &str, is_whole: bool) -> String {
     let mut translated = String::with_capacity(pattern.len());
     let (mut in_class, mut depth, mut lookaround) = (false, 0_usize, None);
     let mut rest = pattern;
@@ -53,11 +53,12 @@ fn translate(pattern: &str, with_lookarounds: bool) -> String {
         let escaped = rest[first.len_utf8()..].chars().next().filter(|_| first == '\\');
         let (token, after) = rest.split_at(first.len_utf8() + escaped.map_or(0, char::len_utf8));
         let is_lookaround = ["(?=", "(?!", "(?<=", "(?<!"].iter().any(|start| rest.starts_with(start));
-        if !in_class && is_lookaround && !with_lookarounds {
+        if !in_class && is_lookaround && !is_whole {
             lookaround.get_or_insert(depth);
         }
         let is_repetition = || after.starts_with(|next: char| next.is_ascii_digit());
         let replacement = match (token, in_class) {
+            _ if !is_whole && escaped.is_some_and(|digit| digit.is_ascii_digit()) => "(?:)",
             (r"\d", _) => "[0-9]",
             (r"\w", _) => "[0-9A-Za-z_]",
             (r"\<" | r"\>", _) => &token[1..],

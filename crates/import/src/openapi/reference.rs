@@ -1,5 +1,7 @@
 //! `$ref`: parts of a description that stand elsewhere in it, or in its other files.
 
+use std::cell::Cell;
+
 use percent_encoding::percent_decode_str;
 
 use super::files::Files;
@@ -16,11 +18,13 @@ pub(super) struct Document<'n> {
     pub(super) root: &'n Node,
     files: &'n Files,
     pub(super) patterns: Patterns,
+    /// The sum of `Values::effort` so far.
+    pub(super) effort: Cell<usize>,
 }
 
 impl<'n> Document<'n> {
     pub(super) fn new(root: &'n Node, files: &'n Files) -> Self {
-        Self { root, files, patterns: Patterns::default() }
+        Self { root, files, patterns: Patterns::default(), effort: Cell::new(0) }
     }
 
     /// A node, or what it refers to; `None`, with a note, if that is not found.

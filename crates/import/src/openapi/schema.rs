@@ -26,6 +26,8 @@ pub(super) struct Schema<'n> {
     pub(super) parts: Vec<&'n Node>,
     /// The names under which parts were referred to.
     names: Vec<(&'n str, &'n Node)>,
+    /// The `properties` of the parts.
+    property_maps: Vec<&'n Node>,
     /// The choices that are made.
     decided: Vec<&'n Node>,
     /// The notes for references that lead nowhere.
@@ -63,6 +65,10 @@ impl<'n> Schema<'n> {
             Some((_, Err(message))) => self.unresolved.push((node.at, message)),
             None => {}
         }
+        match properties_of(document, node) {
+            Ok(properties) => self.property_maps.extend(properties),
+            Err(message) => self.unresolved.push((node.at, message)),
+        }
         node.items_of("allOf").iter().for_each(|part| self.add(document, part));
     }
 
@@ -74,6 +80,7 @@ impl<'n> Schema<'n> {
     pub(super) fn unknown_keywords(&self) -> impl Iterator<Item = &'n Entry> {
         let is_known = |entry: &Entry| match &*entry.key {
             "dependencies" => entry.node.entries().iter().all(|dependency| dependency.node.entries().is_empty()),
+            "allOf" | "anyOf" | "oneOf" | "enum" | "required" | "example" => entry.node.peek("$ref").is_none(),
             key => key.starts_with("x-") || KEYWORDS.split(' ').any(|known| known == key),
         };
         self.parts.iter().flat_map(|part| part.entries()).filter(move |entry| !is_known(entry))
@@ -140,7 +147,7 @@ impl<'n> Schema<'n> {
 
     /// The properties of all parts; a name may occur several times.
     pub(super) fn properties(&self) -> impl Iterator<Item = &'n Entry> {
-        self.all("properties").flat_map(Node::entries)
+        self.property_maps.iter().flat_map(|properties| properties.entries())
     }
 
     /// The schema of a property.
@@ -223,11 +230,20 @@ pub(super) fn types(node: &Node) -> impl Iterator<Item = &str> {
     node.str().into_iter().chain(node.items().iter().map(|item| item.str().unwrap_or("null")))
 }
 
+/// The `properties` of a part. Tools follow a `$ref` in their place, though the specification has none there.
+fn properties_of<'n>(document: &Document<'n>, part: &'n Node) -> Result<Option<&'n Node>, String> {
+    let properties = part.field("properties");
+    properties
+        .and_then(|properties| properties.str_of("$ref"))
+        .map_or(Ok(properties), |path| document.find(path).map(Some))
+}
+
 /// The schemas that one part has for a property.
 fn property_schemas<'n>(document: &Document<'n>, part: &'n Node, name: &str) -> Vec<&'n Node> {
     let by_pattern = part.field("patternProperties").map_or(&[][..], Node::entries).iter();
     let by_pattern = by_pattern.filter(|entry| document.patterns.allows(&entry.key, name)).map(|entry| &entry.node);
-    let mut schemas: Vec<&Node> = part.path(&["properties", name]).into_iter().chain(by_pattern).collect();
+    let declared = properties_of(document, part).ok().flatten().and_then(|properties| properties.field(name));
+    let mut schemas: Vec<&Node> = declared.into_iter().chain(by_pattern).collect();
     if schemas.is_empty() {
         schemas.extend(part.field("additionalProperties"));
     }

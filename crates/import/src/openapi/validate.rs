@@ -33,6 +33,10 @@ impl<'d, 'n> Validator<'d, 'n> {
         Self { document, checks: Cell::new(0) }
     }
 
+    pub(super) fn checks(&self) -> usize {
+        self.checks.get()
+    }
+
     pub(super) fn check(&self, schema: &Schema<'n>, value: &Value) -> Result<(), Violation> {
         self.check_within(&[], schema, value)
     }
@@ -100,8 +104,8 @@ impl<'d, 'n> Validator<'d, 'n> {
         ensure(part.bool() != Some(false), "additionalProperties")?;
         ensure(part.field("type").is_none_or(|node| types(node).any(|kind| has_type(value, kind))), "type")?;
         ensure(part.field("const").is_none_or(|only| is_equal(only, value)), "const")?;
-        let allowed = part.items_of("enum");
-        ensure(allowed.is_empty() || allowed.iter().any(|one| is_equal(one, value)), "enum")?;
+        let allowed = part.field("enum").filter(|allowed| allowed.entries().is_empty());
+        ensure(allowed.is_none_or(|allowed| allowed.items().iter().any(|one| is_equal(one, value))), "enum")?;
         let bound = |keyword| part.field(keyword).and_then(|node| node.json().as_f64());
         let within = |size: f64, least: Violation, most: Violation| {
             ensure(bound(least).is_none_or(|least| size >= least), least)?;

@@ -5,6 +5,7 @@
 use std::ptr;
 
 use akrida_model::document::problem::Position;
+use akrida_model::limits::SCENARIO_BYTES_MAX;
 use serde_json::{Map, Value};
 
 use super::pattern::samples;
@@ -24,6 +25,9 @@ const DEPTH_MAX: usize = 30;
 /// refer to several others each would otherwise be repeated without end.
 const OPTIONAL_SCHEMAS_MAX: usize = 1_000;
 const SCHEMAS_MAX: usize = 20_000;
+
+/// Bytes of the values of one operation: a scenario cannot hold more.
+const BYTES_MAX: usize = SCENARIO_BYTES_MAX;
 
 /// A value, and the schema with the alternatives that were taken for it.
 pub(super) type Chosen<'n> = (Value, Schema<'n>);
@@ -56,12 +60,14 @@ pub(super) struct Values<'d, 'n> {
     open: Vec<&'n Node>,
     /// How often a schema was asked for a value.
     schemas: usize,
+    /// The size of the examples and texts so far.
+    bytes: usize,
 }
 
 impl<'d, 'n> Values<'d, 'n> {
     pub(super) fn new(document: &'d Document<'n>, notes: &'d mut Notes) -> Self {
         let validator = Validator::new(document);
-        Self { document, notes, validator, remarks: Vec::new(), open: Vec::new(), schemas: 0 }
+        Self { document, notes, validator, remarks: Vec::new(), open: Vec::new(), schemas: 0, bytes: 0 }
     }
 
     /// The examples of a parameter or a media type.
@@ -74,6 +80,10 @@ impl<'d, 'n> Values<'d, 'n> {
             if let Some(external) = example.field("externalValue").filter(|_| examples.is_empty()) {
                 self.notes.add(external.at, "`externalValue` is not read: put the example under `value`");
             }
+        }
+        let (references, examples): (Vec<&Node>, _) = examples.into_iter().partition(|one| one.peek("$ref").is_some());
+        for reference in references {
+            self.notes.add(reference.at, "a `$ref` in place of the value of an example is not followed");
         }
         examples.into_iter().map(Node::json).collect()
     }
@@ -92,6 +102,11 @@ impl<'d, 'n> Values<'d, 'n> {
         }
         let hint = examples.iter().find(|example| self.validator.check(schema, example).is_ok()).or(examples.first());
         self.value(Slot { name, hint, is_required, variant: 0 }, schema)
+    }
+
+    /// About how many bytes were made and how many schemas were checked.
+    pub(super) fn effort(&self) -> usize {
+        self.bytes + self.validator.checks()
     }
 
     /// Lists what was made up, corrected, or is invalid all the same.
@@ -156,7 +171,8 @@ impl<'d, 'n> Values<'d, 'n> {
         for keyword in schema.unknown_keywords() {
             self.notes.add(keyword.at, format!("the schema keyword `{}` is not translated", on_one_line(&keyword.key)));
         }
-        if self.schemas > SCHEMAS_MAX || !schema.unresolved.is_empty() && slot.hint.is_none() {
+        if self.schemas > SCHEMAS_MAX || self.bytes > BYTES_MAX || !schema.unresolved.is_empty() && slot.hint.is_none()
+        {
             return None;
         }
         let given = given(schema);
@@ -164,6 +180,7 @@ impl<'d, 'n> Values<'d, 'n> {
         let mut candidates =
             offered.iter().flat_map(|value| [Some((*value).clone()), convert(value, schema)]).flatten();
         if let Some(valid) = candidates.find(|value| self.validator.check(schema, value).is_ok()) {
+            self.bytes += valid.to_string().len();
             return Some((valid, schema.clone()));
         }
         let slot = Slot { hint: offered.first().copied(), ..slot };
@@ -204,6 +221,7 @@ impl<'d, 'n> Values<'d, 'n> {
             Some("array") => self.array(slot, schema),
             _ => self.scalar(slot, schema, allowed),
         };
+        self.bytes += value.as_str().map_or(0, str::len);
         let is_explained = self.remarks[start..].iter().any(|(_, remark)| matches!(remark, Remark::Corrected(_)));
         let is_converted = |hint: &&Value| has_same_keys(hint, &value) && !schema.is_set("uniqueItems");
         if let Some(hint) = slot.hint.filter(|hint| !is_explained && !is_converted(hint))
@@ -247,7 +265,7 @@ impl<'d, 'n> Values<'d, 'n> {
             Some(Value::Array(items)) => &items[..],
             other => other.map_or(&[][..], std::slice::from_ref),
         };
-        let least = schema.at_least("minItems").min(SCHEMAS_MAX);
+        let least = schema.at_least("minItems").min(OPTIONAL_SCHEMAS_MAX);
         let positional = schema.first("prefixItems").or(schema.first("items")).map_or(0, |list| list.items().len());
         let length = least.max(hints.len()).max(positional).max(1).min(schema.at_most("maxItems"));
         let mut items = Vec::new();
@@ -321,7 +339,8 @@ impl<'d, 'n> Values<'d, 'n> {
 fn given(schema: &Schema<'_>) -> Vec<Value> {
     let of_part = |part: &Node| {
         let single = ["const", "example", "x-example"].into_iter().filter_map(|keyword| part.field(keyword));
-        single.chain(part.items_of("examples")).chain(part.field("default")).map(Node::json).collect::<Vec<_>>()
+        let all = single.chain(part.items_of("examples")).chain(part.field("default"));
+        all.filter(|value| value.peek("$ref").is_none()).map(Node::json).collect::<Vec<_>>()
     };
     let mut values: Vec<Value> = schema.parts.iter().flat_map(|part| of_part(part)).collect();
     values.dedup();

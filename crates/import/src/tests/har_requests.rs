@@ -160,3 +160,19 @@ fn a_body_that_is_not_sent_as_it_was_is_listed() {
         assert!(notes.contains(note), "{note}: {notes}");
     }
 }
+
+#[test]
+fn json_of_which_only_the_fields_were_recorded_is_rebuilt() {
+    for (name, expected) in [("0", json!([{ "a": 1 }])), ("item", json!({ "item": { "a": 1 } }))] {
+        let data = json!({ "mimeType": "application/json", "params": [{ "name": name, "value": { "a": 1 } }] });
+        assert_eq!(translate(&[entry("POST /", json!({ "request.postData": data }))]).0[0]["json"], expected);
+    }
+}
+
+#[test]
+fn cookies_that_a_user_does_not_get_from_responses_are_listed() {
+    let set = entry("GET /", json!({ "response.headers": { "Set-Cookie": "sid=1; Path=/\ntheme=light" } }));
+    let (_, notes) =
+        translate(&[set, entry("GET /", json!({ "request.headers": { "Cookie": "sid=1; theme=dark; old=2" } }))]);
+    assert!(notes.contains("copies them): old\n") && notes.contains("responses set them: theme\n"), "{notes}");
+}

@@ -38,6 +38,7 @@ fn made_up_values_satisfy_a_real_validator() {
         text(r"^[A-Z]{2}\d{2}[\w-]{4,30}$"),
         text(r"^\+[1-9][0-9]{4,14}$|^none$"),
         text(r"^(?=.*[a-z])(?=.*[A-Z])(?=.*\d)(?=.*[!@#]).{10,}$"),
+        text(r"^(a|b)(,\1)*$"),
         text(r"^(?!\s)(.*)(\S)$"),
         text(r"^\p{Lu}[а-я]+$"),
         json!({ "type": "string", "pattern": "^SM[0-9a-f]*$", "minLength": 34, "maxLength": 34 }),
@@ -77,7 +78,8 @@ fn made_up_values_satisfy_a_real_validator() {
 fn what_cannot_be_made_valid_is_listed() {
     for (value, note) in [
         (json!({ "type": "integer", "minimum": 5, "maximum": 4 }), "give an example for: value (minimum)"),
-        (json!({ "type": "string", "pattern": r"^(a)\1$" }), "value (unsupported pattern)"),
+        (json!({ "type": "string", "pattern": "(a" }), "value (unsupported pattern)"),
+        (json!({ "enum": [] }), "value (enum)"),
         (json!({ "dependentSchemas": { "a": {} } }), "keyword `dependentSchemas` is not translated"),
         (reference("Gone"), "cannot resolve \"#/components/schemas/Gone\""),
     ] {
@@ -238,4 +240,23 @@ components: { schemas: { Year: { example: 1999 } } }
         "{:?}",
         made.notes
     );
+}
+
+#[test]
+fn a_reference_where_the_specification_has_none_is_followed_or_listed() {
+    let schemas = json!({ "Fields": { "ids": { "example": [7] } } });
+    let media = json!({ "schema": { "properties": reference("Fields") }, "example": reference("Fields") });
+    let (step, notes) = with_body("application/json", &media, &schemas);
+    assert_eq!(step["json"], json!({ "ids": [7] }));
+    assert_eq!(notes, "a `$ref` in place of the value of an example is not followed\n");
+}
+
+#[test]
+fn a_short_description_of_endless_values_is_refused() {
+    let list = |items: Value| json!({ "minItems": 1000, "items": items });
+    let schema = list(list(json!({ "example": "x".repeat(1_000_000) })));
+    let item = json!({ "post": { "requestBody": { "content": { "application/json": { "schema": schema } } } } });
+    let paths: Value = (0..1000).map(|path| (format!("/{path}"), json!({ "$ref": "#/x-item" }))).collect();
+    let message = refused(&json!({ "openapi": "3.1.0", "paths": paths, "x-item": item }).to_string());
+    assert!(message.contains("are too large"), "{message}");
 }
