@@ -17,6 +17,7 @@ mod fuzz_corpus;
 mod host_login;
 mod hosted_run;
 mod hostile_target;
+mod import_oracles;
 mod live_terminal;
 mod login;
 mod native;
