@@ -35,25 +35,25 @@ pub(super) fn texts(schema: &Schema<'_>, variant: usize) -> Vec<Value> {
     texts.into_iter().map(Value::from).collect()
 }
 
-/// Numbers for a schema, the most likely first.
+/// Different numbers for a schema, the most likely first; enough for `variant` valid ones to be passed over.
 pub(super) fn numbers(schema: &Schema<'_>, variant: usize) -> Vec<Value> {
     let least = schema.numbers("minimum").chain(schema.numbers("exclusiveMinimum")).reduce(f64::max);
     let most = schema.numbers("maximum").chain(schema.numbers("exclusiveMaximum")).reduce(f64::min);
     let step = schema.numbers("multipleOf").reduce(f64::max).filter(|step| *step > 0.0).unwrap_or(1.0);
-    let offset = variant as f64;
-    let mut numbers = Vec::new();
-    for (start, direction) in [(Some(1.0), 1.0), (least, 1.0), (most, -1.0)] {
-        let Some(start) = start else { continue };
-        let first = (start * direction / step).ceil() + offset;
-        numbers.extend((0..12).map(|steps| (first + f64::from(steps)) * step * direction));
-    }
-    numbers.extend(least.zip(most).map(|(least, most)| least + (most - least) / (2.0 + offset)));
+    let start = least.unwrap_or(1.0).max(1.0).min(most.unwrap_or(f64::MAX));
+    let (first, count) = ((start / step).ceil(), 12 + variant);
+    let upwards = (0..count).map(|steps| (first + steps as f64) * step);
+    let downwards = (1..count).map(|steps| (first - steps as f64) * step);
+    let between = least.zip(most).into_iter().flat_map(|(least, most)| {
+        (0..count).map(move |index| least + (most - least) / (2 + index) as f64).chain([least])
+    });
+    let numbers = upwards.chain(downwards).chain(between.filter(|number| (number / step).fract() != 0.0));
     let to_value = |number: f64| match number {
         whole if whole.fract() == 0.0 && whole.abs() < 9e18 => Value::from(whole as i64),
         // Without the rounding error of a product such as 3 × 0.1.
         _ => Value::from(format!("{number:.12e}").parse().unwrap_or(number)),
     };
-    numbers.into_iter().map(to_value).collect()
+    numbers.map(to_value).collect()
 }
 
 fn in_format(format: &str, variant: usize) -> Option<String> {

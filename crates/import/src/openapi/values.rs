@@ -249,7 +249,10 @@ impl<'d, 'n> Values<'d, 'n> {
         }
         let candidates = match schema.kind() {
             _ if !allowed.is_empty() => known.clone(),
-            Some("integer" | "number") => scalar::numbers(schema, slot.variant),
+            Some("integer" | "number") => {
+                let numbers = scalar::numbers(schema, slot.variant);
+                numbers.iter().filter(is_valid).nth(slot.variant).cloned().map_or(numbers, |number| vec![number])
+            }
             Some("boolean") => vec![slot.variant.is_multiple_of(2).into()],
             Some("null") => return Value::Null,
             _ => scalar::texts(schema, slot.variant),

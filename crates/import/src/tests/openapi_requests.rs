@@ -51,6 +51,8 @@ fn made_up_values_satisfy_a_real_validator() {
         json!({ "type": "array", "minItems": 3, "uniqueItems": true, "items": { "properties": both } }),
         json!({ "type": "array", "minItems": 2, "uniqueItems": true, "items": { "enum": ["x", "y"] } }),
         json!({ "type": "array", "prefixItems": [{ "type": "integer" }, { "const": "x" }], "items": false }),
+        json!({ "minItems": 20, "uniqueItems": true, "items": { "type": "integer", "exclusiveMinimum": 9 } }),
+        json!({ "minItems": 3, "uniqueItems": true, "items": { "type": "integer", "minimum": 0, "maximum": 2 } }),
         json!({ "type": "array", "maxItems": 0 }),
         json!({ "type": "object", "minProperties": 2, "additionalProperties": { "type": "integer" } }),
         json!({ "type": "object", "maxProperties": 1, "properties": both }),
