@@ -23,6 +23,9 @@ fn file(name: &str) -> io::Result<Vec<u8>> {
         "broken.csv" => "name,pass\nann,a1\n\nbo\n",
         "titled.csv" => "Accounts\nname;pass\nann;a1\n",
         "pipes.csv" => "name|pass\nann|a1\n",
+        "sheet.csv" => "name,price\n,EUR\nann,1\nbo,2\nTotal,3\n",
+        "plain.csv" => "name,price\nann,\nbo,1\nsum,2\ncy,3\n",
+        "long.jsonl" => r#"{"id": 123456789012345678901234567890, "all": [18446744073709551617], "zip": "007"}"#,
         "one.jsonl" => r#"{"name": "ann"}"#,
         "western.csv" => return Ok(b"sep=;\r\nname;pass\r\nZo\xeb;a1\r\n".into()),
         "cyrillic.csv" => return Ok(b"name\n\xdf\xed\n".into()),
@@ -250,6 +253,26 @@ fn an_ambiguous_file_is_refused_with_the_key_that_makes_it_load() {
         assert_eq!(first_name(&format!("{file}, {key}: {value}")), name);
     }
     assert_eq!(["western.csv", "one.jsonl"].map(first_name), ["Zoë", "ann"]);
+}
+
+#[test]
+fn rows_of_units_and_totals_get_a_warning() {
+    let warnings =
+        |file| scenario(&format!("data: {{ a: {file} }}\nusers: {{ A: {{ tasks: {{ t: / }} }} }}")).remarks.join("\n");
+    let found = warnings("sheet.csv");
+    assert!(
+        found.contains("sheet.csv: the row below the header") && found.contains("sheet.csv: the last row"),
+        "{found}"
+    );
+    assert_eq!(warnings("plain.csv"), "");
+}
+
+#[test]
+fn long_integers_of_json_keep_their_digits() {
+    let scenario = scenario("data: { a: long.jsonl }\nusers: { A: { tasks: { t: / } } }");
+    let row = Row::of(&scenario.feeders[0].table, 0).unwrap();
+    let values = ["id", "all", "zip"].map(|column| row.value(column).unwrap().to_string());
+    assert_eq!(values, ["123456789012345678901234567890", "[18446744073709551617]", "007"]);
 }
 
 #[test]

@@ -77,6 +77,29 @@ impl Table {
         is_elsewhere.then(|| format!("line {line} was read as the header; if another one is, set `header_line`"))
     }
 
+    /// Warnings about rows of a CSV file that look like the units or the totals of a sheet. They stay rows.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<&'static str> {
+        const TOTALS: [&str; 8] = ["total", "totals", "grand total", "sum", "summe", "gesamt", "totale", "totaal"];
+        if self.kind != CellKind::Text || self.rows() < 3 {
+            return Vec::new();
+        }
+        let cells = |row| (0..self.columns.len()).filter_map(move |column| self.cell(row, column)).map(str::trim);
+        let is_number = |cell: &str| cell.replace(',', ".").parse::<f64>().is_ok();
+        let is_unit = |(first, (second, third)): (&str, _)| !first.is_empty() && is_number(second) && is_number(third);
+        let has_digits = cells(0).any(|cell| cell.contains(|sign: char| sign.is_ascii_digit()));
+        let has_units = !has_digits && cells(0).zip(cells(1).zip(cells(2))).any(is_unit);
+        let label = cells(self.rows() - 1).find(|cell| !cell.is_empty()).unwrap_or_default().to_lowercase();
+        let has_totals = TOTALS.contains(&label.trim_end_matches(':')) && cells(self.rows() - 1).any(is_number);
+        [
+            has_units.then_some("the row below the header looks like units, and users draw it too; delete it if it is"),
+            has_totals.then_some("the last row looks like totals, and users draw it too; delete it if it is"),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
+    }
+
     /// The text of a cell as it is kept.
     fn cell(&self, row: u64, column: usize) -> Option<&str> {
         if row >= self.rows() || column >= self.columns.len() {

@@ -156,6 +156,9 @@ impl<'n> Decoder<'n> {
         }
         let table = self.read_table(file, options);
         let table = table.map_err(|reason| self.problem(cursor, reason)).ok().map(Arc::new);
+        for warning in table.iter().flat_map(|table| table.warnings()) {
+            self.warn(cursor, format!("{file}: {warning}"));
+        }
         self.tables.push(((file, options), table.clone()));
         table
     }
