@@ -91,7 +91,7 @@ async fn on_cluster(
 fn record(outcome: Outcome, goals: &Goals, outcomes: &mut Vec<Outcome>) -> anyhow::Result<()> {
     let row = table::row(&outcome, goals);
     outcomes.push(outcome);
-    Ok(print_all(row)?)
+    print_all(row)
 }
 
 fn turns(command: &DrillCommand) -> impl Iterator<Item = (u32, Drill)> {
