@@ -1,5 +1,7 @@
 //! Translates the bodies of a collection's requests, with the `Content-Type` that Postman gives them.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::variables::Place;
@@ -30,7 +32,12 @@ impl Import<'_> {
                 remove_content_type_unless(request, |value| value.starts_with("application/x-www-form-urlencoded;"));
             }
             "formdata" => {
-                request.body = Body::Multipart(fields.into_iter().flat_map(|field| self.parts(field)).collect());
+                let parts: Vec<Part> = fields.into_iter().flat_map(|field| self.parts(field)).collect();
+                let names: BTreeSet<&str> = parts.iter().map(|part| &*part.name).collect();
+                if parts.chunk_by(|part, next| part.name == next.name).count() > names.len() {
+                    self.notes.add(content.at, "the order of the parts changes: those of one name are sent together");
+                }
+                request.body = Body::Multipart(parts);
                 remove_content_type_unless(request, |_| false);
             }
             "file" => {

@@ -20,6 +20,9 @@ impl Import<'_> {
             None if resolved.is_empty() || resolved.starts_with('/') || has_scheme(&resolved) => {}
             None => text.insert_str(0, "http://"),
         }
+        if resolved.split('?').next().unwrap_or_default().split('/').any(|segment| segment == "." || segment == "..") {
+            self.notes.add(node.at, "`.` and `..` in the path are resolved, where Postman sends them");
+        }
         let (url, is_valid) = address(&self.template(&text, Place::Url, node));
         if !is_valid {
             let shown = akrida_model::url_credentials::without_login(text.split('?').next().unwrap_or_default());

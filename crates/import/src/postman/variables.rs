@@ -51,7 +51,9 @@ impl ValueType {
     /// Code that is rendered as JavaScript writes the value: `true` and `5`, where a template gives `True` and `5.0`.
     pub(super) fn as_text(self, code: &str) -> String {
         match self {
-            Self::Any => format!("({code} if {code} is string else {code} | tojson)"),
+            Self::Any => format!(
+                "({code} if {code} is string else {code} | join(',') if {code} is sequence else {code} | tojson)"
+            ),
             Self::Float => format!("({code} | int if {code} is number and {code} == {code} // 1 else {code})"),
             _ => code.to_owned(),
         }
@@ -68,13 +70,23 @@ pub(super) enum Place {
     JsonString,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum DeclaredType {
+    Integer,
+    Boolean,
+}
+
 #[derive(Debug, Default)]
 struct Definition {
     /// Its name in the scenario.
     identifier: String,
     /// The value at the start, in Postman's syntax.
     text: Option<String>,
+    /// The type of that value for scripts, if it is no string.
+    declared_type: Option<DeclaredType>,
     scope: Scope,
+    /// Whether a wider scope has a value of this name too.
+    hides_value: bool,
     is_secret: bool,
     at: Option<Position>,
     file: Option<String>,
@@ -92,6 +104,12 @@ struct Definition {
 }
 
 impl Definition {
+    fn move_to(&mut self, scope: Scope) {
+        let has_value = self.assigned.is_some() || self.text.as_deref().is_some_and(|text| !text.is_empty());
+        self.hides_value |= has_value && scope > self.scope;
+        self.scope = scope;
+    }
+
     /// The text that it stands for at this point of the run, if that is known.
     fn known_text(&self) -> Option<&str> {
         let is_unchanged = self.assigned.is_none() && self.untranslated_setter.is_none();
@@ -128,7 +146,8 @@ impl Variables {
             let definition = self.definition(&name);
             definition.is_secret |= is_secret;
             if definition.scope <= scope {
-                (definition.text, definition.scope) = (Some(text), scope);
+                definition.move_to(scope);
+                (definition.declared_type, definition.text) = (declared_type(node, &text), Some(text));
                 (definition.at, definition.file) = (Some(node.at), file.map(str::to_owned));
             }
         }
@@ -149,10 +168,18 @@ impl Variables {
         self.definitions.get(name).is_some_and(|definition| definition.scope > scope)
     }
 
+    /// Whether unsetting a variable in a scope would show the value of a wider one.
+    pub(super) fn has_wider_value(&mut self, name: &str, scope: Scope) -> bool {
+        let definition = self.definition(name);
+        definition.move_to(scope.max(definition.scope));
+        definition.hides_value
+    }
+
     /// Records that a script sets a variable, and returns its name in the scenario.
     pub(super) fn assign(&mut self, name: &str, scope: Scope, value_type: ValueType) -> String {
         let definition = self.definition(name);
-        (definition.scope, definition.alias) = (scope, None);
+        definition.move_to(scope);
+        definition.alias = None;
         definition.is_empty_if_undefined |= definition.uses == 0;
         definition.assigned = Some(definition.assigned.map_or(value_type, |known| known.merge(value_type)));
         definition.identifier.clone()
@@ -161,20 +188,29 @@ impl Variables {
     /// Records that a script sets a variable to a text with references.
     pub(super) fn alias(&mut self, name: &str, scope: Scope, text: &str) {
         let definition = self.definition(name);
-        (definition.scope, definition.alias) = (scope, Some(text.to_owned()));
+        definition.move_to(scope);
+        definition.alias = Some(text.to_owned());
     }
 
     pub(super) fn set_by_untranslated_script(&mut self, name: &str, at: Position) {
         self.definition(name).untranslated_setter.get_or_insert(at);
     }
 
-    /// The variable that a script reads in a scope; `None` if the scenario has no such value.
+    /// The code for a variable that a script reads in a scope; `None` if the scenario has no such value.
     pub(super) fn read(&mut self, name: &str, scope: Scope, at: Position) -> Option<(String, ValueType)> {
         if name.starts_with('$') || self.is_shadowed(name, scope) || self.definition(name).alias.is_some() {
             return None;
         }
         self.leave_empty(name);
-        Some(self.record_use(name, at))
+        let (variable, value_type) = self.record_use(name, at);
+        let definition = self.definition(name);
+        Some(match (definition.declared_type, definition.assigned) {
+            (Some(DeclaredType::Integer), None | Some(ValueType::Integer)) => {
+                (format!("({variable} | int)"), ValueType::Integer)
+            }
+            (Some(DeclaredType::Boolean), _) => (format!("({variable} in ['true', true])"), ValueType::Any),
+            _ => (variable, value_type),
+        })
     }
 
     /// Declares a text a secret, and returns one that refers to variables for it.
@@ -340,6 +376,19 @@ impl Variables {
             Variable { name: identifier, value: value.into(), comment, is_secret, at, file }
         });
         variables.collect()
+    }
+}
+
+fn declared_type(variable: &Node, text: &str) -> Option<DeclaredType> {
+    let is_string = match variable.str_of("type") {
+        Some("string") => true,
+        Some("number" | "boolean") => false,
+        _ => variable.str_of("value").is_some(),
+    };
+    match text {
+        _ if is_string => None,
+        "true" | "false" => Some(DeclaredType::Boolean),
+        _ => text.parse::<i64>().ok().map(|_| DeclaredType::Integer),
     }
 }
 

@@ -200,3 +200,14 @@ fn settings_and_fields_that_are_not_translated_are_listed() {
     assert_eq!(messages(&made), expected);
     assert_eq!(first_steps(&made)[0]["redirects"], false);
 }
+
+#[test]
+fn scripts_see_the_declared_type_of_a_variable_and_its_scopes() {
+    let exec = ["pm.variables.set('next', pm.variables.get('count') + 1)", "pm.environment.unset('count')"];
+    let item =
+        json!({ "request": "http://a.test/", "event": [{ "listen": "prerequest", "script": { "exec": exec } }] });
+    let collection = json!({ "info": {}, "item": [item], "variable": [{ "key": "count", "value": 5 }] });
+    let made = imported("a.json", &collection.to_string(), &ImportOptions::default());
+    assert_eq!(first_steps(&made)[0], json!({ "set": { "next": "{{ (count | int) + 1 }}" } }));
+    assert_eq!(messages(&made), [r#"a statement is not translated: pm.environment.unset("…")"#]);
+}

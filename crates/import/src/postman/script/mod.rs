@@ -224,7 +224,9 @@ impl Translator<'_> {
                 let name = self.constant(name)?;
                 let value = match (verb, value) {
                     ("set", [value]) => self.evaluate(value)?,
-                    ("unset" | "clear", []) => Term::Constant("".into()),
+                    ("unset" | "clear", []) if !self.variables.has_wider_value(name.as_str()?, scope) => {
+                        Term::Constant("".into())
+                    }
                     _ => return None,
                 };
                 // The older functions store strings.
