@@ -1,4 +1,5 @@
 # The web UI, by way of ingress-nginx. Masters need no stickiness: any of them serves everything.
+# ingress-nginx is retired; k8s-overlays/gateway-api has the same routes for Gateway API.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

@@ -67,10 +67,20 @@ scenario: |
 
 ingress:
   enabled: true
+  # The default of the cluster if empty.
   className: nginx
   host: locust.company.com
   tlsSecret: locust-tls
-  # Such as that of cert-manager, which makes that secret.
+  # For both Ingresses, that of the web UI and that of the live feed. They replace the chart's own of the same name.
+  annotations: {}
+
+# An HTTPRoute of Gateway API 1.2 or later, beside the Ingress or in its place.
+gateway:
+  enabled: false
+  # The HTTPS listener of your Gateway, such as [{ name: public, namespace: gateways, sectionName: https }].
+  parentRefs: []
+  # ingress.host if empty.
+  host: ""
   annotations: {}
 
 networkPolicy:
@@ -78,3 +88,5 @@ networkPolicy:
   # Where the ingress controller and Prometheus run.
   ingressNamespace: ingress-nginx
   monitoringNamespace: monitoring
+  # Where the proxy pods of the Gateway run; the namespace of the Gateway if empty.
+  gatewayNamespace: ""

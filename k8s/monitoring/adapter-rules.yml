@@ -1,7 +1,5 @@
-# What prometheus-adapter needs so that worker-hpa.yml can ask for the users of a worker. Its Helm chart reads this ConfigMap
-# with --set rules.existing=locust-adapter-rules; put it into the namespace of the adapter:
-#
-#   kubectl apply -n monitoring -f k8s/monitoring/adapter-rules.yml
+# The rule with which prometheus-adapter serves the users of a worker to worker-hpa.yml. docs/kubernetes.md shows how to add it
+# to a shared adapter. An adapter that serves nothing else can read this ConfigMap in place of all its rules.
 #
 # Prometheus must give the metric the labels `namespace` and `pod`.
 apiVersion: v1

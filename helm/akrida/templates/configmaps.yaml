@@ -5,8 +5,7 @@ kind: ConfigMap
 metadata:
   name: locustfiles-config
 data:
-  akrida.yml: |
-    {{- .Values.scenario | nindent 4 }}
+  {{- dict "akrida.yml" .Values.scenario | toYaml | nindent 2 }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -68,7 +67,7 @@ data:
         tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
         {{- end }}
       resources:
-        max_users: {{ .Values.workers.maxUsers }}
+        max_users: {{ int .Values.workers.maxUsers }}
         # Below the memory limit of the pod.
         memory_limit: {{ .Values.workers.memoryLimit }}
       monitoring:

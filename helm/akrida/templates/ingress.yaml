@@ -1,3 +1,18 @@
+{{- define "akrida.webAnnotations" }}
+nginx.ingress.kubernetes.io/proxy-body-size: 18m
+nginx.ingress.kubernetes.io/proxy-connect-timeout: "1"
+# Longer than the 5 s for which masters hold a request that finds no leader.
+nginx.ingress.kubernetes.io/proxy-read-timeout: "8"
+# The pages and `akrida run` repeat requests that change something by themselves, with a key that makes it safe.
+nginx.ingress.kubernetes.io/proxy-next-upstream: error timeout http_502 http_503 http_504
+nginx.ingress.kubernetes.io/proxy-next-upstream-tries: "4"
+{{- end }}
+{{- define "akrida.feedAnnotations" }}
+nginx.ingress.kubernetes.io/proxy-connect-timeout: "1"
+nginx.ingress.kubernetes.io/proxy-read-timeout: "75"
+nginx.ingress.kubernetes.io/proxy-send-timeout: "75"
+nginx.ingress.kubernetes.io/proxy-buffering: "off"
+{{- end }}
 {{- if .Values.ingress.enabled }}
 # The web UI, by way of ingress-nginx. Masters need no stickiness: any of them serves everything.
 apiVersion: networking.k8s.io/v1
@@ -5,21 +20,14 @@ kind: Ingress
 metadata:
   name: locust
   annotations:
-    {{- with .Values.ingress.annotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    nginx.ingress.kubernetes.io/proxy-body-size: 18m
-    nginx.ingress.kubernetes.io/proxy-connect-timeout: "1"
-    # Longer than the 5 s for which masters hold a request that finds no leader.
-    nginx.ingress.kubernetes.io/proxy-read-timeout: "8"
-    # The pages and `akrida run` repeat requests that change something by themselves, with a key that makes it safe.
-    nginx.ingress.kubernetes.io/proxy-next-upstream: error timeout http_502 http_503 http_504
-    nginx.ingress.kubernetes.io/proxy-next-upstream-tries: "4"
+    {{- include "akrida.annotations" (list (include "akrida.webAnnotations" . | fromYaml) .Values.ingress.annotations) | nindent 4 }}
 spec:
-  ingressClassName: {{ .Values.ingress.className }}
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
   tls:
     - hosts: [{{ .Values.ingress.host | quote }}]
-      secretName: {{ .Values.ingress.tlsSecret }}
+      secretName: {{ .Values.ingress.tlsSecret | quote }}
   rules:
     - host: {{ .Values.ingress.host | quote }}
       http:
@@ -38,15 +46,14 @@ kind: Ingress
 metadata:
   name: locust-feed
   annotations:
-    nginx.ingress.kubernetes.io/proxy-connect-timeout: "1"
-    nginx.ingress.kubernetes.io/proxy-read-timeout: "75"
-    nginx.ingress.kubernetes.io/proxy-send-timeout: "75"
-    nginx.ingress.kubernetes.io/proxy-buffering: "off"
+    {{- include "akrida.annotations" (list (include "akrida.feedAnnotations" . | fromYaml) .Values.ingress.annotations) | nindent 4 }}
 spec:
-  ingressClassName: {{ .Values.ingress.className }}
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
   tls:
     - hosts: [{{ .Values.ingress.host | quote }}]
-      secretName: {{ .Values.ingress.tlsSecret }}
+      secretName: {{ .Values.ingress.tlsSecret | quote }}
   rules:
     - host: {{ .Values.ingress.host | quote }}
       http:

@@ -1,3 +1,24 @@
+{{- define "akrida.masterEnv" }}
+- name: AKRIDA_CLUSTER_SECRET
+  valueFrom:
+    secretKeyRef:
+      name: {{ .Values.secret | quote }}
+      key: cluster-secret
+- name: AKRIDA_WORKER_SECRET
+  valueFrom:
+    secretKeyRef:
+      name: {{ .Values.secret | quote }}
+      key: worker-secret
+- name: AKRIDA_WEB_PASSWORD
+  valueFrom:
+    secretKeyRef:
+      name: {{ .Values.secret | quote }}
+      key: web-password
+# The least number of workers that the autoscaler keeps: runs that start by themselves wait for them, and an alert
+# fires when too many of them are missing.
+- name: LOCUST_EXPECT_WORKERS
+  value: {{ .Values.workers.min | int | quote }}
+{{- end }}
 {{- if ne (empty .Values.masters.tlsSecret) (empty .Values.workers.tlsSecret) }}
 {{- fail "masters.tlsSecret and workers.tlsSecret belong together: name both, or none" }}
 {{- end }}
@@ -118,7 +139,7 @@ spec:
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ quote . }}
         {{- end }}
       {{- end }}
       {{- with .Values.masters.nodeSelector }}
@@ -141,29 +162,7 @@ spec:
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           args: ["--config", "/app/config/master.yml", "-f", "/app/locustfiles/akrida.yml"]
           env:
-            - name: AKRIDA_CLUSTER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.secret }}
-                  key: cluster-secret
-            - name: AKRIDA_WORKER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.secret }}
-                  key: worker-secret
-            - name: AKRIDA_WEB_PASSWORD
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.secret }}
-                  key: web-password
-            # The least number of workers that the autoscaler keeps: runs that start by themselves wait for them, and an alert
-            # fires when too many of them are missing.
-            - name: LOCUST_EXPECT_WORKERS
-              value: {{ .Values.workers.min | quote }}
-            {{- range $name, $value := .Values.masters.env }}
-            - name: {{ $name }}
-              value: {{ $value | quote }}
-            {{- end }}
+            {{- include "akrida.env" (list (include "akrida.masterEnv" .) .Values.masters.env) | nindent 12 }}
           ports:
             - name: web
               containerPort: 8089
@@ -226,7 +225,7 @@ spec:
         {{- with .Values.masters.tlsSecret }}
         - name: tls
           secret:
-            secretName: {{ . }}
+            secretName: {{ quote . }}
         {{- end }}
         - name: config
           configMap:
@@ -244,7 +243,7 @@ spec:
       spec:
         accessModes: ["ReadWriteOnce"]
         {{- with .Values.masters.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests:

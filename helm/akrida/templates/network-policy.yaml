@@ -1,4 +1,14 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- $proxyNamespaces := list .Values.networkPolicy.ingressNamespace }}
+{{- $gateway := .Values.gateway | default dict }}
+{{- if $gateway.enabled }}
+{{- if not .Values.ingress.enabled }}
+{{- $proxyNamespaces = list }}
+{{- end }}
+{{- range $gateway.parentRefs }}
+{{- $proxyNamespaces = append $proxyNamespaces (coalesce $.Values.networkPolicy.gatewayNamespace .namespace $.Release.Namespace) }}
+{{- end }}
+{{- end }}
 # Who may speak to masters. Pods with the label app: akrida-client may use the web port, for `akrida run` in a pipeline.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -27,15 +37,17 @@ spec:
         - podSelector:
             matchLabels:
               app: akrida-client
+        {{- range uniq $proxyNamespaces }}
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ .Values.networkPolicy.ingressNamespace }}
+              kubernetes.io/metadata.name: {{ quote . }}
+        {{- end }}
       ports:
         - port: web
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace }}
+              kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace | quote }}
       ports:
         - port: metrics
 ---
@@ -53,7 +65,7 @@ spec:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace }}
+              kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace | quote }}
       ports:
         - port: metrics
 {{- end }}

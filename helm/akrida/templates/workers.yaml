@@ -1,3 +1,20 @@
+{{- define "akrida.workerEnv" }}
+- name: WORKER_NODE_ID
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.name
+# Event loops: one for each core that is requested below, not for each one of the node.
+- name: AKRIDA_PROCESSES
+  valueFrom:
+    resourceFieldRef:
+      resource: requests.cpu
+      divisor: "1"
+- name: AKRIDA_WORKER_SECRET
+  valueFrom:
+    secretKeyRef:
+      name: {{ .Values.secret | quote }}
+      key: worker-secret
+{{- end }}
 # Workers. How many there are is up to the autoscaler below, so `replicas` is not said here: it would undo that with each apply.
 apiVersion: apps/v1
 kind: Deployment
@@ -36,7 +53,7 @@ spec:
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ quote . }}
         {{- end }}
       {{- end }}
       {{- with .Values.workers.nodeSelector }}
@@ -59,25 +76,7 @@ spec:
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           args: ["--config", "/app/config/worker.yml"]
           env:
-            - name: WORKER_NODE_ID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            # Event loops: one for each core that is requested below, not for each one of the node.
-            - name: AKRIDA_PROCESSES
-              valueFrom:
-                resourceFieldRef:
-                  resource: requests.cpu
-                  divisor: "1"
-            - name: AKRIDA_WORKER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: {{ .Values.secret }}
-                  key: worker-secret
-            {{- range $name, $value := .Values.workers.env }}
-            - name: {{ $name }}
-              value: {{ $value | quote }}
-            {{- end }}
+            {{- include "akrida.env" (list (include "akrida.workerEnv" .) .Values.workers.env) | nindent 12 }}
           ports:
             - name: metrics
               containerPort: 9090
@@ -121,7 +120,7 @@ spec:
         {{- with .Values.workers.tlsSecret }}
         - name: tls
           secret:
-            secretName: {{ . }}
+            secretName: {{ quote . }}
         {{- end }}
         - name: config
           configMap:
@@ -148,8 +147,8 @@ spec:
   {{- if gt (int .Values.workers.min) (int .Values.workers.max) }}
   {{- fail (printf "workers.min is %v, and workers.max only %v" .Values.workers.min .Values.workers.max) }}
   {{- end }}
-  minReplicas: {{ .Values.workers.min }}
-  maxReplicas: {{ .Values.workers.max }}
+  minReplicas: {{ int .Values.workers.min }}
+  maxReplicas: {{ int .Values.workers.max }}
   metrics:
     - type: Resource
       resource:
@@ -170,7 +169,7 @@ spec:
           name: locust_users_per_worker
         target:
           type: AverageValue
-          averageValue: {{ .Values.workers.usersPerWorker | quote }}
+          averageValue: {{ .Values.workers.usersPerWorker | int | quote }}
     {{- end }}
   behavior:
     scaleUp:

@@ -10,6 +10,8 @@ use serde_json::{Map, Value, json};
 use super::{PROGRAM, sources, succeed};
 use crate::support::{raw_http, waiting};
 
+mod routes;
+
 const SECRETS: [(&str, &str); 3] = [
     ("AKRIDA_CLUSTER_SECRET", "sixteen characters or more"),
     ("AKRIDA_WORKER_SECRET", "sixteen others or more"),
@@ -129,6 +131,8 @@ impl Objects {
         assert_eq!(pod["securityContext"]["seccompProfile"]["type"], "RuntimeDefault");
         assert_eq!(container["securityContext"]["allowPrivilegeEscalation"], false);
         assert_eq!(container["securityContext"]["capabilities"]["drop"], json!(["ALL"]));
+        let names: Vec<_> = container["env"].as_array().unwrap().iter().map(|variable| &variable["name"]).collect();
+        assert!(names.iter().enumerate().all(|(at, name)| !names[..at].contains(name)), "repeated in {names:?}");
         assert!(!container["image"].as_str().unwrap().ends_with(":latest"));
         let ports = container["ports"].as_array().into_iter().flatten();
         let ports: Vec<_> = ports.map(|port| &port["name"]).collect();
@@ -279,6 +283,31 @@ fn pods_of_the_chart_run_where_values_say_and_with_their_variables() {
         let config = objects.named("ConfigMap", &json!(map))["data"][file].as_str().unwrap();
         assert!(config.contains("\n    tls: { ca: /app/tls/ca.crt, "), "{config}");
     }
+}
+
+#[test]
+fn values_of_the_chart_replace_its_own_and_keep_their_type() {
+    let scenario = "  # indented\nhost: http://shop.example\nusers: { Visitor: { tasks: { home: [ { get: / } ] } } }\n";
+    let values = json!({
+        "secret": "2026", "scenario": scenario, "image": {"pullSecrets": ["no"]},
+        "masters": {"env": {"LOCUST_EXPECT_WORKERS": "4"}, "storageClass": "1"},
+        "workers": {"env": {"AKRIDA_PROCESSES": "2"}, "maxUsers": 2_000_000, "usersPerWorker": 1_000_000},
+    });
+    let objects = rendered(&["helm", "helm/akrida", &values.to_string()]);
+    objects.check_configuration();
+    assert_eq!(objects.expected_workers(), 4);
+    objects.workloads().for_each(|workload| objects.check_pod(&workload["spec"]["template"]["spec"]));
+    assert_eq!(objects.named("ConfigMap", &json!("locustfiles-config"))["data"]["akrida.yml"], scenario);
+    let scaler = &objects.named("HorizontalPodAutoscaler", &json!("locust-worker-hpa"))["spec"];
+    assert_eq!(scaler["metrics"][2]["pods"]["target"]["averageValue"], "1000000");
+}
+
+/// `helm upgrade` with any value of its own resets all others, unless it is told to reuse them.
+#[test]
+fn no_upgrade_in_the_manual_resets_the_values_of_a_release() {
+    let manual = fs::read_to_string(sources().join("docs/kubernetes.md")).unwrap();
+    let upgrades: Vec<_> = manual.lines().filter(|line| line.contains("helm upgrade")).collect();
+    assert!(!upgrades.is_empty() && upgrades.iter().all(|line| line.contains("--reuse-values")), "{upgrades:#?}");
 }
 
 /// The metric of pods that the autoscaler goes by.

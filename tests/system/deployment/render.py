@@ -17,6 +17,16 @@ import yaml
 VERSIONS = ["1.25", "1.28", "1.32", "1.37"]
 
 
+class UniqueKeyLoader(yaml.SafeLoader):
+    """Rejects a repeated key, as the API server's strict validation does. PyYAML alone keeps the last one."""
+
+    def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[object, object]:
+        keys = [key.value for key, _ in node.value]
+        if len(set(keys)) < len(keys):
+            sys.exit(f"repeated key among {keys}")
+        return super().construct_mapping(node, deep)
+
+
 def kustomize(folder):
     kubectl = pathlib.Path(sys.executable).parent / "kubectl"
     rendered = subprocess.run([kubectl, "kustomize", folder], check=True, stdout=subprocess.PIPE, text=True)
@@ -38,9 +48,10 @@ def file(path):
 
 def main():
     texts = {"kustomize": kustomize, "helm": helm, "file": file}[sys.argv[1]](*sys.argv[2:])
-    objects = [item for text in texts for item in yaml.safe_load_all(text) if item]
+    objects = [item for text in texts for item in yaml.load_all(text, UniqueKeyLoader) if item]
     # There are no schemas of what is not Kubernetes' own.
-    own = [item for item in objects if "kind" in item and not item["apiVersion"].startswith("monitoring.coreos.com/")]
+    foreign = ("monitoring.coreos.com/", "gateway.networking.k8s.io/")
+    own = [item for item in objects if "kind" in item and not item["apiVersion"].startswith(foreign)]
     for item in own:
         for version in VERSIONS:
             try:

@@ -1,0 +1,23 @@
+# The web UI, through a Gateway that terminates TLS. Needs Gateway API 1.2 or later.
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: locust
+spec:
+  parentRefs:
+    - { name: public, namespace: gateways, sectionName: https }
+  hostnames: ["locust.company.com"]
+  rules:
+    # WebSockets: the live feed, and the master-side code of `akrida run`. A route's timeout limits the whole exchange, not
+    # idle time, so they have none.
+    - matches:
+        - path: { type: Exact, value: /api/v1/feed }
+        - path: { type: PathPrefix, value: /api/v1/runs }
+          headers: [{ name: Upgrade, value: websocket }]
+      backendRefs: [{ name: locust-master-service, port: 8089 }]
+      timeouts: { request: 0s }
+    - matches:
+        - path: { type: PathPrefix, value: / }
+      backendRefs: [{ name: locust-master-service, port: 8089 }]
+      # An attempt gets more than the 5 s for which masters hold a request during an election.
+      timeouts: { request: 32s, backendRequest: 8s }
