@@ -15,6 +15,11 @@ pub(super) fn status(status: &ClusterStatus) -> String {
     let id = if status.cluster_id.is_empty() { "without an id yet" } else { &status.cluster_id };
     let _ = writeln!(text, "Cluster {id}: {ready}");
     let _ = writeln!(text, "Leader: {leader}, term {}", status.term);
+    let quorum = status.quorum();
+    if !status.ready && quorum.is_lost() {
+        let (reachable, voters, needed) = (quorum.reachable, quorum.voters, quorum.needed());
+        let _ = writeln!(text, "Quorum lost: {reachable} of {voters} masters reachable, {needed} needed");
+    }
     let _ =
         writeln!(text, "Log: applied {}, committed {} (as {} knows)", status.applied, status.committed, status.name);
     let _ = writeln!(text, "\nMasters");
@@ -47,15 +52,14 @@ fn rows_of(members: &[MemberStatus]) -> Vec<Vec<String>> {
 }
 
 fn member_row(member: &MemberStatus) -> Vec<String> {
-    let behind = match (member.role, member.is_reachable, member.lag) {
-        (MasterRole::Leader, ..) => "-".to_owned(),
-        (_, Some(false), _) => "unreachable".to_owned(),
-        (_, _, Some(lag)) => lag.to_string(),
-        (_, _, None) => "?".to_owned(),
+    let (role, behind) = match (member.role, member.is_reachable, member.lag) {
+        (_, Some(false), _) => ("unreachable", unknown()),
+        (role @ MasterRole::Leader, ..) => (role.as_str(), "-".to_owned()),
+        (role, _, lag) => (role.as_str(), lag.map_or_else(unknown, |lag| lag.to_string())),
     };
     vec![
         member.name.clone(),
-        member.role.as_str().to_owned(),
+        role.to_owned(),
         format!("{}:{}", member.host, member.port),
         member.web_port.to_string(),
         member.priority.to_string(),
@@ -152,6 +156,7 @@ mod tests {
             cluster_version: 1,
             warnings: vec!["master3 does not answer".to_owned()],
             elections: Vec::new(),
+            drills_enabled: false,
         });
         assert_eq!(
             shown,
@@ -161,10 +166,10 @@ Leader: master1, term 7
 Log: applied 1200, committed 1203 (as master1 knows)
 
 Masters
-NAME     ROLE      ADDRESS        WEB   PRIORITY  BEHIND       ID
-master1  leader    10.0.0.1:5557  8089  100       -            00000000000000aa
-master2  follower  10.0.0.2:5557  8089  100       3            00000000000000aa
-master3  follower  10.0.0.3:5557  8089  100       unreachable  00000000000000aa
+NAME     ROLE         ADDRESS        WEB   PRIORITY  BEHIND  ID
+master1  leader       10.0.0.1:5557  8089  100       -       00000000000000aa
+master2  follower     10.0.0.2:5557  8089  100       3       00000000000000aa
+master3  unreachable  10.0.0.3:5557  8089  100       ?       00000000000000aa
 
 Workers: 1 connected, 1 expected
 NAME      STATE    USERS  CPU   MEMORY  LOST  VERSION  TAGS

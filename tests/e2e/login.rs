@@ -73,6 +73,55 @@ fn who_is_signed_in_stays_so_when_the_leader_is_killed() {
 }
 
 #[test]
+fn without_a_quorum_a_password_opens_a_read_only_session_on_every_survivor() {
+    let options = Options { masters: 5, login: Some(LOGIN.to_owned()), ..Options::default() };
+    let mut cluster = Cluster::start(&options, &[]);
+    let sign_in = |cluster: &Cluster, master, password: &str| {
+        let login = json!({"user": "ann", "password": password});
+        ask(cluster, master, "POST", "/api/v1/login", ("x-nobody", ""), &login)
+    };
+    assert_eq!(sign_in(&cluster, 3, "a secret of ann").json()["role"], "operator");
+    cluster.agreed_state();
+    (0..3).for_each(|master| cluster.kill_master(master));
+    for master in [3, 4] {
+        cluster.await_that("the outage", || {
+            cluster.try_get(master, "/api/v1/runs")?.text().contains("no quorum").then_some(())
+        });
+    }
+
+    let opened = sign_in(&cluster, 3, "a secret of ann");
+    assert_eq!(opened.json(), json!({"name": "ann", "role": "viewer", "may_sign_out": true, "is_read_only": true}));
+    let cookie = opened.header("set-cookie").expect("a cookie").split(';').next().expect("a value").to_owned();
+    let session = ("cookie", cookie.as_str());
+    let status = ask(&cluster, 4, "GET", "/api/v1/cluster", session, &Value::Null).json();
+    let reachable: Vec<_> = (0..5).map(|master| &status["members"][master]["is_reachable"]).collect();
+    assert_eq!(reachable, [false, false, false, true, true], "{status}");
+    let last = status["elections"].as_array().and_then(|elections| elections.last()).expect("an election");
+    let unseen_ms = status["clock_unix_ms"].as_u64().unwrap() - last["last_seen_unix_ms"].as_u64().unwrap();
+    assert!(unseen_ms >= 4_000, "the outage is credited to no leader: {status}");
+    for (method, path) in [("POST", "/stop"), ("POST", "/api/v1/faults"), ("GET", "/api/v1/cluster/snapshot")] {
+        assert_eq!(ask(&cluster, 4, method, path, session, &json!({})).status, 403, "{path}");
+    }
+    assert_eq!(ask(&cluster, 4, "POST", "/api/v1/logout", session, &json!({})).status, 204);
+    let stale = [("cookie", "akrida_session=ended.long-ago"), ("accept", "text/html")];
+    let page = send(&cluster.url(4), "GET", "/", &stale, b"").expect("an answer");
+    assert_eq!(page.header("location"), cfg!(feature = "ui").then_some("login"));
+
+    let shown = cluster.command(&["cluster", "status", "--masters", &cluster.addresses()]).output().expect("it starts");
+    let shown = String::from_utf8_lossy(&shown.stdout);
+    assert!(shown.contains("Quorum lost: 2 of 5 masters reachable, 3 needed"), "{shown}");
+    assert!(shown.contains("master-1  unreachable"), "{shown}");
+
+    let mut refusals = std::iter::repeat_with(|| sign_in(&cluster, 3, "wrong").status).take(100);
+    assert_eq!((refusals.next(), refusals.find(|status| *status != 401)), (Some(401), Some(429)));
+
+    cluster.start_master(0);
+    cluster.await_that("the end of the read-only session", || {
+        (ask(&cluster, 4, "GET", "/api/v1/session", session, &Value::Null).status == 401).then_some(())
+    });
+}
+
+#[test]
 fn the_log_says_where_programs_come_from_that_are_not_let_in() {
     let options = Options { masters: 1, login: Some(LOGIN.to_owned()), ..Options::default() };
     let cluster = Cluster::start(&options, &[]);

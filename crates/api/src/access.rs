@@ -26,13 +26,22 @@ pub struct Identity {
     pub role: Role,
     /// Whether people have to sign in, and so can sign out.
     pub may_sign_out: bool,
+    /// Present for a session that was opened without a quorum: it is a viewer's, and ends with the outage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_read_only: bool,
 }
 
 impl Identity {
     /// Somebody who has signed in.
     #[must_use]
     pub fn of(name: &str, role: Role) -> Self {
-        Self { name: name.to_owned(), role, may_sign_out: true }
+        Self { name: name.to_owned(), role, may_sign_out: true, is_read_only: false }
+    }
+
+    /// A user who has signed in without a quorum.
+    #[must_use]
+    pub fn read_only(name: &str) -> Self {
+        Self { is_read_only: true, ..Self::of(name, Role::Viewer) }
     }
 }
 

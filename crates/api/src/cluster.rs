@@ -58,6 +58,42 @@ pub struct ClusterStatus {
     /// Who took the lead recently, oldest first.
     #[serde(default)]
     pub elections: Vec<ElectionStatus>,
+    /// Whether the configuration of this master enables drills.
+    #[serde(default)]
+    pub drills_enabled: bool,
+}
+
+impl ClusterStatus {
+    /// How many masters have a vote, and how many of them are not known to be unreachable.
+    #[must_use]
+    pub fn quorum(&self) -> Quorum {
+        let voters = self.members.iter().filter(|member| member.role != MasterRole::Waiting);
+        let reachable = voters.clone().filter(|member| member.is_reachable != Some(false)).count();
+        Quorum { voters: voters.count(), reachable }
+    }
+}
+
+/// The masters that have a vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Quorum {
+    /// All of them.
+    pub voters: usize,
+    /// Those that answer.
+    pub reachable: usize,
+}
+
+impl Quorum {
+    /// The majority.
+    #[must_use]
+    pub fn needed(self) -> usize {
+        self.voters / 2 + 1
+    }
+
+    /// Whether so many are unreachable that the others are no majority.
+    #[must_use]
+    pub fn is_lost(self) -> bool {
+        self.voters > 0 && self.reachable < self.needed()
+    }
 }
 
 /// A master that took the lead.
@@ -69,6 +105,9 @@ pub struct ElectionStatus {
     pub leader: String,
     /// When, milliseconds since the Unix epoch.
     pub at_unix_ms: u64,
+    /// When the answering master last saw it lead; null if that master has restarted since.
+    #[serde(default)]
+    pub last_seen_unix_ms: Option<u64>,
 }
 
 /// What a master is.
@@ -125,7 +164,7 @@ pub struct MemberStatus {
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,
-    /// What it is, as far as it is known.
+    /// Its last known role; `is_reachable` tells whether it still answers.
     pub role: MasterRole,
     /// The last entry of the log that it is known to have; only a leader knows.
     #[serde(default)]
@@ -133,7 +172,7 @@ pub struct MemberStatus {
     /// Entries that it lacks; only a leader knows.
     #[serde(default)]
     pub lag: Option<u64>,
-    /// Whether it answers; only a leader knows.
+    /// Whether it answers. A master that follows a leader only knows who has no connection to it.
     #[serde(default)]
     pub is_reachable: Option<bool>,
 }

@@ -34,7 +34,8 @@ pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data
     let relayed = Relayed::reading(&request);
     let role = site.cluster().leadership().role;
     let is_leader = matches!(role, Role::Leading { .. });
-    if let (false, false, Role::Following { leader: Some(leader) }) = (scope.local, relayed.was_forwarded, &role) {
+    let asks_leader = !scope.local && !relayed.was_forwarded && site.cluster().outage().is_none();
+    if asks_leader && let Role::Following { leader: Some(leader) } = &role {
         let soon = Instant::now() + limits::WEB_STATUS_WAIT;
         if let Ok(Ok(answer)) = timeout_at(soon, forward::send(&site, leader, &relayed)).await {
             return Ok(answer);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
 use akrida_actors::master_side::HostLink;
@@ -29,6 +30,12 @@ pub type Answering<'a, T> = Pin<Box<dyn Future<Output = Result<T, ControlError>>
 pub trait MasterControl: Send + Sync + 'static {
     /// Who leads, as this master knows at this moment. It neither waits nor asks anybody.
     fn leadership(&self) -> Leadership;
+
+    /// How long this master has been without a quorum, once that is too long for a failover. It neither waits nor asks
+    /// anybody.
+    fn outage(&self) -> Option<Duration> {
+        None
+    }
 
     /// How this process is. It neither waits nor asks anybody.
     fn health(&self) -> Health;

@@ -64,6 +64,12 @@ impl Failure {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, "the cluster has no leader at the moment")
     }
 
+    /// Nobody leads, and no election will change that.
+    pub(super) fn no_quorum() -> Self {
+        let reason = "the cluster has no leader and no quorum; the Cluster page and 'akrida cluster status' show why";
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, reason)
+    }
+
     /// There is a leader, but it does not answer this master.
     pub(super) fn lost_leader(name: &str, address: &str, why: &str) -> Self {
         let reason = format!("the leader {name} does not answer at {address}: {why}");

@@ -20,6 +20,9 @@ pub const WRONG_PASSWORD_FORGIVEN_EVERY: Duration = Duration::from_secs(10);
 /// Addresses and accounts whose attempts one master counts.
 pub const WRONG_PASSWORDS_COUNTED_MAX: usize = 10_000;
 
+/// How long a session lasts that was opened without a quorum, unless the outage ends first.
+pub const READ_ONLY_SESSION_AGE_MAX: Duration = Duration::from_secs(3_600);
+
 /// Chunks that are taken in at the same time by the web port of one master.
 pub const WEB_CHUNKS_AT_ONCE_MAX: usize = 16;
 

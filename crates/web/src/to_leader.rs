@@ -1,4 +1,5 @@
-//! Carries a request out if this master leads, or else has the leader do it. While nobody leads, the request waits.
+//! Carries a request out if this master leads, or else has the leader do it. During an election the request waits;
+//! without a quorum it fails at once.
 
 use std::time::Duration;
 
@@ -54,6 +55,9 @@ impl AppState {
         let mut failure = Failure::no_leader();
         let mut lost: Option<WebAddress> = None;
         loop {
+            if self.cluster().outage().is_some() {
+                return Err(if relayed.was_forwarded { Failure::not_leader() } else { Failure::no_quorum() });
+            }
             match self.cluster().leadership().role {
                 Role::Leading { is_ready: true } => match timeout_at(answered_until, local()).await {
                     Ok(Ok(response)) => return Ok(response),

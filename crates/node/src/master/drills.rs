@@ -51,6 +51,10 @@ impl Drills {
         }
     }
 
+    pub(super) fn is_enabled(&self) -> bool {
+        self.is_enabled
+    }
+
     /// What everything goes through that reaches or leaves this master.
     pub(super) fn partition_switch(&self) -> &PartitionSwitch {
         &self.partition_switch

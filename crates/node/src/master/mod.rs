@@ -27,6 +27,7 @@ mod members;
 mod offer;
 mod ordered_shutdown;
 mod placement;
+mod quorum;
 mod reconciler;
 mod resource_usage;
 mod status;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use akrida_actors::coordinator::messages::CoordinatorSnapshot;
 use akrida_api::{ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, RunListed, WorkerStatus};
 use akrida_cluster::coordinator::Now;
+use akrida_cluster::wire::handshake::PeerHello;
 use akrida_cluster::wire::refused::RefusedCaller;
 use akrida_config::NodeConfig;
 use akrida_model::ids::WorkerId;
@@ -18,6 +19,7 @@ use akrida_state::worker::Worker;
 use akrida_storage::status::{MemberStatus as InGroup, RaftStatus, Role};
 
 use super::members;
+use super::quorum::{is_disconnected, is_isolated};
 use super::warnings::warnings;
 
 /// What was seen of the coordinator.
@@ -34,6 +36,8 @@ pub(super) struct Observation {
 
 /// What the links of this master know.
 pub(super) struct Links {
+    /// The other masters that are connected.
+    pub(super) connected: Vec<PeerHello>,
     /// Why other masters cannot be reached.
     pub(super) troubles: BTreeMap<Arc<str>, String>,
     /// Who was not let in recently.
@@ -50,6 +54,7 @@ pub(super) struct Configured<'a> {
     pub(super) workers: usize,
     /// What its clock says.
     pub(super) clock_unix_ms: u64,
+    pub(super) drills_enabled: bool,
 }
 
 impl Observation {
@@ -71,7 +76,12 @@ impl Observation {
 }
 
 fn election_status(election: &Election) -> ElectionStatus {
-    ElectionStatus { term: election.term, leader: election.leader.to_string(), at_unix_ms: election.at_unix_ms }
+    ElectionStatus {
+        term: election.term,
+        leader: election.leader.to_string(),
+        at_unix_ms: election.at_unix_ms,
+        last_seen_unix_ms: None,
+    }
 }
 
 fn workers(sight: &CoordinatorSnapshot<'_>) -> Vec<WorkerStatus> {
@@ -123,11 +133,12 @@ pub(super) fn worker_status(worker: WorkerView) -> WorkerStatus {
 
 /// The whole of it.
 pub(super) fn cluster_status(
-    raft: &RaftStatus,
+    raft: RaftStatus,
     configured: &Configured<'_>,
     seen: Observation,
     links: &Links,
 ) -> ClusterStatus {
+    let raft = &discount_disconnected(raft, &links.connected);
     let nodes = configured.nodes;
     let warnings = warnings(raft, nodes, &seen, links);
     let group = raft.group.as_ref();
@@ -136,10 +147,11 @@ pub(super) fn cluster_status(
     let mut members: Vec<MemberStatus> = group
         .into_iter()
         .flat_map(|group| &group.members)
-        .map(|member| member_status(member, raft, nodes, &seen.members))
+        .map(|member| member_status(member, raft, nodes, &seen.members, &links.connected))
         .collect();
     members.sort_by(|one, other| one.name.cmp(&other.name));
     let leader = leader_name.and_then(|name| members.iter().find(|member| member.name == name));
+    let ready = leader.is_some_and(|leader| leader.is_reachable != Some(false)) && !is_isolated(raft, &links.connected);
     let leader = leader.map(|member| LeaderAddress {
         name: member.name.clone(),
         host: member.host.clone(),
@@ -152,7 +164,7 @@ pub(super) fn cluster_status(
         clock_unix_ms: configured.clock_unix_ms,
         role: own_role(raft),
         term: group.map_or(0, |group| group.term),
-        ready: leader.is_some(),
+        ready,
         leader,
         members,
         warnings,
@@ -163,7 +175,19 @@ pub(super) fn cluster_status(
         cluster_version: seen.cluster_version,
         committed: group.map_or(0, |group| group.commit),
         elections: seen.elections,
+        drills_enabled: configured.drills_enabled,
     }
+}
+
+/// Raft calls a member healthy for an election timeout after its connection has ended.
+fn discount_disconnected(mut raft: RaftStatus, connected: &[PeerHello]) -> RaftStatus {
+    if let Some(mut group) = raft.group.take() {
+        for member in &mut group.members {
+            member.is_healthy &= !is_disconnected(member, &raft, connected);
+        }
+        raft.group = Some(group);
+    }
+    raft
 }
 
 fn own_role(raft: &RaftStatus) -> MasterRole {
@@ -175,7 +199,13 @@ fn own_role(raft: &RaftStatus) -> MasterRole {
     }
 }
 
-fn member_status(member: &InGroup, raft: &RaftStatus, nodes: &[NodeConfig], known: &[Member]) -> MemberStatus {
+fn member_status(
+    member: &InGroup,
+    raft: &RaftStatus,
+    nodes: &[NodeConfig],
+    known: &[Member],
+    connected: &[PeerHello],
+) -> MemberStatus {
     let name = member.name.as_deref().unwrap_or_default();
     let place = members::find(name, member.id, nodes, known);
     let place = place.as_ref();
@@ -195,6 +225,13 @@ fn member_status(member: &InGroup, raft: &RaftStatus, nodes: &[NodeConfig], know
         },
         match_index: member.matched,
         lag: member.lag,
-        is_reachable: raft.leads().then_some(member.is_healthy),
+        is_reachable: if raft.leads() {
+            Some(member.is_healthy)
+        } else if is_disconnected(member, raft, connected) {
+            Some(false)
+        } else {
+            // While there is a leader, only that one knows who keeps up with it.
+            raft.leader().is_none().then_some(true)
+        },
     }
 }

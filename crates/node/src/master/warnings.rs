@@ -102,9 +102,10 @@ fn quorum(raft: &RaftStatus, members: &[MemberStatus]) -> Option<String> {
     if !raft.leads() || silent.is_empty() {
         return None;
     }
-    let more = match healthy.saturating_sub(needed) {
-        0 => "the loss of one more stops the cluster".to_owned(),
-        spare => format!("the cluster survives the loss of {spare} more"),
+    let more = match healthy.checked_sub(needed) {
+        None => "the quorum is lost".to_owned(),
+        Some(0) => "the loss of one more stops the cluster".to_owned(),
+        Some(spare) => format!("the cluster survives the loss of {spare} more"),
     };
     let (silent, verb) = (silent.join(", "), if silent.len() == 1 { "does" } else { "do" });
     Some(format!("{silent} {verb} not answer; {healthy} of {all} masters do, and {more}"))

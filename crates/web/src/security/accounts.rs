@@ -67,8 +67,12 @@ impl Accounts {
 
     /// The secret of a new session, sealed with the password of its owner: it is worth nothing once that is another one.
     pub(super) fn new_session(&self, name: &str, key: &RelayKey) -> Option<String> {
-        let secret = new_secret();
-        let seal = self.seal(name, &secret, key)?;
+        self.seal_session(name, &new_secret(), key)
+    }
+
+    /// The same for a given secret, which has neither a dot nor a colon.
+    pub(super) fn seal_session(&self, name: &str, secret: &str, key: &RelayKey) -> Option<String> {
+        let seal = self.seal(name, secret, key)?;
         Some(format!("{secret}.{seal}"))
     }
 

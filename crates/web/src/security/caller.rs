@@ -38,6 +38,11 @@ impl Caller {
         request.extensions().get::<Self>().cloned().unwrap_or_else(|| Self::anybody(Client::default()))
     }
 
+    /// Whether they came with a session that was opened without a quorum.
+    pub(super) fn is_read_only(&self) -> bool {
+        self.credential.as_ref().is_some_and(Credential::is_read_only)
+    }
+
     /// As the audit names them, with what they ask for: one short line, whatever a client sent.
     pub(crate) fn author(&self, what: &str) -> Author {
         let what: String = what.chars().map(|c| if c.is_control() { ' ' } else { c }).take(WHAT_CHARS_MAX).collect();

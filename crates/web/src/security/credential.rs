@@ -74,6 +74,11 @@ impl Credential {
         Some(Self::Password { user: user.into(), password: password.into() })
     }
 
+    /// Whether it claims to be a session that was opened without a quorum.
+    pub(super) fn is_read_only(&self) -> bool {
+        matches!(self, Self::Session(session) if super::read_only::is_read_only(session))
+    }
+
     /// The header with which a master passes it on.
     pub(super) fn header(&self) -> (HeaderName, String) {
         match self {

@@ -15,7 +15,7 @@ use akrida_state::audit::Author;
 use super::client_address::Client;
 use super::credential::{Credential, hash_of};
 use super::rules::{self, Need};
-use super::{Caller, login};
+use super::{Caller, login, read_only};
 use crate::app_state::AppState;
 use crate::cluster_handle::Role as MasterRole;
 use crate::failure::Failure;
@@ -36,8 +36,10 @@ pub(crate) async fn admit(
             next.call(request).await.map(ServiceResponse::map_into_left_body)
         }
         Err(refused) => {
+            // Without a quorum no leader can vouch for an unknown session, but its owner can sign in again.
             #[cfg(feature = "ui")]
-            if refused.status_code() == StatusCode::UNAUTHORIZED
+            if (refused.status_code() == StatusCode::UNAUTHORIZED
+                || refused.may_pass() && site.cluster().outage().is_some())
                 && let Some(form) = super::form::way_from(request.request())
             {
                 return Ok(request.into_response(form).map_into_right_body());
@@ -68,7 +70,11 @@ impl AppState {
         let Identity { name, role, .. } = self.identity(&credential, client, was_forwarded).await?;
         if role < needed {
             // Also some looks are for operators, such as that at the tokens.
-            let reason = format!("this is for operators, and {name} is a viewer");
+            let reason = if credential.is_read_only() {
+                "this session is read-only, because it was opened without a quorum".to_owned()
+            } else {
+                format!("this is for operators, and {name} is a viewer")
+            };
             return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
         }
         Ok(Caller { who: name.into(), role, client, credential: Some(credential) })
@@ -89,6 +95,7 @@ impl AppState {
                 let hash = hash_of(secret);
                 match self.known(credential, hash) {
                     Some(known) => Some(known),
+                    None if credential.is_read_only() => None,
                     None => self.known_to_leader(credential, hash, client, was_forwarded).await?,
                 }
             }
@@ -112,6 +119,11 @@ impl AppState {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
             return Some(Identity::of(&format!("token:{name}"), token.role));
         };
+        if credential.is_read_only() {
+            let key = access.relay_key().unwrap_or(&self.security.local_key);
+            let user = read_only::verify(&self.security.people, key, secret, now_ms, self.cluster().outage()?)?;
+            return Some(Identity::read_only(&user));
+        }
         let session = access.session(&hash)?;
         let is_over = session.is_over(now_ms);
         if is_over && is_right {

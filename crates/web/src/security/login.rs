@@ -6,12 +6,13 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Identity, Login};
 use akrida_config::limits::WEB_HOLD;
+use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::AccessChange;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::credential::{self, Credential, hash_of};
-use super::{Caller, Denied};
+use super::{Caller, Denied, read_only};
 use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
@@ -30,15 +31,21 @@ struct Opened {
 
 /// Who makes the request.
 pub(crate) async fn identity(request: HttpRequest, site: Data<AppState>) -> HttpResponse {
-    let Caller { who, role, .. } = Caller::of(&request);
-    HttpResponse::Ok().json(Identity { name: who.to_string(), role, may_sign_out: site.security.asks() })
+    let caller = Caller::of(&request);
+    let (may_sign_out, is_read_only) = (site.security.asks(), caller.is_read_only());
+    HttpResponse::Ok().json(Identity { name: caller.who.to_string(), role: caller.role, may_sign_out, is_read_only })
 }
 
 /// Signs somebody in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.
 pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
-    let answer = site.at_leader(&relayed, WEB_HOLD, async || site.open_session(&relayed).await).await?;
+    let answer = match site.at_leader(&relayed, WEB_HOLD, async || site.open_session(&relayed).await).await {
+        Err(failure) if failure.may_pass() && !relayed.was_forwarded && site.cluster().outage().is_some() => {
+            site.open_read_only_session(&relayed).await?
+        }
+        answer => answer?,
+    };
     if relayed.was_forwarded || answer.status() != StatusCode::OK {
         return Ok(answer);
     }
@@ -57,7 +64,11 @@ pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Ap
         }
         Ok(HttpResponse::NoContent().finish())
     };
-    let mut answer = site.at_leader(&relayed, WEB_HOLD, local).await?;
+    let mut answer = if relayed.caller.is_read_only() {
+        HttpResponse::NoContent().finish()
+    } else {
+        site.at_leader(&relayed, WEB_HOLD, local).await?
+    };
     if !relayed.was_forwarded {
         let forgotten = credential::cookie(None, relayed.caller.client.is_https);
         // A cookie that is made here fits into a header.
@@ -67,6 +78,19 @@ pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<Ap
 }
 
 impl AppState {
+    /// Checks the password against this master's own configuration, with the usual limits on attempts.
+    async fn open_read_only_session(&self, relayed: &Relayed) -> Answer {
+        let Login { user, password } = relayed.parsed()?;
+        let client = relayed.caller.client;
+        self.security.check(&user, &password, &client).await?;
+        let access = self.cluster().access();
+        let key = access.relay_key().unwrap_or(&self.security.local_key);
+        let secret = read_only::issue(&self.security.people, key, &user, now_unix_ms()).ok_or(Denied::Wrong)?;
+        // The audit is part of the replicated state, which cannot be written.
+        tracing::info!(who = %user, from = %client, "opened a read-only session without a quorum");
+        Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::read_only(&user) }))
+    }
+
     async fn open_session(&self, relayed: &Relayed) -> Local {
         let Login { user, password } = relayed.parsed()?;
         let client = relayed.caller.client;

@@ -11,6 +11,7 @@
 //! - `attempts`: how often somebody may be wrong
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
 //! - `login`: signs people in and out; `tokens`: makes and ends API tokens
+//! - `read_only`: sessions that are opened without a quorum
 
 mod accounts;
 mod attempts;
@@ -23,6 +24,7 @@ pub(super) mod guard;
 pub(super) mod login;
 pub(super) mod origin;
 pub(super) mod password;
+mod read_only;
 pub(super) mod rules;
 pub(super) mod tokens;
 
@@ -56,6 +58,8 @@ pub(super) struct Security {
     started: Instant,
     /// Passwords that may be checked at once: each takes tens of megabytes and milliseconds.
     turns: Semaphore,
+    /// Seals read-only sessions on a master whose replica has no relay key yet.
+    local_key: RelayKey,
 }
 
 /// What a request may be refused for.
@@ -89,6 +93,7 @@ impl Security {
             refused: Mutex::default(),
             started: Instant::now(),
             turns: Semaphore::new(limits::PASSWORD_CHECKS_AT_ONCE_MAX),
+            local_key: new_relay_key(),
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use akrida_actors::coordinator::messages::{Propose, ProveLeadership, Submit};
 use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
@@ -54,6 +54,10 @@ impl MasterControl for Control {
         Leadership { term, role, without_leader_ms }
     }
 
+    fn outage(&self) -> Option<Duration> {
+        self.observe_quorum()
+    }
+
     fn health(&self) -> Health {
         let answered = *self.coordinator_answered.lock().unwrap_or_else(PoisonError::into_inner);
         let has_ended = matches!(self.raft.status().borrow().phase, Phase::Removed | Phase::Stopped);
@@ -82,6 +86,7 @@ impl MasterControl for Control {
             let seen = self.look(status::Observation::of).await?;
             let raft = self.raft.status().borrow().clone();
             let links = status::Links {
+                connected: self.peer_status.peers.present(),
                 troubles: self.peer_status.peers.troubles(),
                 refused: self.peer_status.rejected_peers.recent(),
             };
@@ -90,8 +95,12 @@ impl MasterControl for Control {
                 nodes: &self.nodes,
                 workers: self.expect_workers,
                 clock_unix_ms: now_unix_ms(),
+                drills_enabled: self.drills.is_enabled(),
             };
-            let mut status = status::cluster_status(&raft, &configured, seen, &links);
+            let mut status = status::cluster_status(raft, &configured, seen, &links);
+            for election in &mut status.elections {
+                election.last_seen_unix_ms = self.quorum_watch().leader_seen_unix_ms(election.term);
+            }
             status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
             if self.is_draining.load(Ordering::Relaxed) {

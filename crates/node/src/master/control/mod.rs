@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
@@ -29,7 +29,7 @@ use akrida_transport::connection_permits::ConnectionPermits;
 use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerAddress, Peers};
 use akrida_transport::rejected_peers::RejectedPeers;
-use akrida_web::{ControlError, WebAddress};
+use akrida_web::{ControlError, WebAddress, WebSetup};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -40,6 +40,7 @@ use super::drills::Drills;
 use super::files::Files;
 use super::host_router::HostRouter;
 use super::members;
+use super::quorum::{self, QuorumWatch};
 use super::resource_usage::ResourceUsage;
 use super::steady_clock::SteadyClock;
 
@@ -83,6 +84,7 @@ pub(super) struct Control {
     awaits_own_worker: AtomicBool,
     /// `None` while there is a leader.
     without_leader_since: Mutex<Option<Since>>,
+    quorum: Mutex<QuorumWatch>,
     coordinator_answered: Mutex<Instant>,
     clock: Mutex<SteadyClock>,
 }
@@ -149,6 +151,7 @@ impl Control {
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),
             without_leader_since: Mutex::new(Some(Since::Start)),
+            quorum: Mutex::new(QuorumWatch::new(WebSetup::ready_grace_for(config.election.timeout))),
             coordinator_answered: Mutex::new(Instant::now()),
             clock: Mutex::new(SteadyClock::new(Instant::now(), now_unix_ms())),
         }
@@ -219,9 +222,28 @@ impl Control {
 
     /// Takes note of whether there is a leader.
     pub(super) fn note_leader(&self) {
+        self.observe_quorum();
         let has_leader = self.raft.status().borrow().leader().is_some();
         let mut since = self.without_leader_since.lock().unwrap_or_else(PoisonError::into_inner);
         *since = if has_leader { None } else { since.or_else(|| Some(Since::Loss(Instant::now()))) };
+    }
+
+    /// Records whether the group is in service, and returns the length of its outage if it is not.
+    fn observe_quorum(&self) -> Option<Duration> {
+        let mut watch = self.quorum_watch();
+        let raft = self.raft.status().borrow().clone();
+        let is_isolated = quorum::is_isolated(&raft, &self.peer_status.peers.present());
+        if let (Some(group), Some(leader), false) = (&raft.group, raft.leader(), is_isolated) {
+            // A follower believes in a dead leader until its election timeout.
+            let silence = leader.name.as_deref().filter(|_| leader.id != raft.id).and_then(|name| self.heard_ago(name));
+            let silence_ms = silence.unwrap_or_default().as_millis() as u64;
+            watch.record_leader(group.term, now_unix_ms().saturating_sub(silence_ms));
+        }
+        watch.observe(Instant::now(), raft.leader().is_some(), is_isolated)
+    }
+
+    fn quorum_watch(&self) -> MutexGuard<'_, QuorumWatch> {
+        self.quorum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Has log lines say the term and the run that goes on.
