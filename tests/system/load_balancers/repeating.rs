@@ -15,7 +15,7 @@ const BOTH: [Kind; 2] = [Kind::Nginx, Kind::Haproxy];
 fn first_does(kind: Kind, first: Answer) -> Front {
     let asked = AtomicUsize::new(0);
     Front::deciding(kind, move |_, what| match what {
-        "GET /ready" => Answer::Status(200),
+        "GET /ready" | "GET /health" => Answer::Status(200),
         _ if asked.fetch_add(1, Ordering::SeqCst) == 0 => first,
         _ => Answer::Status(200),
     })
@@ -155,13 +155,33 @@ fn haproxy_asks_ready_and_gives_nothing_to_a_master_that_is_not() {
 #[test]
 fn when_every_check_fails_haproxy_asks_the_masters_all_the_same() {
     let front = Front::deciding(Kind::Haproxy, |_, what| match what {
-        "GET /ready" => Answer::Status(503),
+        "GET /ready" | "GET /health" => Answer::Status(503),
         _ => Answer::Status(200),
     });
-    await_that("all masters to be taken out", || {
-        (1..=3).all(|server| state_of(&front, "locust_masters", &format!("master{server}")) == "DOWN")
-    });
+    await_down(&front, "locust_masters", &[1, 2, 3]);
+    await_down(&front, "locust_masters_alive", &[1, 2, 3]);
     assert_eq!(front.client.get("/").status, 200);
+}
+
+fn await_down(front: &Front, backend: &str, masters: &[usize]) {
+    await_that("masters to be taken out", || {
+        masters.iter().all(|master| state_of(front, backend, &format!("master{master}")) == "DOWN")
+    });
+}
+
+#[test]
+fn without_a_quorum_haproxy_asks_only_the_master_that_runs_and_only_once() {
+    let front = Front::deciding(Kind::Haproxy, |server, what| match (server, what) {
+        (0 | 1, _) => Answer::Silence,
+        (_, "GET /health" | "GET /") => Answer::Status(200),
+        _ => Answer::Status(503),
+    });
+    await_down(&front, "locust_masters", &[1, 2, 3]);
+    await_down(&front, "locust_masters_alive", &[1, 2]);
+    assert_eq!(front.client.get("/").status, 200);
+    let refused = front.client.get("/stats/requests");
+    assert_eq!((refused.status, refused.header("x-server")), (503, Some("2")), "the master's own answer");
+    assert_eq!(front.seen().iter().map(|seen| seen.server).collect::<Vec<_>>(), [2, 2]);
 }
 
 #[test]

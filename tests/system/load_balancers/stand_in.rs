@@ -92,7 +92,7 @@ impl Front {
     /// What reached the servers so far, without checks of health.
     pub(crate) fn seen(&self) -> Vec<Seen> {
         let seen = self.seen.lock().unwrap().clone();
-        seen.into_iter().filter(|seen| seen.what != "GET /ready").collect()
+        seen.into_iter().filter(|seen| !["GET /ready", "GET /health"].contains(&&*seen.what)).collect()
     }
 
     /// The only request that reached them.
