@@ -14,6 +14,7 @@ use crate::support::raw_http::send;
 use crate::support::target::Target;
 
 mod extended;
+mod quorum;
 
 /// One request passes, the other has a script for a name, and fails with another in what is said of it.
 const SCENARIO: &str = r#"users:

@@ -11,8 +11,10 @@ import { About } from "./parts/about";
 import { Dialog } from "./parts/dialog";
 import { Navigation } from "./parts/navigation";
 import { Notice } from "./parts/notice";
+import { QuorumNotice } from "./parts/quorum_notice";
 import { StatusBar } from "./parts/status_bar";
 import { isPresent } from "./presence";
+import { quorumOf } from "./quorum";
 import { Page, pageOf } from "./routes";
 import type { Theme } from "./theme";
 import type { Cluster, Logs } from "./types";
@@ -36,6 +38,7 @@ export function App({ feed }: { feed: Feed }) {
   const logs = useLook<Logs>(logPath, page === "logs" ? 5_000 : 15_000, state.master?.leader);
   const unseen = useUnseen(logs.value, page === "logs");
   const workers = cluster.value?.workers.filter(isPresent) ?? null;
+  const isQuorumLost = cluster.value !== null && quorumOf(cluster.value).isLost;
   const run = state.run?.run ?? null;
   const isActive = run !== null && run.status !== "stopped";
   const identity = useLook<Identity>("api/v1/session", "until answered").value;
@@ -70,7 +73,7 @@ export function App({ feed }: { feed: Feed }) {
       <a class="skip" href={`#${page}`} onClick={focusMain}>
         To the content
       </a>
-      <StatusBar feed={state} workers={workers?.length ?? null}>
+      <StatusBar feed={state} workers={workers?.length ?? null} isQuorumLost={isQuorumLost}>
         {isActive && mayAct && (
           <>
             <button type="button" onClick={() => setOpen("edit")} disabled={isBusy}>
@@ -91,7 +94,7 @@ export function App({ feed }: { feed: Feed }) {
         )}
         {!mayAct && (
           <span class="muted" title="Only operators start, change and stop runs">
-            You look on
+            Read-only
           </span>
         )}
         <button type="button" class="plain" onClick={toggleTheme} aria-label={`Change to ${other(theme)} colours`}>
@@ -116,6 +119,14 @@ export function App({ feed }: { feed: Feed }) {
       />
       <main id="main" tabIndex={-1}>
         <h1 class="hidden">{title}</h1>
+        {cluster.value !== null && cluster.problem === null && (
+          <QuorumNotice cluster={cluster.value} hasLink={page !== "cluster"} />
+        )}
+        {identity?.is_read_only && (
+          <Notice kind="hint">
+            This session is read-only, because it was opened without a quorum. Sign in again when the quorum is back.
+          </Notice>
+        )}
         {problem !== null && <Notice kind="problem">{problem}</Notice>}
         <Page page={page} feed={feed} state={state} cluster={cluster} logs={logs} theme={theme} workers={workers} />
       </main>

@@ -9,6 +9,8 @@ export interface Identity {
   name: string;
   role: "viewer" | "operator";
   may_sign_out: boolean;
+  /** Whether the session was opened without a quorum. */
+  is_read_only?: boolean;
 }
 
 /** Null until a master has said it. */

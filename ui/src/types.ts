@@ -219,7 +219,10 @@ export interface Cluster {
   name: string;
   version: string;
   term: number;
+  clock_unix_ms: number;
   leader: { name: string } | null;
+  /** Whether the leader can act. */
+  ready: boolean;
   members: Member[];
   workers: Worker[];
   expected_workers: number;
@@ -227,9 +230,13 @@ export interface Cluster {
   committed: number;
   warnings: string[];
   elections: Election[];
+  /** Missing while a master of 0.1.0 leads. */
+  drills_enabled?: boolean;
 }
 
 export interface Election {
+  /** Unknown to a master that has restarted since. */
+  last_seen_unix_ms?: number | null;
   term: number;
   leader: string;
   at_unix_ms: number;

@@ -25,6 +25,8 @@ export function ClusterPage({ cluster, feed, state }: Props) {
   const [wanted, setWanted] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const known = cluster.value;
+  // What was known stays on the screen while no master answers.
+  const isLed = known?.ready === true && cluster.problem === null;
   const mayAct = useMayAct();
   const transfer = async (to: string) => {
     setWanted(to);
@@ -41,8 +43,8 @@ export function ClusterPage({ cluster, feed, state }: Props) {
     {
       key: "role",
       title: "Role",
-      show: (row) => <Badge word={row.role} tone={row.role === "leader" ? "good" : "calm"} />,
-      sort: (row) => row.role,
+      show: (row) => <Badge word={roleOf(row)} tone={TONES[roleOf(row)] ?? "calm"} />,
+      sort: roleOf,
       isText: true,
     },
     { key: "reachable", title: "Answers", show: reachable, isText: true },
@@ -54,12 +56,12 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       key: "transfer",
       title: "Lead",
       show: (row) =>
-        row.role === "leader" || !mayAct ? (
-          <span class="muted">{row.role === "leader" ? "leads" : NONE}</span>
+        roleOf(row) === "leader" || !mayAct ? (
+          <span class="muted">{roleOf(row) === "leader" ? "leads" : NONE}</span>
         ) : (
           <button
             type="button"
-            disabled={wanted !== null || row.is_reachable === false}
+            disabled={wanted !== null || !isLed || roleOf(row) !== "follower"}
             onClick={() => transfer(row.name)}
           >
             {wanted === row.name ? "Handing over…" : `Hand over to ${row.name}`}
@@ -72,7 +74,7 @@ export function ClusterPage({ cluster, feed, state }: Props) {
     <>
       <Facts
         of={[
-          ["Leader", master?.leader ?? known?.leader?.name ?? "none at the moment"],
+          ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none at the moment"],
           ["Term", master === null ? NONE : String(master.term)],
           ["This page is served by", master?.name ?? NONE],
           ["Log applied up to", known === null ? NONE : count(known.applied)],
@@ -90,19 +92,22 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       {known !== null && (
         <section class="part">
           <h2>Who led</h2>
-          <Leaders
-            elections={known.elections}
-            masters={known.members.map((member) => member.name)}
-            isLed={known.leader !== null}
-          />
+          <Leaders cluster={known} isLed={isLed} />
         </section>
       )}
       <section class="part">
         <h2>Drills</h2>
-        <Drills feed={feed} run={state.run} />
+        <Drills feed={feed} run={state.run} cluster={known} isLed={isLed} />
       </section>
     </>
   );
+}
+
+const TONES: Record<string, "good" | "bad"> = { leader: "good", unreachable: "bad" };
+
+/** The role of a master that does not answer is only the last one that it had. */
+function roleOf({ role, is_reachable }: Member): string {
+  return is_reachable === false ? "unreachable" : role;
 }
 
 function reachable({ is_reachable }: Member) {

@@ -4,7 +4,8 @@ import { DRILLS, type DrillName, drill } from "../drill";
 import type { Feed } from "../feed";
 import { count, dateTime, ms, NONE, percent } from "../format";
 import { useMayAct } from "../identity";
-import type { DrillDone, Run } from "../types";
+import { quorumOf } from "../quorum";
+import type { Cluster, DrillDone, Run } from "../types";
 import { useAction } from "./form";
 import { Notice } from "./notice";
 import { type Column, Table } from "./table";
@@ -30,12 +31,25 @@ const COLUMNS: Column<DrillDone>[] = [
   },
 ];
 
+interface Props {
+  feed: Feed;
+  run: Run | null;
+  cluster: Cluster | null;
+  isLed: boolean;
+}
+
 /** The drills of the run with what they have cost, and how to do one. */
-export function Drills({ feed, run }: { feed: Feed; run: Run | null }) {
+export function Drills({ feed, run, cluster, isLed }: Props) {
   const mayAct = useMayAct();
   return (
     <>
-      {mayAct && <DrillForm feed={feed} />}
+      {cluster?.drills_enabled === false ? (
+        <p class="muted">
+          Drills are disabled. To enable them, set <code>master.drills.enabled: true</code> on every master.
+        </p>
+      ) : (
+        mayAct && cluster !== null && <DrillForm feed={feed} obstacle={obstacleOf(cluster, isLed)} />
+      )}
       <Table
         label="Drills"
         columns={COLUMNS}
@@ -47,7 +61,19 @@ export function Drills({ feed, run }: { feed: Feed; run: Run | null }) {
   );
 }
 
-function DrillForm({ feed }: { feed: Feed }) {
+/** Why the cluster would not survive a drill; null if it would. */
+function obstacleOf(cluster: Cluster, isLed: boolean): string | null {
+  const { voters, unreachable } = quorumOf(cluster);
+  if (voters < 3) {
+    return "A drill needs three masters.";
+  }
+  if (unreachable.length > 0) {
+    return `No drill while ${unreachable.join(" and ")} ${unreachable.length === 1 ? "is" : "are"} unreachable.`;
+  }
+  return isLed ? null : "No drill while there is no leader.";
+}
+
+function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) {
   const [said, setSaid] = useState<string | null>(null);
   const [isBusy, problem, submit] = useAction(async (form) => {
     setSaid(null);
@@ -65,9 +91,10 @@ function DrillForm({ feed }: { feed: Feed }) {
           </option>
         ))}
       </select>
-      <button type="submit" class="danger" disabled={isBusy}>
+      <button type="submit" class="danger" disabled={isBusy || obstacle !== null}>
         {isBusy ? "Watching what it costs…" : "Do this drill"}
       </button>
+      {!isBusy && obstacle !== null && <Notice kind="hint">{obstacle}</Notice>}
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {said !== null && <Notice kind="hint">{said}</Notice>}
     </form>

@@ -1,5 +1,5 @@
 import { dateTime, duration, NONE, time } from "../format";
-import type { Election } from "../types";
+import type { Cluster, Election } from "../types";
 import { type Column, Table } from "./table";
 
 /** Elections that the time line shows; the table has all that the masters remember. */
@@ -7,8 +7,10 @@ const SHOWN_MAX = 12;
 
 /** A master and how long it led. */
 interface Reign extends Election {
-  /** Null if it leads no more and nobody followed it: then it is not known until when it did. */
+  /** Null if nobody saw its end and no leader followed it. */
   lengthMs: number | null;
+  /** Whether the length is only an upper bound: the time until the next election. */
+  isUncertain: boolean;
   isNow: boolean;
 }
 
@@ -25,26 +27,28 @@ const COLUMNS: Column<Reign>[] = [
   {
     key: "length",
     title: "Led for",
-    show: ({ lengthMs, isNow }) => (lengthMs === null ? NONE : `${duration(lengthMs)}${isNow ? " so far" : ""}`),
+    show: ({ lengthMs, isNow, isUncertain }) =>
+      lengthMs === null ? NONE : `${isUncertain ? "at most " : ""}${duration(lengthMs)}${isNow ? " so far" : ""}`,
     sort: (row) => row.lengthMs ?? -1,
   },
 ];
 
 interface Props {
-  elections: Election[];
-  masters: string[];
+  cluster: Cluster;
   /** Whether one leads now. */
   isLed: boolean;
 }
 
 /** Who led when, a line for each master. */
-export function Leaders({ elections, masters, isLed }: Props) {
-  const now = Date.now();
+export function Leaders({ cluster, isLed }: Props) {
+  const { elections, clock_unix_ms: now } = cluster;
+  const masters = cluster.members.map((member) => member.name);
   const reigns = elections.map((election, place): Reign => {
-    const next = elections[place + 1];
-    const isNow = next === undefined && isLed;
-    const until = next?.at_unix_ms ?? (isNow ? now : null);
-    return { ...election, lengthMs: until === null ? null : Math.max(until - election.at_unix_ms, 0), isNow };
+    const isNow = isLed && election.term === cluster.term;
+    const seen = isNow ? now : (election.last_seen_unix_ms ?? null);
+    const until = Math.min(seen ?? Infinity, elections[place + 1]?.at_unix_ms ?? Infinity);
+    const lengthMs = until === Infinity ? null : Math.max(until - election.at_unix_ms, 0);
+    return { ...election, lengthMs, isNow, isUncertain: seen === null };
   });
   const shown = reigns.slice(-SHOWN_MAX);
   const [first] = shown;
@@ -70,7 +74,7 @@ export function Leaders({ elections, masters, isLed }: Props) {
                 .map((reign) => (
                   <i
                     key={reign.term}
-                    class={reign.isNow ? "now" : ""}
+                    class={reign.isNow ? "now" : reign.isUncertain ? "uncertain" : ""}
                     title={`${name} led from ${dateTime(reign.at_unix_ms)} in term ${reign.term}`}
                     style={{
                       left: part(reign.at_unix_ms - first.at_unix_ms),

@@ -8,13 +8,16 @@ import type { RunHead } from "../types";
 interface Props {
   feed: FeedState;
   workers: number | null;
+  /** The feed names a dead leader until the election timeout has passed. */
+  isQuorumLost: boolean;
   children: ComponentChildren;
 }
 
 /** The run and the cluster at a glance, and what can be done. */
-export function StatusBar({ feed, workers, children }: Props) {
+export function StatusBar({ feed, workers, isQuorumLost, children }: Props) {
   const { run, master } = feed;
-  const trouble = troubleOf(feed);
+  const leader = isQuorumLost ? null : master?.leader;
+  const trouble = troubleOf({ ...feed, isLed: feed.isLed && !isQuorumLost });
   const status = run?.run.status ?? (feed.index === null ? NONE : "ready");
   const failRatio = run?.totals.fail_ratio ?? 0;
   const isActive = status === "spawning" || status === "running" || status === "stopping";
@@ -34,9 +37,9 @@ export function StatusBar({ feed, workers, children }: Props) {
         <Item name="Failures" value={percent(failRatio)} tone={failRatio > 0 ? "bad" : ""} />
         <Item
           name="Leader"
-          value={master?.leader ?? "none"}
+          value={leader ?? "none"}
           detail={master === null ? "" : `term ${master.term}`}
-          tone={master?.leader === null ? "stopping" : ""}
+          tone={leader === null ? "stopping" : ""}
         />
       </dl>
       <div class="actions">{children}</div>
@@ -52,7 +55,7 @@ function troubleOf({ isConnected, isLed }: FeedState): string {
   if (!isConnected) {
     return "No connection to the masters; trying again…";
   }
-  return isLed ? "" : "No master leads, so these figures stand still. The page Cluster says why.";
+  return isLed ? "" : "No leader: statistics are paused.";
 }
 
 /** How long a run has gone on, or why it ended. */

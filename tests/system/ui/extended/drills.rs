@@ -41,9 +41,9 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     let third = (0..3).find(|master| ![own, now_leads].contains(master)).expect("a third master");
     site.cluster.kill_master(third);
     browser.await_that("document.querySelector('[aria-label=Masters] tbody .bad') !== null");
-    browser.press("Do this drill");
-    let refusal = format!("no answer from master-{}", third + 1);
+    let refusal = format!("No drill while master-{} is unreachable", third + 1);
     browser.await_that(&format!("document.querySelector('form.drill').innerText.includes('{refusal}')"));
+    assert_eq!(browser.value("document.querySelector('form.drill button').disabled"), true);
     browser.press("Stop");
     let summary = site.summary(own);
     let drill = &summary["drills"][0];

@@ -97,12 +97,12 @@ fn pages_say_that_figures_stand_still_while_no_master_leads() {
     start_run(&browser, 2);
     site.cluster.kill_master(leader);
     site.cluster.kill_master((leader + 2) % 3);
-    browser.await_that("document.querySelector('.connection').innerText.startsWith('No master leads')");
+    browser.await_that("document.querySelector('.connection').innerText.startsWith('No leader')");
     browser.press("Workers");
     browser
         .await_that("document.querySelector('[aria-label=Workers] tbody')?.innerText.includes('not known') === true");
     browser.press("Cluster");
-    browser.await_that("document.querySelector('[aria-label=Elections] tbody tr')?.innerText.endsWith('–') === true");
+    browser.await_that("document.querySelector('.reigns') !== null && document.querySelector('.reigns .now') === null");
     site.cluster.start_master(leader);
     browser.await_that("document.querySelector('.connection').dataset.connected === 'true'");
 }
