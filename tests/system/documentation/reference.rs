@@ -8,8 +8,14 @@ use std::path::PathBuf;
 use super::{pages_in, sources};
 
 /// Files, programs and groups of balancers that are named as metrics are.
-const NO_METRICS: [&str; 5] =
-    ["locust_exporter", "locust_masters", "locust_masters_unchecked", "locust_rules", "locust_rules_test"];
+const NO_METRICS: [&str; 6] = [
+    "locust_exporter",
+    "locust_masters",
+    "locust_masters_alive",
+    "locust_masters_unchecked",
+    "locust_rules",
+    "locust_rules_test",
+];
 
 /// The texts in a source file that begin like this.
 fn texts_in(source: &str, begin: &str) -> Vec<String> {
