@@ -13,8 +13,8 @@ const CODE_BYTES_MAX: usize = 900;
 const SCALAR_KEYS: &[&str] =
     &["access", "code", "email", "id", "jwt", "key", "name", "number", "refresh", "secret", "slug", "token", "url"];
 
-/// The pattern of `value.length`.
-pub(super) const LENGTH: &str = "((# or []) | length)";
+/// The pattern of `value.length`. An object has none in JavaScript.
+pub(super) const LENGTH: &str = "([#] | reject('mapping') | first | default([], true) | length)";
 
 /// The pattern of `text.split(separator)`.
 pub(super) const SPLIT: &str = "(# | split(#) | list)";
