@@ -121,6 +121,7 @@ impl Stub {
                 users: vec![1],
                 cpu_permille: 10,
                 measurements: (*self.measured).clone(),
+                ..Sealed::default()
             }))),
             Output::EndLoad { .. } => happens(RunEvent::UsersStopped),
             Output::MoveSlots { epoch, .. } => happens(RunEvent::SlotsLeft { epoch }),

@@ -219,7 +219,7 @@ impl UserPool for Elsewhere {
 
     fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let measurements = Measurements::default();
-        Box::pin(ready(Sealed { users: vec![self.started()], cpu_permille: 0, measurements }))
+        Box::pin(ready(Sealed { users: vec![self.started()], measurements, ..Sealed::default() }))
     }
 }
 

@@ -18,7 +18,6 @@ use akrida_model::document::Format;
 use akrida_model::ids::{Incarnation, UserIndex, WorkerId};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
-use akrida_model::stats::measurements::Measurements;
 use akrida_run::scenario_file::ScenarioText;
 use akrida_scenario::model::Scenario;
 use akrida_transport::addresses::MasterAddress;
@@ -138,6 +137,6 @@ impl UserPool for NoUsers {
     fn give_rows(&self, _: u32, _: &[RowRange]) {}
 
     fn drain(&self, _: u32) -> LocalBoxFuture<'static, Sealed> {
-        Box::pin(ready(Sealed { users: vec![0], cpu_permille: 0, measurements: Measurements::default() }))
+        Box::pin(ready(Sealed { users: vec![0], ..Sealed::default() }))
     }
 }

@@ -10,7 +10,6 @@ use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
-use akrida_model::stats::measurements::Measurements;
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::host::UserHost;
@@ -105,8 +104,9 @@ impl UserPool for RunningUsers {
 
     fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let drained = join_all(self.arbiters.iter().map(|arbiter| arbiter.collector.send(Drain)));
+        let feeders = Arc::clone(&self.feeders);
         Box::pin(async move {
-            let mut sealed = Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() };
+            let mut sealed = Sealed::default();
             for drained in drained.await {
                 let Ok(drained) = drained else {
                     tracing::error!("a stats collector has died");
@@ -117,6 +117,7 @@ impl UserPool for RunningUsers {
                 sealed.users.iter_mut().zip(&drained.users).for_each(|(sum, users)| *sum += users);
                 sealed.cpu_permille = sealed.cpu_permille.max(drained.cpu_permille);
             }
+            sealed.users_out_of_rows = feeders.take_users_out_of_rows();
             sealed
         })
     }

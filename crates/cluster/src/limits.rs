@@ -50,6 +50,9 @@ pub const LATE_ARRIVALS_MAX: usize = 1_000_000;
 /// How much further behind with its arrivals than another a class may be before it gets a user's place from it.
 pub const CLASS_LAG_MAX: Duration = Duration::from_secs(1);
 
+/// How much later than it was due a worker must run for the time between to count as a pause of its process.
+pub const PAUSE_MIN: Duration = Duration::from_secs(1);
+
 /// Sealed deltas that a worker keeps until they are acknowledged. When they are that many, the open delta grows coarser.
 pub const OUTBOX_DELTAS_MAX: usize = 600;
 

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod golden;
+mod load_formats;
 mod state_formats;
 mod state_variants;
 mod untimed_formats;

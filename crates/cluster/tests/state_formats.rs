@@ -149,6 +149,7 @@ fn merge_open() -> Command {
             cpu_permille: 950,
             measurements,
             is_held_back: true,
+            load: None,
         };
         intervals.add(&worker("w1"), &interval);
     }

@@ -146,6 +146,7 @@ impl Draw {
                 cpu_permille: self.small,
                 measurements: self.measurements(),
                 is_held_back: self.flag,
+                load: None,
             },
             last: self.flag,
             exchanges_so_far: self.numbers[0],

@@ -21,7 +21,6 @@ use akrida_model::ids::UserIndex;
 use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
-use akrida_model::stats::measurements::Measurements;
 use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
@@ -266,7 +265,7 @@ impl UserPool for LocustUsers {
         Box::pin(async move {
             drained.await.unwrap_or_else(|error| {
                 tracing::error!(%error, "the bridge to Locust has ended: what it had measured is lost");
-                Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() }
+                Sealed::default()
             })
         })
     }

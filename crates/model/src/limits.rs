@@ -99,6 +99,9 @@ pub const ERRORS_MAX: usize = 500;
 /// Distinct exceptions kept apart in a run; further ones are counted under [`OTHER`].
 pub const EXCEPTIONS_MAX: usize = 200;
 
+/// Data feeders that a run names when their rows run out; further ones are counted under [`OTHER`].
+pub const FEEDERS_REPORTED_MAX: usize = 100;
+
 /// The name that collects what exceeds a bound.
 pub const OTHER: &str = "(other)";
 

@@ -9,6 +9,7 @@ use akrida_model::threshold::quantity::{Quantity, Unit};
 use akrida_model::threshold::result::{self, ThresholdResult};
 use akrida_state::drill::DrillNote;
 use akrida_state::view::master_side::LostHostView;
+use akrida_state::view::shortfall::{LoadUnit, Shortfall};
 use akrida_state::view::validity::Validity;
 use akrida_state::view::{
     ArrivalsView, EndpointView, ErrorView, ExceptionView, HistoryPoint, Incidents, LostWorkerView, RunInfo, RunView,
@@ -113,7 +114,30 @@ fn incidents(incidents: &Incidents) -> Value {
     if !incidents.lost_hosts.is_empty() {
         summary["lost_hosts"] = incidents.lost_hosts.iter().map(lost_host).collect();
     }
+    if let Some(missing) = &incidents.shortfall {
+        summary["shortfall"] = shortfall(missing);
+    }
+    if !incidents.users_out_of_rows.is_empty() {
+        let feeders = incidents.users_out_of_rows.0.iter();
+        summary["users_out_of_rows"] =
+            feeders.map(|(name, users)| json!({"feeder": &**name, "users": users})).collect();
+    }
     summary
+}
+
+fn shortfall(shortfall: &Shortfall) -> Value {
+    let intervals = shortfall.intervals.iter().map(|interval| {
+        json!({"from_s": finite(interval.from_s), "to_s": finite(interval.to_s), "missing": finite(interval.missing)})
+    });
+    json!({
+        "unit": match shortfall.unit {
+            LoadUnit::UserSeconds => "user_seconds",
+            LoadUnit::Arrivals => "arrivals",
+        },
+        "planned": finite(shortfall.planned),
+        "missing": finite(shortfall.missing),
+        "intervals": intervals.collect::<Vec<_>>(),
+    })
 }
 
 fn lost_host(lost: &LostHostView) -> Value {
@@ -329,6 +353,10 @@ mod tests {
         let lost = LostHostView { host: "a".into(), at_s: 4.5, successor: None, taken_over_at_s: None };
         let replaced = LostHostView { successor: Some("b".into()), taken_over_at_s: Some(5.5), ..lost.clone() };
         view.incidents.lost_hosts = vec![replaced, lost];
+        let intervals = vec![akrida_state::view::shortfall::ShortfallInterval { from_s: 3.0, to_s: 5.0, missing: 7.5 }];
+        let (unit, verdict) = (LoadUnit::UserSeconds, view.validity.verdict);
+        view.incidents.shortfall = Some(Shortfall { unit, planned: 50.0, missing: 7.5, intervals, verdict });
+        view.incidents.users_out_of_rows.0.insert("ids".into(), 4);
         let summary = summary(&view);
         assert_eq!(problems(&summary), Vec::<String>::new());
         let incidents = json!({
@@ -339,6 +367,13 @@ mod tests {
                 {"name": "a", "at_s": 4.5, "successor": null, "taken_over_at_s": null},
             ],
             "audit": {"lost": 0, "doubled": 0},
+            "shortfall": {
+                "unit": "user_seconds",
+                "planned": 50.0,
+                "missing": 7.5,
+                "intervals": [{"from_s": 3.0, "to_s": 5.0, "missing": 7.5}],
+            },
+            "users_out_of_rows": [{"feeder": "ids", "users": 4}],
         });
         assert_eq!(summary["incidents"], incidents);
     }

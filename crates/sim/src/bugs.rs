@@ -51,11 +51,13 @@ pub enum Bug {
     StaleHost,
     /// A host that takes over fires `test_start` again.
     SecondSetup,
+    /// A worker reports the time without a lease as delivered load.
+    HideOutage,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 21] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::EarlyRelease,
@@ -76,6 +78,7 @@ impl Bug {
         Self::SkipUpload,
         Self::StaleHost,
         Self::SecondSetup,
+        Self::HideOutage,
     ];
 
     /// Its name on the command line.
@@ -102,13 +105,14 @@ impl Bug {
             Self::SkipUpload => "skip-upload",
             Self::StaleHost => "stale-host",
             Self::SecondSetup => "second-setup",
+            Self::HideOutage => "hide-outage",
         }
     }
 
     /// The invariants that it may break.
     #[must_use]
     pub fn breaks(self) -> &'static [Invariant] {
-        use Invariant::{A, B, C, D, E, F, G, H, I, J, K, L, M, N, O};
+        use Invariant::{A, B, C, D, E, F, G, H, I, J, K, L, M, N, O, P};
         match self {
             Self::AckBeforeCommit => &[F],
             Self::PartialMerge => &[A, B],
@@ -125,6 +129,7 @@ impl Bug {
             Self::EarlyVerdict => &[M],
             Self::AssumeChunk | Self::SkipUpload => &[N],
             Self::StaleHost | Self::SecondSetup => &[O],
+            Self::HideOutage => &[P],
         }
     }
 }

@@ -7,8 +7,7 @@ use std::collections::VecDeque;
 use akrida_cluster::wire::master_side::{FromHost, HostRequest, HostStatus, ToHost};
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::cluster_version;
-use akrida_state::command::{Command, StopReason};
+use akrida_state::command::StopReason;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::run::RunPhase;
 use fastrand::Rng;
@@ -16,7 +15,6 @@ use fastrand::Rng;
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::event::{Event, MasterEvent};
-use crate::master::host::Asker;
 use crate::world::World;
 
 const TICK_US: u64 = 250 * MS;
@@ -148,11 +146,8 @@ impl World {
     /// A request has reached a master.
     pub(crate) fn master_hears_host(&mut self, at: usize, mut message: FromHost) {
         let bug = self.bug;
+        self.raise_version(at);
         self.with_master(at, |master, now| {
-            // In the program the leader's reconciler does this.
-            if master.state().cluster_version() < cluster_version::NEWEST && master.pending() == 0 {
-                master.command(Command::RaiseVersion(cluster_version::NEWEST), None, Asker::Nobody, now);
-            }
             if let Some(side) = master.state().run().and_then(|run| run.master_side())
                 && let (Some(Bug::StaleHost), Some(owner)) = (bug, &side.owner)
                 && let HostRequest::Act { epoch, seq, .. } = &mut message.request

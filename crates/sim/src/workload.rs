@@ -6,7 +6,8 @@ use akrida_cluster::master::{CommandError, Outcome};
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::command::{LossPolicy, RunSpec, Strategy};
+use akrida_state::cluster_version;
+use akrida_state::command::{Command, LossPolicy, RunSpec, Strategy};
 use akrida_state::master_side::HostKind;
 use akrida_state::request::RequestKey;
 use akrida_state::run::RunPhase;
@@ -142,11 +143,21 @@ impl World {
 
     /// An attempt has reached a master.
     pub(crate) fn master_takes_order(&mut self, at: usize, action: ActionId) {
+        self.raise_version(at);
         if self.clients.actions[action.0].upload.is_some() {
             self.start_with_file(at, action);
         } else {
             self.submit(at, action);
         }
+    }
+
+    /// Raises the cluster version, as the leader's reconciler does in the program. Here a run may have begun before.
+    pub(crate) fn raise_version(&mut self, at: usize) {
+        self.with_master(at, |master, now| {
+            if master.state().cluster_version() < cluster_version::NEWEST && master.pending() == 0 {
+                master.command(Command::RaiseVersion(cluster_version::NEWEST), None, Asker::Nobody, now);
+            }
+        });
     }
 
     /// A master hands an attempt to its coordinator.

@@ -13,13 +13,17 @@ use crate::command::Command;
 /// - 0: the first release, before any master has been heard
 /// - 1: every master has been heard; [`Command::ReadmitWorker`]
 /// - 2: [`MASTER_SIDE`], [`UNTIMED_REQUESTS`]
-pub const NEWEST: u32 = 2;
+/// - 3: [`LOAD_REPORTS`]
+pub const NEWEST: u32 = 3;
 
 /// The version that has hosted runs and warnings.
 pub const MASTER_SIDE: u32 = 2;
 
 /// The version whose statistics keep requests without a response time out of the latencies.
 pub const UNTIMED_REQUESTS: u32 = 2;
+
+/// The version that compares the delivered load with the plan.
+pub const LOAD_REPORTS: u32 = 3;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.
@@ -35,6 +39,7 @@ impl Command {
     pub fn since(&self) -> u32 {
         match self {
             Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
+            Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
             Self::MergeDeltas(batch)
                 if batch.intervals.seconds.values().any(|second| second.measurements.has_untimed()) =>
             {

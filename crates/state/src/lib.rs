@@ -11,6 +11,7 @@ pub mod audit;
 mod balance;
 pub mod cluster_version;
 pub mod command;
+mod delivery;
 mod delta_batch;
 mod deltas;
 mod departures;

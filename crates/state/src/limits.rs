@@ -77,7 +77,19 @@ pub const PARTICIPANTS_MAX: usize = 20_000;
 /// Workers lost in one run that are kept by name, and changes of leader; further ones are not kept.
 pub const INCIDENTS_KEPT_MAX: usize = 500;
 
-/// How long nobody may run in mid-run, after a loss of the leader or of workers, before the run is degraded.
+/// Spans of plan time whose load is kept apart until every worker has reported it.
+pub const LOAD_SPANS_PENDING_MAX: usize = 1_000;
+
+/// A run is degraded once as much load is missing as its plan has in this time, on average.
+pub const SHORTFALL_MIN: Duration = Duration::from_secs(1);
+
+/// Missing user-seconds per million planned ones above which a run is invalid.
+pub const SHORTFALL_INVALID_PPM: u64 = 100_000;
+
+/// How long more than half of the users may be missing before a run of any length is invalid.
+pub const OUTAGE_INVALID: Duration = Duration::from_secs(30);
+
+/// How long no user may run, after a loss of the leader or of workers, before a run without load reports is degraded.
 pub const IDLE_DEGRADED: Duration = Duration::from_secs(3);
 
 /// How long a target that has answered may be silent at the end of a run, while requests are under way, before the run is

@@ -11,6 +11,7 @@ use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{RunSpec, StopReason};
+use crate::delivery::Delivery;
 use crate::drill::DrillNote;
 use crate::limits;
 use crate::master_side::MasterSide;
@@ -59,17 +60,20 @@ pub struct Run {
     pub(super) extension: Extension,
 }
 
-/// What version 2 of the state adds to a run. It is one field because only the last one can be left out, and a run
+/// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
 /// that uses none of it must keep the bytes of version 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Extension {
     pub(super) master_side: Option<MasterSide>,
     pub(super) warnings: Vec<Warning>,
+    /// From version 3 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) delivery: Option<Delivery>,
 }
 
 impl Extension {
     fn is_empty(&self) -> bool {
-        self.master_side.is_none() && self.warnings.is_empty()
+        self.master_side.is_none() && self.warnings.is_empty() && self.delivery.is_none()
     }
 }
 
@@ -117,7 +121,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
-            extension: Extension { master_side, warnings: Vec::new() },
+            extension: Extension { master_side, ..Extension::default() },
         };
         run.deal_afresh();
         run

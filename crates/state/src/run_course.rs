@@ -59,6 +59,9 @@ impl Run {
             self.early_segment = next;
         }
         self.watch = ThresholdWatch::default();
+        if let Some(delivery) = &mut self.extension.delivery {
+            delivery.reset(at_us);
+        }
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
@@ -85,9 +88,11 @@ impl Run {
     /// Merges intervals and judges the thresholds behind the watermark. Gives what follows if one of them stops the run.
     pub(super) fn merge(&mut self, intervals: &MergedIntervals) -> Vec<Effect> {
         self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
+        self.add_load(intervals);
         self.stats.merge(intervals);
         self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
+        self.compare_load(complete_s);
         self.judge(complete_s);
         if self.phase() != RunPhase::Active || self.watch.aborting(&self.spec.thresholds).is_none() {
             return Vec::new();
@@ -118,6 +123,7 @@ impl Run {
         // Nobody is waited for any more.
         self.judge(self.stats.complete_s([]));
         self.watch.close();
+        self.compare_last_load();
         let mut effects = self.dismiss_joiners();
         let left_over = |participant: &&Participant| participant.is_live();
         let leave = |participant: &Participant| Effect::Leave { run: self.id, worker: participant.worker.clone() };

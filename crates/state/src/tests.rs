@@ -3,6 +3,7 @@
 
 mod access;
 mod balance;
+mod delivery;
 mod history;
 mod hosting;
 mod intended;

@@ -113,7 +113,10 @@ impl Runner {
         let number = match drawn {
             Draw::Row(number) => number,
             Draw::Asked | Draw::InUse => return Flow::Continue,
-            Draw::Exhausted => return Flow::StopUser,
+            Draw::Exhausted => {
+                self.context.feeders.get(self.rows.rows[at].feeder).count_user_out_of_rows();
+                return Flow::StopUser;
+            }
         };
         self.rows.replace(at, Some(number));
         let feeder = &self.context.feeders.get(self.rows.rows[at].feeder).feeder;

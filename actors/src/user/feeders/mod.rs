@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, pick};
 use fastrand::Rng;
 
@@ -32,6 +33,8 @@ pub struct RunFeeders {
 pub(super) struct RunFeeder {
     feeder: Feeder,
     rows: Rows,
+    /// Users that found no row and ended, since that was last reported.
+    users_out_of_rows: AtomicU64,
 }
 
 /// Where the next row comes from.
@@ -107,7 +110,7 @@ impl RunFeeders {
                     )))
                 }
             };
-            RunFeeder { feeder: feeder.clone(), rows }
+            RunFeeder { feeder: feeder.clone(), rows, users_out_of_rows: AtomicU64::new(0) }
         });
         Self { feeders: feeders.collect() }
     }
@@ -124,6 +127,12 @@ impl RunFeeders {
         self.feeders.iter().filter_map(RunFeeder::unique).for_each(|rows| rows.close());
     }
 
+    /// Takes the users that ended for lack of rows since the last call.
+    pub fn take_users_out_of_rows(&self) -> UsersOutOfRows {
+        let take = |of: &RunFeeder| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
+        UsersOutOfRows(self.feeders.iter().map(take).filter(|(_, users)| *users > 0).collect())
+    }
+
     fn get(&self, feeder: usize) -> &RunFeeder {
         &self.feeders[feeder]
     }
@@ -136,6 +145,13 @@ impl RunFeeder {
             Rows::Random => Draw::Row(pick::random(rows, random)),
             Rows::RoundRobin(numbers) => Draw::Row(pick::round_robin(rows, numbers.next())),
             Rows::Unique(unique) => unique.draw(),
+        }
+    }
+
+    /// Counts a user that ends for lack of rows, unless the run ends for that reason and reports it.
+    fn count_user_out_of_rows(&self) {
+        if self.feeder.pick != Pick::Unique(OnExhausted::StopRun) {
+            self.users_out_of_rows.fetch_add(1, Ordering::Relaxed);
         }
     }
 

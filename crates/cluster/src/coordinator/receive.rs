@@ -4,7 +4,7 @@ use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::delta::Delta;
-use akrida_state::cluster_version::UNTIMED_REQUESTS;
+use akrida_state::cluster_version::{LOAD_REPORTS, UNTIMED_REQUESTS};
 use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::RunPhase;
@@ -209,6 +209,9 @@ impl Coordinator {
         };
         if at.state.cluster_version() < UNTIMED_REQUESTS {
             batch.intervals.seconds.values_mut().for_each(|second| second.measurements.fold_untimed());
+        }
+        if at.state.cluster_version() < LOAD_REPORTS {
+            batch.intervals.seconds.values_mut().for_each(|second| second.load = None);
         }
         self.propose(Command::MergeDeltas(Box::new(batch)))
     }

@@ -4,6 +4,7 @@
 //! - protocol 2: segments of the master side, warnings, requests without a response time,
 //!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
+//! - protocol 3: load reports in deltas
 
 use super::frame::FrameKind;
 use super::{FromWorker, ToWorker};
@@ -29,10 +30,12 @@ impl FromWorker {
     #[must_use]
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
-            _ if protocol >= 2 => Some(self),
-            Self::MasterSide { .. } | Self::Warning { .. } => None,
-            Self::Delta(mut delta) => {
-                delta.interval.measurements.fold_untimed();
+            Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
+            Self::Delta(mut delta) if protocol < 3 => {
+                delta.interval.load = None;
+                if protocol < 2 {
+                    delta.interval.measurements.fold_untimed();
+                }
                 Some(Self::Delta(delta))
             }
             other => Some(other),

@@ -6,6 +6,7 @@ use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::command::StopReason;
 
@@ -77,7 +78,7 @@ pub enum RunEvent {
 }
 
 /// What the collectors gave when they were drained.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sealed {
     /// Users that exist, per class.
     pub users: Vec<u64>,
@@ -85,6 +86,10 @@ pub struct Sealed {
     pub cpu_permille: u16,
     /// What was measured since the last time.
     pub measurements: Measurements,
+    /// Users that ended since the last time because a feeder had no row for them.
+    pub users_out_of_rows: UsersOutOfRows,
+    /// Users that were to start in another program, and that none of its processes is there for.
+    pub users_without_process: u64,
 }
 
 /// An output: something that a worker has to do.

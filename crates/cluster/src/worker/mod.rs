@@ -4,7 +4,8 @@
 //! - `session`: the conversation with the leader that is there
 //! - [`leader`]: which of the masters is listened to
 //! - `lease`: how long users may go on without word from a leader
-//! - `run`: the worker's part of one run; `users` are those of its slots, `sealing` is about their statistics
+//! - `run`: the worker's part of one run; `users` are those of its slots, `sealing` is about their statistics,
+//!   and `meter` measures how much of the plan they were
 //! - [`outbox`]: sealed deltas that are not yet known to be safe
 //! - `rows`: requests for rows that only one user may have
 //! - [`open_load`]: the arrivals of an open model on one arbiter, which the engine hands to its users; [`backlog`]: those
@@ -16,6 +17,7 @@ pub mod backlog;
 mod event;
 pub mod leader;
 mod lease;
+mod meter;
 pub mod open_load;
 pub mod outbox;
 mod rows;
@@ -95,6 +97,7 @@ impl WorkerCore {
             return Vec::new();
         }
         let (lease, now_us) = (self.lease, self.now_us);
+        self.run.iter_mut().for_each(|run| run.measure_load(now_us));
         let drain = self.run.as_mut().and_then(|run| run.check_lease(&lease, now_us));
         let mut outputs: Vec<_> = drain.into_iter().chain(self.take(input)).collect();
         outputs.extend(self.leave_if_due());

@@ -3,6 +3,7 @@
 mod announcements;
 mod due;
 mod held_back;
+mod level;
 
 use std::sync::Arc;
 
@@ -268,7 +269,7 @@ impl ActiveRun {
         if self.phase == Phase::Drained && lease_holds {
             self.phase = Phase::Running;
             self.drained_by_us = None;
-            self.users.miss_all(&self.plan, plan_us);
+            self.users.restart(&self.plan, plan_us);
             // Before arrivals are let in again, which are those of the new plan.
             outputs.extend(self.change_arrivals(0));
             outputs.push(Output::Resume);

@@ -3,8 +3,10 @@
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::limits;
 use akrida_model::stats::delta::{Delta, Interval};
+use akrida_model::stats::load_report::{LoadReport, LoadTime};
 
 use super::Sealed;
+use super::meter::Meter;
 
 const INTERVAL_US: u64 = limits::INTERVAL.as_micros() as u64;
 
@@ -22,6 +24,8 @@ pub(super) struct Sealing {
     is_over: bool,
     /// Requests in everything that was sealed.
     exchanges: u64,
+    /// The load of the open interval.
+    pub(super) meter: Meter,
 }
 
 /// A seal that was asked for.
@@ -31,6 +35,7 @@ struct Seal {
     /// Nothing follows.
     closes: bool,
     opens_segment: Option<u32>,
+    load: LoadTime,
 }
 
 /// Why an interval may end now.
@@ -55,12 +60,14 @@ impl Sealing {
             asked: None,
             is_over: false,
             exchanges: 0,
+            meter: Meter::default(),
         }
     }
 
     /// The open interval starts at this time.
     pub(super) fn open_at(&mut self, at_us: u64) {
         self.open_from_us = at_us;
+        self.meter = Meter::starting_at(at_us);
     }
 
     /// The statistics segment is this one from now on. Segments only grow.
@@ -104,14 +111,17 @@ impl Sealing {
         }
         let at_once = closes || self.next_segment.is_some();
         let to_us = if at_once { now_us.max(self.open_from_us) } else { boundary_us };
-        self.asked = Some(Seal { to_us, closes, opens_segment: self.next_segment });
+        self.asked =
+            Some(Seal { to_us, closes, opens_segment: self.next_segment, load: self.meter.take_before(to_us) });
         true
     }
 
     /// The delta of what was drained; `last` says whether the one that closes is the worker's last of the run. `None`
     /// if nothing was asked for.
     pub(super) fn seal(&mut self, of: (&WorkerId, Incarnation, RunId), sealed: Sealed, last: bool) -> Option<Delta> {
-        let Seal { to_us, closes, opens_segment } = self.asked.take()?;
+        let Seal { to_us, closes, opens_segment, mut load } = self.asked.take()?;
+        let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
+        load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.http_exchanges);
         let interval = Interval {
@@ -123,6 +133,7 @@ impl Sealing {
             measurements: sealed.measurements,
             // Whoever has the users says it.
             is_held_back: false,
+            load: Some(LoadReport { time: load, users_out_of_rows: sealed.users_out_of_rows }),
         };
         self.open_from_us = to_us;
         self.is_over = closes;

@@ -11,6 +11,7 @@ use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::{SLOTS_U64, SlotSet};
 
+use super::meter::Level;
 use super::{Output, UserStart};
 use crate::limits;
 
@@ -24,6 +25,8 @@ pub(super) struct Users {
     missing: BTreeSet<u64>,
     pace: Option<SpawnSchedule>,
     may_start: bool,
+    /// Whether users are still missing that stopped because the lease had ended.
+    is_restarting: bool,
 }
 
 /// How missing users start.
@@ -39,7 +42,7 @@ struct SpawnSchedule {
 impl Users {
     /// Nobody yet.
     pub(super) fn none(classes: ClassSequence, slots: SlotSet) -> Self {
-        Self { classes, slots, reached: 0, missing: BTreeSet::new(), pace: None, may_start: true }
+        Self { classes, slots, reached: 0, missing: BTreeSet::new(), pace: None, may_start: true, is_restarting: false }
     }
 
     /// The worker's slots.
@@ -63,6 +66,18 @@ impl Users {
         !self.may_start && !self.missing.is_empty()
     }
 
+    /// Users that were started, and those that are missing for a reason of this worker's own.
+    pub(super) fn level(&self) -> Level {
+        let missing = self.missing.len() as u64;
+        let suspended = if self.is_restarting || !self.may_start { missing } else { 0 };
+        Level { delivered: self.slots.users_below(self.reached).saturating_sub(missing), suspended }
+    }
+
+    /// The worker's users in the plan at an instant.
+    pub(super) fn owed_at(&self, plan: &Plan, now_us: u64) -> u64 {
+        self.slots.users_below(self.wanted_at(plan, now_us))
+    }
+
     /// Starts or stops the users that are due. Missing users stay so unless `catches_up`.
     pub(super) fn follow(&mut self, plan: &Plan, now_us: u64, catches_up: bool) -> Vec<Output> {
         let wanted = self.wanted_at(plan, now_us);
@@ -75,6 +90,7 @@ impl Users {
         if catches_up && self.may_start {
             outputs.extend(self.start_missing(plan, now_us));
         }
+        self.is_restarting &= !self.missing.is_empty();
         outputs
     }
 
@@ -93,6 +109,12 @@ impl Users {
         self.reached = self.wanted_at(plan, now_us);
         self.missing = (0..self.reached).filter(|user| self.slots.owns_user(*user)).collect();
         self.pace = None;
+    }
+
+    /// The same after the lease had ended.
+    pub(super) fn restart(&mut self, plan: &Plan, now_us: u64) {
+        self.miss_all(plan, now_us);
+        self.is_restarting = true;
     }
 
     /// Takes other slots. Whoever calls it stops the users of those that were lost.

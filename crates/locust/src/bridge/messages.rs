@@ -242,6 +242,8 @@ impl Handler<Drain> for Bridge {
             users: self.session.users(),
             cpu_permille: self.session.cpu_permille(),
             measurements: self.session.drain(),
+            users_without_process: self.session.users_without_process(),
+            ..Sealed::default()
         })
     }
 }

@@ -86,6 +86,7 @@ impl LocalReports {
             users: self.users.clone(),
             cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
             measurements: if is_held { Measurements::default() } else { std::mem::take(&mut self.measured) },
+            ..Sealed::default()
         }
     }
 }
@@ -164,7 +165,7 @@ impl UserPool for LocalUsers {
     }
 
     fn drain(&self, segment: u32) -> LocalBoxFuture<'static, Sealed> {
-        let mut sealed = Sealed { users: Vec::new(), cpu_permille: 0, measurements: Measurements::default() };
+        let mut sealed = Sealed::default();
         self.host.reports.send_modify(|reports| sealed = reports.drain(segment));
         Box::pin(ready(sealed))
     }

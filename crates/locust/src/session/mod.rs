@@ -326,6 +326,16 @@ impl Session {
         users
     }
 
+    /// Users that are wanted and that no process has been given, unless the locustfile's code has stopped them.
+    #[must_use]
+    pub fn users_without_process(&self) -> u64 {
+        if self.phase != Phase::Running || self.is_paused || self.quits > 0 {
+            return 0;
+        }
+        let assigned: u64 = self.peers.values().flat_map(|peer| &peer.target).sum();
+        self.wanted.iter().sum::<u64>().saturating_sub(assigned)
+    }
+
     /// CPU use of the busiest process, in thousandths of a core.
     #[must_use]
     pub fn cpu_permille(&self) -> u16 {

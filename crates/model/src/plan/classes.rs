@@ -23,6 +23,13 @@ pub struct ClassSequence {
 /// Longest period; larger weights are scaled down to it.
 const PERIOD_MAX: u64 = 65_536;
 
+/// The most users that classes can have: a bound exists only if none has a weighted share.
+#[must_use]
+pub fn users_max(classes: &[ClassShare]) -> Option<u64> {
+    let is_bounded = classes.iter().all(|class| class.fixed_count > 0 || class.weight_milli == 0);
+    is_bounded.then(|| classes.iter().map(|class| class.fixed_count).fold(0, u64::saturating_add))
+}
+
 impl ClassSequence {
     /// The sequence for these classes.
     ///

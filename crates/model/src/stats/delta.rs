@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::load_report::LoadReport;
 use super::measurements::Measurements;
 use crate::ids::{Incarnation, RunId, Seq, WorkerId};
 
@@ -44,4 +45,7 @@ pub struct Interval {
     /// Whether users did not start because the worker had no memory for them.
     #[serde(default)]
     pub is_held_back: bool,
+    /// The load that was delivered. Written only from protocol 3 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub load: Option<LoadReport>,
 }

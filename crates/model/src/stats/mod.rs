@@ -9,6 +9,7 @@ pub mod delta;
 pub mod endpoint;
 pub mod heat;
 pub mod histogram;
+pub mod load_report;
 pub mod measurements;
 pub mod recorder;
 pub mod run;

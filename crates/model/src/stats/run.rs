@@ -9,6 +9,7 @@ use super::delta::Interval;
 use super::endpoint::EndpointKey;
 use super::heat::HeatMap;
 use super::histogram::Histogram;
+use super::load_report::MergedLoadReports;
 use super::measurements::{EndpointMeasurements, Measurements};
 use super::series::{BucketKey, Point, Series};
 use crate::ids::WorkerId;
@@ -32,6 +33,9 @@ pub struct MergedInterval {
     pub workers: BTreeMap<WorkerId, WorkerFigures>,
     /// What was measured.
     pub measurements: Measurements,
+    /// The load that was delivered. Written only from cluster version 3 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub load: Option<MergedLoadReports>,
 }
 
 /// What a worker says of itself in an interval.
@@ -55,6 +59,12 @@ impl MergedIntervals {
         self.seconds.values().map(|merged| merged.measurements.http_exchanges).fold(0, u64::saturating_add)
     }
 
+    /// Whether any of them reports the load that was delivered.
+    #[must_use]
+    pub fn has_load_reports(&self) -> bool {
+        self.seconds.values().any(|merged| merged.load.is_some())
+    }
+
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
         let second = interval.from_us / limits::INTERVAL.as_micros() as u64;
@@ -71,6 +81,9 @@ impl MergedIntervals {
             is_held_back: interval.is_held_back,
         };
         merged.workers.insert(worker.clone(), figures);
+        if let Some(report) = &interval.load {
+            merged.load.get_or_insert_default().add(interval.from_us, interval.to_us, report);
+        }
         let mut measured = interval.measurements.clone();
         measured.stamp(worker);
         merged.measurements.merge(&measured);
@@ -189,38 +202,46 @@ impl RunStats {
         self.since_us = if first { interval.from_us } else { self.since_us.min(interval.from_us) };
         self.until_us = self.until_us.max(interval.to_us);
         self.total.merge(&interval.measurements);
+        // A worker's users count from the second in which it reports them until it reports others. So a point is right
+        // once all have reported it, however far apart they do that.
+        let place = BucketKey { second, segment: self.segment };
+        let users = self.series.users_at(place).unwrap_or_else(|| self.users());
+        self.merge_latencies(place, interval, users);
+        let (mut before, mut after) = (0_u64, 0_u64);
         for (worker, figures) in &interval.workers {
-            self.workers.entry(worker.clone()).or_default().note(second, figures);
+            let stats = self.workers.entry(worker.clone()).or_default();
+            before = before.saturating_add(stats.user_count());
+            stats.note(second, figures);
+            after = after.saturating_add(stats.user_count());
         }
+        self.series.replace_users(place, before, after);
+    }
+
+    fn merge_latencies(&mut self, place: BucketKey, interval: &MergedInterval, users: u64) {
+        let second = place.second;
         let newest = self.recent.last_key_value().map_or(second, |(newest, _)| second.max(*newest));
         let oldest_kept = newest.saturating_sub((limits::CURRENT_WINDOW + limits::REPORTS_SPREAD).as_secs());
         if second < oldest_kept {
             let late = point(interval, &interval.measurements.endpoints);
-            return self.series.add_late(BucketKey { second, segment: self.segment }, &late);
+            return self.series.add_late(place, &late);
         }
         let recent = Arc::make_mut(self.recent.entry(second).or_default());
         for (key, measured) in &interval.measurements.endpoints {
             recent.entry(key.clone()).or_default().merge_latencies(measured);
         }
-        let mut point = point(interval, recent);
-        let place = BucketKey { second, segment: self.segment };
-        point.users = self.users();
+        let mut point = Point { users, ..point(interval, recent) };
         // Workers report a second one after the other.
         if let Some(known) = self.series.at(place) {
             (point.from_us, point.to_us) = (point.from_us.min(known.from_us), point.to_us.max(known.to_us));
-            // Of those that are further on, the users of this second are no longer known: at the end of a run they are gone.
-            // A second without requests may have had none, and then has to show it.
-            if point.requests > 0 && self.workers.values().any(|worker| worker.second > second) {
-                point.users = point.users.max(known.users);
-            }
         }
         self.series.put(place, point);
         self.recent = self.recent.split_off(&oldest_kept);
     }
 
-    /// A worker is gone, and its users are. What it measured stays.
+    /// A worker is gone, and its users are, after the last second that it reported. What it measured stays.
     pub fn forget_users_of(&mut self, worker: &WorkerId) {
         if let Some(stats) = self.workers.get_mut(worker) {
+            self.series.replace_users(BucketKey { second: stats.second + 1, segment: 0 }, stats.user_count(), 0);
             stats.users.clear();
         }
     }
@@ -228,7 +249,7 @@ impl RunStats {
     /// Users that exist.
     #[must_use]
     pub fn users(&self) -> u64 {
-        self.workers.values().flat_map(|worker| &worker.users).copied().fold(0, u64::saturating_add)
+        self.workers.values().map(WorkerStats::user_count).fold(0, u64::saturating_add)
     }
 
     /// Up to which second of plan time every one of these workers has reported.
@@ -289,6 +310,10 @@ impl RunStats {
 }
 
 impl WorkerStats {
+    fn user_count(&self) -> u64 {
+        self.users.iter().copied().fold(0, u64::saturating_add)
+    }
+
     fn note(&mut self, second: u64, figures: &WorkerFigures) {
         self.until_s = self.until_s.max(second + u64::from(figures.width_s));
         if second >= self.second {
@@ -335,143 +360,4 @@ fn point(interval: &MergedInterval, endpoints: &BTreeMap<EndpointKey, EndpointMe
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn interval(second: u64, latencies_us: &[u64], users: u64) -> Interval {
-        let mut measurements = Measurements::default();
-        let endpoint = measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default();
-        latencies_us.iter().for_each(|us| endpoint.ok_latency.record(*us));
-        Interval {
-            from_us: second * 1_000_000,
-            to_us: (second + 1) * 1_000_000,
-            segment: 0,
-            users: vec![users],
-            cpu_permille: 100,
-            measurements,
-            is_held_back: false,
-        }
-    }
-
-    fn worker(name: &str) -> WorkerId {
-        WorkerId(name.into())
-    }
-
-    fn merged(stats: &mut RunStats, worker_name: &str, interval: &Interval) {
-        let mut intervals = MergedIntervals::default();
-        intervals.add(&worker(worker_name), interval);
-        stats.merge(&intervals);
-    }
-
-    #[test]
-    fn the_current_window_is_ten_seconds() {
-        let mut stats = RunStats::default();
-        (0..30).for_each(|second| merged(&mut stats, "w", &interval(second, &vec![second; second as usize], 1)));
-        assert_eq!(latencies_of_all(&stats.current()).requests(), (20..30).sum::<u64>());
-        assert!((stats.current_window_s() - 10.0).abs() < 1e-9);
-        let last = Interval { to_us: 30_250_000, ..interval(30, &[], 0) };
-        merged(&mut stats, "w", &last);
-        assert_eq!(latencies_of_all(&stats.current()).requests(), (21..30).sum::<u64>());
-        assert!((stats.current_window_s() - 9.25).abs() < 1e-9, "a second that is not over does not dilute the rate");
-        assert_eq!(stats.total.total().requests(), (0..30).sum::<u64>());
-    }
-
-    #[test]
-    fn workers_merge_in_any_order_to_the_same_statistics() {
-        let (mut ab, mut ba) = (RunStats::default(), RunStats::default());
-        let (a, b) = (interval(3, &[5, 6], 2), interval(3, &[7], 4));
-        merged(&mut ab, "a", &a);
-        merged(&mut ab, "b", &b);
-        merged(&mut ba, "b", &b);
-        merged(&mut ba, "a", &a);
-        assert_eq!(ab, ba);
-        assert_eq!(ab.users_per_class(), [6]);
-        assert_eq!(ab.series.points().map(|(_, point)| (point.requests, point.users)).collect::<Vec<_>>(), [(3, 6)]);
-    }
-
-    #[test]
-    fn the_last_second_of_a_run_has_the_users_of_workers_that_ended_them_and_reported_before_others() {
-        let mut stats = RunStats::default();
-        for name in ["a", "b"] {
-            merged(&mut stats, name, &interval(3, &[1], 5));
-        }
-        for name in ["a", "b"] {
-            merged(&mut stats, name, &interval(4, &[1], 5));
-            merged(&mut stats, name, &Interval { to_us: 5_100_000, ..interval(5, &[], 0) });
-        }
-        let users: Vec<_> = stats.series.points().map(|(_, point)| point.users).collect();
-        assert_eq!(users[..2], [10, 10]);
-    }
-
-    #[test]
-    fn seconds_in_which_nobody_ran_show_it_whichever_worker_reports_first() {
-        let mut stats = RunStats::default();
-        for name in ["a", "b"] {
-            merged(&mut stats, name, &interval(3, &[1], 5));
-        }
-        for name in ["a", "b"] {
-            (4..6).for_each(|second| merged(&mut stats, name, &interval(second, &[], 0)));
-        }
-        let users: Vec<_> = stats.series.points().map(|(_, point)| point.users).collect();
-        assert_eq!(users, [10, 0, 0]);
-    }
-
-    #[test]
-    fn a_reset_forgets_what_came_before_it_and_what_comes_late_from_before() {
-        let mut stats = RunStats::default();
-        merged(&mut stats, "w", &interval(0, &[1], 1));
-        stats.reset(1, 500_000);
-        merged(&mut stats, "w", &interval(0, &[1], 1));
-        assert!(stats.total.endpoints.is_empty());
-        merged(&mut stats, "w", &Interval { segment: 1, ..interval(1, &[1], 1) });
-        assert_eq!(stats.total.total().requests(), 1);
-    }
-
-    #[test]
-    fn cpu_use_before_a_reset_does_not_count_after_it() {
-        let mut stats = RunStats::default();
-        let at_full_speed = |second| Interval { cpu_permille: 1_000, ..interval(second, &[1], 1) };
-        (0..40).for_each(|second| merged(&mut stats, "w", &at_full_speed(second)));
-        assert_eq!(stats.workers[&worker("w")].saturated.longest_s, 40);
-        stats.reset_totals(1, 40_000_000);
-        merged(&mut stats, "w", &Interval { segment: 1, ..at_full_speed(40) });
-        let known = &stats.workers[&worker("w")];
-        assert_eq!((known.busy.longest_s, known.saturated.longest_s), (1, 1));
-    }
-
-    #[test]
-    fn an_interval_that_is_very_late_still_counts() {
-        let mut stats = RunStats::default();
-        (5..40).for_each(|second| merged(&mut stats, "w", &interval(second, &[1], 1)));
-        merged(&mut stats, "slow", &interval(6, &[1, 1], 1));
-        assert_eq!(stats.total.total().requests(), 37);
-        assert_eq!(stats.series.points().map(|(_, point)| point.requests).sum::<u64>(), 37);
-    }
-
-    #[test]
-    fn a_point_is_as_wide_as_what_the_workers_measured() {
-        let mut stats = RunStats::default();
-        merged(&mut stats, "a", &Interval { to_us: 3_200_000, ..interval(3, &[1], 1) });
-        merged(&mut stats, "b", &Interval { from_us: 3_100_000, to_us: 3_400_000, ..interval(3, &[1], 1) });
-        let points: Vec<_> = stats.series.points().map(|(_, point)| (point.requests, point.width_us())).collect();
-        assert_eq!(points, [(2, 400_000)]);
-    }
-
-    #[test]
-    fn a_kept_series_has_a_point_of_each_segment_of_the_second_that_was_cut() {
-        let mut stats = RunStats::default();
-        let warm_up = Interval { to_us: 3_400_000, ..interval(3, &[5], 2) };
-        let counted = Interval { from_us: 3_400_000, segment: 1, ..interval(3, &[1], 2) };
-        stats.reset_totals(1, 3_400_000);
-        merged(&mut stats, "a", &counted);
-        merged(&mut stats, "a", &warm_up);
-        let points: Vec<_> = stats.series.points().map(|(_, point)| (point.from_us, point.width_us())).collect();
-        assert_eq!(points, [(3_000_000, 400_000), (3_400_000, 600_000)]);
-        assert_eq!(stats.total.total().requests(), 1, "the warm-up does not count");
-        assert_eq!(stats.since_us, 3_400_000);
-
-        stats.reset(2, 5_000_000);
-        merged(&mut stats, "a", &counted);
-        assert!(stats.series.is_empty(), "a reset forgets what comes late from before");
-    }
-}
+mod tests;

@@ -70,6 +70,21 @@ impl Series {
         }
     }
 
+    /// The users at a place that has a point, or lies before another one.
+    #[must_use]
+    pub fn users_at(&self, place: BucketKey) -> Option<u64> {
+        self.points.range(place..).next()?;
+        Some(self.points.range(..=place).next_back().map_or(0, |(_, point)| point.users))
+    }
+
+    /// From a place on, a worker has `after` users instead of `before`.
+    pub fn replace_users(&mut self, from: BucketKey, before: u64, after: u64) {
+        if before != after {
+            let points = self.points.range_mut(from..);
+            points.for_each(|(_, point)| point.users = point.users.saturating_add(after).saturating_sub(before));
+        }
+    }
+
     /// The point at a place.
     #[must_use]
     pub fn at(&self, place: BucketKey) -> Option<&Point> {

@@ -51,6 +51,8 @@ struct Sealed {
     open: Open,
     /// Known when it is sent.
     number: Option<(Seq, u32)>,
+    /// The end of its interval; known when it is sent.
+    to_us: u64,
     is_accepted: bool,
 }
 
@@ -70,6 +72,8 @@ pub(crate) struct Ledger {
     sealed: Vec<Sealed>,
     /// The last accepted delta of each place in a run.
     last: BTreeMap<(RunId, usize), (WorkerId, Seq)>,
+    /// Up to where its deltas were accepted, in plan time.
+    until_us: BTreeMap<(RunId, usize), u64>,
     totals: BTreeMap<(RunId, u32), Totals>,
 }
 
@@ -80,7 +84,7 @@ fn broken<T>(invariant: Invariant, what: String) -> Result<T, (Invariant, String
 impl Ledger {
     /// A worker's collectors were drained.
     pub(crate) fn seal(&mut self, by: SealedBy, open: Open) -> DeltaId {
-        self.sealed.push(Sealed { by, open, number: None, is_accepted: false });
+        self.sealed.push(Sealed { by, open, number: None, to_us: 0, is_accepted: false });
         DeltaId(self.sealed.len() - 1)
     }
 
@@ -90,6 +94,7 @@ impl Ledger {
         let Some(sealed) = name.and_then(|(id, _)| self.sealed.get_mut(id?.0)) else {
             return broken(Invariant::A, format!("{delta:?} holds nothing that was sealed"));
         };
+        sealed.to_us = delta.interval.to_us;
         let number = (delta.seq, delta.interval.segment);
         match sealed.number.replace(number) {
             Some(before) if before != number => {
@@ -140,6 +145,8 @@ impl Ledger {
             return broken(Invariant::B, format!("{sealed:?} was accepted twice"));
         }
         sealed.is_accepted = true;
+        let until_us = self.until_us.entry((batch.run, sealed.by.position)).or_default();
+        *until_us = sealed.to_us.max(*until_us);
         let totals = self.totals.entry((batch.run, segment)).or_default();
         totals.requests += sealed.open.requests;
         totals.numbers += sealed.open.numbers;
@@ -209,6 +216,11 @@ impl Ledger {
             Some(lost) => broken(Invariant::A, format!("{lost:?} is missing, although its worker ended in good order")),
             None => Ok(()),
         }
+    }
+
+    /// Up to where the deltas of a place in a run were accepted, in plan time.
+    pub(crate) fn accepted_until_us(&self, place: (RunId, usize)) -> u64 {
+        self.until_us.get(&place).copied().unwrap_or(0)
     }
 
     /// Requests of a run that were measured, accepted or not.

@@ -7,6 +7,7 @@ pub(crate) mod chunks;
 pub(crate) mod durability;
 pub(crate) mod hosts;
 pub(crate) mod ledger;
+pub(crate) mod load;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod rows;
@@ -32,6 +33,7 @@ use autostart::AutostartWatch;
 use chunks::ChunkWatch;
 use hosts::HostWatch;
 use ledger::Ledger;
+use load::LoadWatch;
 use log::LogWatch;
 use rows::RowWatch;
 use slots::SlotWatch;
@@ -71,6 +73,8 @@ pub enum Invariant {
     N,
     /// One host at a time acts on a run, each action once; its setup begins once, and precedes the launch.
     O,
+    /// A run reports the planned load that was not delivered, and a large shortfall makes it INVALID.
+    P,
 }
 
 /// A rule was broken.
@@ -136,6 +140,8 @@ pub struct Counts {
     pub host_actions: u64,
     /// Times that a host took over from a lost one.
     pub takeovers: u64,
+    /// Runs that ended with a large part of their load missing.
+    pub large_shortfalls: u64,
 }
 
 impl Counts {
@@ -164,6 +170,7 @@ impl Counts {
             chunks,
             host_actions,
             takeovers,
+            large_shortfalls,
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
@@ -186,6 +193,7 @@ impl Counts {
         self.chunks += chunks;
         self.host_actions += host_actions;
         self.takeovers += takeovers;
+        self.large_shortfalls += large_shortfalls;
     }
 }
 
@@ -206,6 +214,7 @@ pub(crate) struct Oracle {
     pub(crate) verdicts: VerdictWatch,
     pub(crate) chunks: ChunkWatch,
     pub(crate) hosts: HostWatch,
+    pub(crate) load: LoadWatch,
 }
 
 impl Oracle {
@@ -248,6 +257,8 @@ impl Oracle {
         if let (Some(run), Ok(_)) = (state.run(), &done.applied.reply) {
             let hosted = self.hosts.applied(&done.command, run, &mut self.counts);
             self.check(hosted);
+            let delivered = self.load.applied(run, &self.ledger, &mut self.counts);
+            self.check(delivered);
         }
         let totals = self.ledger.check_totals(state);
         self.check(totals);

@@ -10,6 +10,7 @@ use akrida_model::stats::measurements::Arrivals;
 
 use super::open_model::OpenModel;
 use super::rows::Rows;
+use crate::invariants::load::Bounds;
 
 /// The users of a run on a worker.
 #[derive(Debug)]
@@ -33,6 +34,12 @@ pub(crate) struct Load {
     pub(crate) arrivals: Option<OpenModel>,
     /// The rows that its users draw, if they draw any.
     pub(crate) rows: Option<Rows>,
+    /// When plan time is 0, on the worker's clock; `None` before the launch.
+    pub(crate) anchor_us: Option<i64>,
+    /// Up to where the oracle knows its load, on the worker's clock.
+    pub(crate) recorded_us: u64,
+    /// How many slots it has.
+    pub(crate) slots: u64,
 }
 
 /// A user that exists.
@@ -72,6 +79,9 @@ impl Load {
             is_abandoned: false,
             arrivals: None,
             rows: None,
+            anchor_us: None,
+            recorded_us: 0,
+            slots: 0,
         }
     }
 
@@ -93,6 +103,16 @@ impl Load {
     /// How many there are.
     pub(crate) fn len(&self) -> usize {
         self.users.len()
+    }
+
+    /// Its load now.
+    pub(crate) fn level(&self) -> Bounds {
+        if let Some(open) = &self.arrivals {
+            let slots = if open.is_serving() { self.slots as f64 } else { 0.0 };
+            return Bounds { least: slots, most: slots };
+        }
+        let running = self.users.values().filter(|user| user.ends_us.is_none()).count();
+        Bounds { least: running as f64, most: self.users.len() as f64 }
     }
 
     /// Tells users to stop. Gives the tokens of those that end earlier than they would have; `ends_us` decides when.

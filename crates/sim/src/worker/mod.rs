@@ -16,6 +16,7 @@ use akrida_cluster::worker::{Input, Output, WorkerCore};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::worker::{Vitals, WorkerProfile};
 
+use crate::bugs::Bug;
 use crate::clock::{Clock, MS, Monotonic, SECOND};
 use crate::event::{Event, Node, WorkerEvent};
 use crate::invariants::ledger::SealedBy;
@@ -136,11 +137,13 @@ impl World {
         if let Some(frozen) = &mut process.frozen {
             return frozen.push(what);
         }
+        let is_timer = matches!(what, WorkerEvent::Tick(timer) if timer == process.timer);
+        if is_timer {
+            process.timer_due_us = u64::MAX;
+        }
+        self.record_load(at);
         match what {
-            WorkerEvent::Tick(timer) if timer == process.timer => {
-                process.timer_due_us = u64::MAX;
-                self.step_worker(at, Input::Tick);
-            }
+            WorkerEvent::Tick(_) if is_timer => self.step_worker(at, Input::Tick),
             WorkerEvent::Tick(_) => {}
             WorkerEvent::Connect(master) => self.worker_connects(at, master),
             WorkerEvent::Arrived(link) => self.worker_reads(at, link),
@@ -192,6 +195,7 @@ impl World {
     pub(crate) fn step_worker(&mut self, at: usize, input: Input) {
         let now_us = self.schedule.now_us();
         self.check_confirmed(at, &input);
+        self.record_load(at);
         let Some(process) = &mut self.workers[at].process else { return };
         let outputs = process.core.step(input, process.mono.at(now_us));
         process.permit_until_us = process.core.may_send_until_us();
@@ -218,8 +222,11 @@ impl World {
         }
     }
 
-    fn worker_says(&mut self, at: usize, message: FromWorker) {
-        if let FromWorker::Delta(delta) = &message {
+    fn worker_says(&mut self, at: usize, mut message: FromWorker) {
+        if let FromWorker::Delta(delta) = &mut message {
+            if let (Some(Bug::HideOutage), Some(report)) = (self.bug, &mut delta.interval.load) {
+                report.time.delivered_us += std::mem::take(&mut report.time.suspended_us);
+            }
             self.oracle.sent(delta);
         }
         let Some(process) = &self.workers[at].process else { return };

@@ -236,7 +236,7 @@ impl OpenModel {
         self.anchor_us.map_or(0, |anchor_us| (mono_us as i64 - anchor_us).max(0) as u64)
     }
 
-    fn is_serving(&self) -> bool {
+    pub(crate) fn is_serving(&self) -> bool {
         self.anchor_us.is_some() && !self.is_suspended && !self.is_over
     }
 }

@@ -26,7 +26,12 @@ impl World {
     pub(super) fn carry_out_on_users(&mut self, at: usize, output: Output) {
         match output {
             Output::Prepare(assignment) => self.prepare(at, &assignment),
-            Output::Launch { anchor_us, slots } => self.launch_arrivals(at, anchor_us, &slots),
+            Output::Launch { anchor_us, slots } => {
+                if let Some(load) = self.load_at(at) {
+                    (load.anchor_us, load.slots) = (Some(anchor_us), slots.len());
+                }
+                self.launch_arrivals(at, anchor_us, &slots);
+            }
             Output::Resume => self.resume_arrivals(at),
             Output::ChangeArrivals { arrivals, at_us } => self.change_arrivals(at, &arrivals, at_us),
             Output::GiveRows { rows, .. } => {
@@ -41,6 +46,7 @@ impl World {
             }
             Output::MoveSlots { epoch, slots } => {
                 self.oracle.counts.moves += 1;
+                self.load_at(at).into_iter().for_each(|load| load.slots = slots.len());
                 if !self.move_arrivals(at, &slots) {
                     self.stop_users(at, None, |user| !slots.owns_user(user));
                 }
@@ -83,6 +89,18 @@ impl World {
 
     pub(super) fn load_at(&mut self, at: usize) -> Option<&mut Load> {
         self.workers[at].process.as_mut().and_then(|process| process.load())
+    }
+
+    /// Shows the oracle the load since the worker's last event. Called before anything changes it.
+    pub(super) fn record_load(&mut self, at: usize) {
+        let Some(process) = &mut self.workers[at].process else { return };
+        let mono_us = process.mono.at(self.schedule.now_us());
+        let Some(load) = process.load() else { return };
+        let since_us = std::mem::replace(&mut load.recorded_us, mono_us);
+        if let Some(anchor_us) = load.anchor_us.filter(|_| since_us < mono_us) {
+            let plan_us = |mono_us: u64| mono_us.saturating_add_signed(-anchor_us);
+            self.oracle.load.record((load.run, load.position), plan_us(since_us), plan_us(mono_us), load.level());
+        }
     }
 
     fn prepare(&mut self, at: usize, assignment: &Assignment) {
@@ -209,7 +227,8 @@ impl World {
         let (run, position, users, open) = (load.run, load.position, load.len() as u64, load.drain());
         let by = SealedBy { run, worker: self.worker_id(at), incarnation, position, preparation };
         let id = self.oracle.ledger.seal(by, open);
-        let sealed = Sealed { users: vec![users], cpu_permille: 100, measurements: measurements(id, open) };
+        let sealed =
+            Sealed { users: vec![users], cpu_permille: 100, measurements: measurements(id, open), ..Sealed::default() };
         self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, RunEvent::Sealed(Box::new(sealed))));
     }
 

@@ -20,6 +20,7 @@ fn hold(part: u64) {
     let decisions = [counts.acknowledged_changes, counts.autostarts, counts.failed_verdicts, counts.chunks];
     assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
+    assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
 
@@ -163,4 +164,9 @@ fn an_action_of_a_lost_host_is_caught() {
 #[test]
 fn a_second_setup_is_caught() {
     is_caught(Bug::SecondSetup);
+}
+
+#[test]
+fn a_worker_that_hides_an_outage_is_caught() {
+    is_caught(Bug::HideOutage);
 }

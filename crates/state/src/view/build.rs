@@ -8,6 +8,7 @@ use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
 
 use super::master_side::{self, MasterSideView};
+use super::shortfall::{self, Shortfall};
 use super::silence::Silence;
 use super::validity::Validity;
 use super::{
@@ -67,14 +68,16 @@ pub(super) fn validity(run: &Run) -> Validity {
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
     let silence = silence(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
-    Validity::judge(run.stats(), arrivals(run), limits)
+    Validity::judge(run.stats(), arrivals(run), limits, shortfall::excuses_losses(run))
+        .with_reasons(incidents.shortfall.iter().filter_map(Shortfall::reason).collect())
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, &incidents)
-        .after(&incidents, run.plan().users_max(), limits.accepted)
+        .after(&incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
         .with_idle_time(idle::longest_of(run))
         .with_silence(silence)
         .with_reasons(no_requests.into_iter().collect())
         .with_reasons(master_side::reasons(run))
+        .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
 }
 
 /// While a run goes on, requests may still be answered.
@@ -164,6 +167,13 @@ fn incidents(run: &Run) -> Incidents {
         drills: run.drills().to_vec(),
         audit: Audit { by_workers: run.exchanges_of_workers(), merged: run.exchanges_merged() },
         lost_hosts: master_side::lost_hosts(run),
+        shortfall: Shortfall::of(run),
+        users_out_of_rows: run
+            .extension
+            .delivery
+            .as_ref()
+            .map(|load| load.users_out_of_rows.clone())
+            .unwrap_or_default(),
     }
 }
 

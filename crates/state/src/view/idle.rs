@@ -1,4 +1,5 @@
-//! Finds the time in mid-run in which nobody ran, though the plan had users.
+//! Finds the time in mid-run in which no user ran, though the plan had some, where workers did not report their load:
+//! in runs of release 0.1.0, and before the cluster version has risen.
 
 use akrida_model::plan::Plan;
 use akrida_model::stats::series::Point;
@@ -22,7 +23,8 @@ pub(super) fn longest_of(run: &Run) -> Option<Idle> {
     if run.elections_us().is_empty() && run.losses().is_empty() {
         return None;
     }
-    longest(run.stats().series.points().map(|(_, point)| point), run.plan(), run.stats().since_us)
+    let idle = longest(run.stats().series.points().map(|(_, point)| point), run.plan(), run.stats().since_us)?;
+    run.load_measured_since_us().is_none_or(|since_us| idle.from_us < since_us).then_some(idle)
 }
 
 /// The longest time after `since_us` without users and requests that lies between others with them. Where the plan had

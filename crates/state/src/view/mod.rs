@@ -11,6 +11,7 @@ pub mod master_side;
 mod no_requests;
 mod request_errors;
 pub mod series_changes;
+pub mod shortfall;
 pub mod silence;
 pub mod validity;
 pub mod workers;
@@ -21,6 +22,7 @@ use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::threshold::result::ThresholdResult;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +30,7 @@ use crate::command::StopReason;
 use crate::drill::DrillNote;
 use crate::worker::LossReason;
 use master_side::{LostHostView, MasterSideView};
+use shortfall::Shortfall;
 use validity::Validity;
 
 /// A run as users see it.
@@ -105,6 +108,12 @@ pub struct Incidents {
     /// Hosts of the master-side code that were lost while there was load.
     #[serde(default)]
     pub lost_hosts: Vec<LostHostView>,
+    /// Planned load that was not delivered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shortfall: Option<Shortfall>,
+    /// Users that ended because a data feeder had no row for them.
+    #[serde(default, skip_serializing_if = "UsersOutOfRows::is_empty")]
+    pub users_out_of_rows: UsersOutOfRows,
 }
 
 /// The requests of a run, counted in two ways: by the workers themselves, and where their deltas are merged.

@@ -50,10 +50,15 @@ pub struct Validity {
 }
 
 impl Validity {
-    /// Judges a run by the limits of its scenario.
+    /// Judges a run by the limits of its scenario. With `excuses_missed`, missed arrivals are listed and do not count.
     #[must_use]
-    pub fn judge(stats: &RunStats, arrivals: Option<ArrivalsView>, limits: ValidityLimits) -> Self {
-        let lost = arrivals.and_then(|arrivals| lost_arrivals(arrivals, limits.invalid_lost_ppm));
+    pub fn judge(
+        stats: &RunStats,
+        arrivals: Option<ArrivalsView>,
+        limits: ValidityLimits,
+        excuses_missed: bool,
+    ) -> Self {
+        let lost = arrivals.and_then(|arrivals| lost_arrivals(arrivals, limits.invalid_lost_ppm, excuses_missed));
         let cpu = cpu(stats).into_iter().map(|(weight, reason)| (unless(limits.accepted.cpu, weight), reason));
         let reasons: Vec<_> = [lag(stats, limits), lost, held_back(stats), unsent(stats), rounded(stats)]
             .into_iter()
@@ -88,17 +93,27 @@ impl Validity {
         self
     }
 
-    /// The same after what happened to the cluster in mid-run, for a plan with `users_max` users.
+    /// The same after what happened to the cluster in mid-run, for a plan with `users_max` users. Once the load is
+    /// measured, an election is only a note: whatever it cost is a reason of its own.
     #[must_use]
-    pub fn after(self, incidents: &Incidents, users_max: u64, accepted: Accepted) -> Self {
+    pub fn after(
+        self,
+        incidents: &Incidents,
+        users_max: u64,
+        accepted: Accepted,
+        measured_since_us: Option<u64>,
+    ) -> Self {
         let weight = |is_accepted| unless(is_accepted, Verdict::Degraded);
         let losses = incidents.lost_workers.iter().map(|lost| (weight(accepted.worker_losses), loss(lost)));
-        let change = |at_s: &f64| (weight(accepted.elections), format!("leader changed at {at_s:.1} s"));
+        let change = |at_s: &f64| {
+            let is_measured = measured_since_us.is_some_and(|since_us| since_us as f64 / 1e6 <= *at_s);
+            (weight(accepted.elections || is_measured), format!("leader changed at {at_s:.1} s"))
+        };
         let mut reasons: Vec<_> = losses.chain(incidents.leader_changes_s.iter().map(change)).collect();
         if incidents.idle_users_max > 0 {
             let idle = incidents.idle_users_max;
             let reason = format!("up to {idle} of {users_max} users did not run: no worker could take them");
-            reasons.push((Verdict::Degraded, reason));
+            reasons.push((weight(accepted.worker_losses && !incidents.lost_workers.is_empty()), reason));
         }
         self.with_reasons(reasons)
     }
@@ -166,12 +181,14 @@ fn lag(stats: &RunStats, limits: ValidityLimits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn lost_arrivals(arrivals: ArrivalsView, invalid_ppm: u64) -> Option<(Verdict, String)> {
-    let lost = arrivals.missed + arrivals.dropped;
-    let invalid = lost.saturating_mul(1_000_000) > arrivals.due.saturating_mul(invalid_ppm);
-    let verdict = if invalid { Verdict::Invalid } else { Verdict::Degraded };
+fn lost_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excuses_missed: bool) -> Option<(Verdict, String)> {
     let ArrivalsView { due, dropped, missed, .. } = arrivals;
-    (lost > 0)
+    let verdict = match dropped + if excuses_missed { 0 } else { missed } {
+        0 => Verdict::Valid,
+        lost if lost.saturating_mul(1_000_000) > due.saturating_mul(invalid_ppm) => Verdict::Invalid,
+        _ => Verdict::Degraded,
+    };
+    (dropped + missed > 0)
         .then(|| (verdict, format!("of {due} arrivals that were due, {dropped} were dropped and {missed} missed")))
 }
 
@@ -228,7 +245,7 @@ mod tests {
     use super::*;
 
     fn judge(stats: &RunStats) -> Validity {
-        Validity::judge(stats, None, ValidityLimits::default())
+        Validity::judge(stats, None, ValidityLimits::default(), false)
     }
 
     fn lagging(us: u64) -> RunStats {
@@ -252,7 +269,7 @@ mod tests {
     fn a_scenario_may_allow_more_lag_or_less() {
         let judge = |degraded_us, invalid_us| {
             let limits = ValidityLimits { degraded_us, invalid_us, ..ValidityLimits::default() };
-            Validity::judge(&lagging(20_000), None, limits).verdict
+            Validity::judge(&lagging(20_000), None, limits, false).verdict
         };
         assert_eq!(judge(50_000, 100_000), Verdict::Valid);
         assert_eq!(judge(5_000, 10_000), Verdict::Invalid);
@@ -281,7 +298,7 @@ mod tests {
             |dropped| ArrivalsView { peak, distribution, due, started: due - dropped, late, dropped, missed };
         let judge = |invalid_lost_ppm, dropped| {
             let limits = ValidityLimits { invalid_lost_ppm, ..ValidityLimits::default() };
-            Validity::judge(&RunStats::default(), Some(arrivals(dropped)), limits).verdict
+            Validity::judge(&RunStats::default(), Some(arrivals(dropped)), limits, false).verdict
         };
         let usual = |dropped| judge(LOST_ARRIVALS_INVALID_PPM, dropped);
         assert_eq!([0, 1, 10, 11].map(usual), [Verdict::Valid, Verdict::Degraded, Verdict::Degraded, Verdict::Invalid]);
@@ -297,7 +314,7 @@ mod tests {
         let incidents = Incidents { leader_changes_s: vec![5.0], lost_workers: vec![lost], ..Incidents::default() };
         let judge = |accepted| {
             let limits = ValidityLimits { accepted, ..ValidityLimits::default() };
-            let judged = Validity::judge(&stats, None, limits).after(&incidents, 1, accepted);
+            let judged = Validity::judge(&stats, None, limits, false).after(&incidents, 1, accepted, None);
             (judged.verdict, judged.reasons.len())
         };
         let all = Accepted { cpu: true, elections: true, worker_losses: true };

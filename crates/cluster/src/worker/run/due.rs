@@ -14,7 +14,8 @@ impl ActiveRun {
         let seal = self.sealing.next_us(self.pressure());
         let ends = matches!(self.phase, Phase::Running | Phase::Stopping) && self.drained_by_us.is_none();
         let lease_end = Some(lease.until_us()).filter(|until| ends && *until < u64::MAX);
-        let plan_times = [change, seal].into_iter().flatten().map(|us| self.mono_us(us));
+        let meter = (self.phase == Phase::Running).then(|| self.sealing.meter.due_us());
+        let plan_times = [change, seal, meter].into_iter().flatten().map(|us| self.mono_us(us));
         plan_times.chain(lease_end).min()
     }
 

@@ -34,7 +34,7 @@ fn users_that_stop_while_a_seal_is_under_way_still_get_their_last_delta() {
     let of_run = |event| Input::OfRun { run: RUN, event };
     assert_eq!(rig.worker.step(of_run(RunEvent::UsersStopped), SECOND + 500), []);
     rig.now_us = SECOND + 500;
-    let sealed = Sealed { users: vec![0], cpu_permille: 0, measurements: Measurements::default() };
+    let sealed = Sealed { users: vec![0], ..Sealed::default() };
     rig.event(RunEvent::Sealed(Box::new(sealed)));
     let last: Vec<bool> = rig.take_deltas().iter().map(|delta| delta.last).collect();
     assert_eq!(last.iter().filter(|last| **last).count(), 1, "{last:?}");

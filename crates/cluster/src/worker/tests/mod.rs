@@ -5,6 +5,7 @@ mod following;
 mod held_back;
 mod leaders;
 mod leases;
+mod load_reports;
 mod random;
 mod rows;
 mod sealing;
@@ -170,7 +171,7 @@ impl Rig {
                 let users = vec![self.live.len() as u64];
                 let arrivals = Arrivals { late: self.late_arrivals, ..Arrivals::default() };
                 let measurements = Measurements { http_exchanges: self.measured, arrivals, ..Measurements::default() };
-                let sealed = Sealed { users, cpu_permille: 10, measurements };
+                let sealed = Sealed { users, cpu_permille: 10, measurements, ..Sealed::default() };
                 self.event(RunEvent::Sealed(Box::new(sealed)));
             }
             Output::Finished(_) | Output::Abandon { .. } => self.live.clear(),

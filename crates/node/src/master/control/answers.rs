@@ -120,8 +120,8 @@ impl MasterControl for Control {
             {
                 self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
             }
-            if matches!(&order, OperatorCommand::Start(_, spec) if spec.distribution.master_side.is_some()) {
-                self.raise_version_for_hosted_run().await;
+            if let OperatorCommand::Start(_, spec) = &order {
+                self.raise_version_for_run(spec.distribution.master_side.is_some()).await;
             }
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
             // Whoever is answered looks at the views next.

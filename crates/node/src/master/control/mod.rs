@@ -306,15 +306,18 @@ impl Control {
         is_raised
     }
 
-    /// Raises the version now if a run needs it, so that the first run of a new cluster does not depend on when the
-    /// reconciler looks. A master that has not connected yet gets a moment to do so.
-    async fn raise_version_for_hosted_run(&self) {
+    /// Raises the version now, so that the first run of a new cluster does not depend on when the reconciler looks. A
+    /// master that has not connected yet gets a moment to do so.
+    async fn raise_version_for_run(&self, is_hosted: bool) {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
-        while self.look(|sight| sight.state.cluster_version() < cluster_version::MASTER_SIDE).await == Ok(true) {
+        while self.look(|sight| sight.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
             let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else { return };
-            let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::MASTER_SIDE);
+            let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::NEWEST);
             if has_old_master || Instant::now() >= deadline {
-                return tracing::warn!("the master-side code of the run is not hosted: not all masters are upgraded");
+                let unhosted = if is_hosted { ", and its master-side code may not be hosted" } else { "" };
+                return tracing::warn!(
+                    "not all masters are known to be upgraded: the load of the run is not compared with its plan{unhosted}"
+                );
             }
             if !self.raise_version(&group.members).await {
                 sleep(PEER_VERSION_POLL).await;

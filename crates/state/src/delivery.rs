@@ -1,0 +1,216 @@
+//! Compares the load that workers delivered with the plan, second by second.
+//!
+//! Time for which no worker reports counts as not delivered. So one comparison finds every cause: expired leases, lost
+//! and paused workers, slots on the move or without an owner, and users that restart at the spawn rate.
+
+use std::collections::VecDeque;
+
+use akrida_model::limits::INTERVAL;
+use akrida_model::plan::Plan;
+use akrida_model::plan::classes;
+use akrida_model::plan::slots::SLOTS_U64;
+use akrida_model::stats::load_report::{LoadSpan, LoadTime, UsersOutOfRows, scale};
+use akrida_model::stats::run::{MergedInterval, MergedIntervals};
+use serde::{Deserialize, Serialize};
+
+use crate::command::{RunSpec, StopReason};
+use crate::limits;
+use crate::run::Run;
+
+const SECOND_US: u64 = INTERVAL.as_micros() as u64;
+
+/// Instants of a span at which the plan's users are counted.
+const SAMPLES: u64 = 20;
+
+/// What dividing a report among spans may lose to rounding, and more.
+const ROUNDING_US: u64 = 1_000;
+
+/// The planned and the delivered load of a run. Amounts are in thousandths of a user-second, or of an arrival.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Delivery {
+    /// From when on every interval had a load report. Release 0.1.0 sends none.
+    pub(crate) measured_since_us: u64,
+    /// The last reset of the statistics.
+    reset_us: u64,
+    /// Where `pending` begins.
+    compared_until_us: u64,
+    /// Consecutive spans that some worker may still report on.
+    pending: VecDeque<LoadSpan>,
+    /// The length of the spans that were compared since the last reset.
+    pub(crate) compared_us: u64,
+    /// What the plan had in them.
+    pub(crate) planned_milli: u64,
+    /// At most `limits::INCIDENTS_KEPT_MAX`; further ones extend the last.
+    pub(crate) gaps: Vec<Gap>,
+    /// Since the start of the run: they are still missing after a reset.
+    pub(crate) users_out_of_rows: UsersOutOfRows,
+}
+
+/// Consecutive spans with less load than was planned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Gap {
+    pub(crate) from_us: u64,
+    pub(crate) to_us: u64,
+    pub(crate) planned_milli: u64,
+    pub(crate) missing_milli: u64,
+    /// The part of `missing_milli` that workers reported themselves, so that their loss cannot be the cause.
+    pub(crate) suspended_milli: u64,
+    /// How long more than half of the load was missing.
+    pub(crate) outage_us: u64,
+}
+
+/// What the plan has in a span.
+struct Demand {
+    amount_milli: u64,
+    /// That amount as workers measure it.
+    full_us: u64,
+    /// What workers deliver even if they follow each change of the plan a second late.
+    least_us: u64,
+}
+
+impl Run {
+    /// From when on workers have reported their load, in plan time; `None` if they never have.
+    #[must_use]
+    pub fn load_measured_since_us(&self) -> Option<u64> {
+        self.extension.delivery.as_ref().map(|delivery| delivery.measured_since_us)
+    }
+
+    /// Adds the load reports of intervals, before these are merged into the statistics.
+    pub(super) fn add_load(&mut self, intervals: &MergedIntervals) {
+        if self.extension.delivery.is_none() && intervals.has_load_reports() {
+            let measured_since_us = if self.stats.workers.is_empty() { 0 } else { self.stats.until_us };
+            let reset_us = if self.stats.segment == 0 { 0 } else { self.stats.since_us };
+            self.extension.delivery = Some(Delivery { measured_since_us, reset_us, ..Delivery::default() });
+        }
+        if let Some(delivery) = &mut self.extension.delivery {
+            intervals.seconds.values().for_each(|interval| delivery.add(interval));
+        }
+    }
+
+    /// Compares the seconds that every worker of the run has reported.
+    pub(super) fn compare_load(&mut self, complete_s: u64) {
+        if let Some(delivery) = &mut self.extension.delivery {
+            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, &self.spec);
+        }
+    }
+
+    /// Compares the rest when the run ends. One that lost its workers ends early, and owes no load after that.
+    pub(super) fn compare_last_load(&mut self) {
+        let Some(delivery) = &mut self.extension.delivery else { return };
+        let was_stopped = self.stop_reason.is_some_and(|reason| reason != StopReason::WorkerLost);
+        let end_us = self.spec.plan.ends_at_us().filter(|_| was_stopped).unwrap_or(self.stats.until_us);
+        delivery.extend_to(end_us);
+        delivery.compare_until(u64::MAX, end_us, &self.spec);
+    }
+}
+
+impl Delivery {
+    /// What was missing before this instant no longer counts.
+    pub(super) fn reset(&mut self, at_us: u64) {
+        (self.reset_us, self.compared_us, self.planned_milli) = (at_us, 0, 0);
+        self.gaps.clear();
+    }
+
+    fn add(&mut self, interval: &MergedInterval) {
+        let reports = interval.load.as_ref();
+        if reports.is_none_or(|reports| reports.count < interval.workers.len() as u64) {
+            self.measured_since_us = self.measured_since_us.max(interval.to_us);
+        }
+        let Some(reports) = reports else { return };
+        self.users_out_of_rows.merge(&reports.users_out_of_rows);
+        for reported in reports.spans.iter().filter(|span| span.to_us > span.from_us) {
+            self.extend_to(reported.to_us);
+            let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
+            for span in self.pending.range_mut(first..).take_while(|span| span.from_us < reported.to_us) {
+                let shared_us = span.to_us.min(reported.to_us) - span.from_us.max(reported.from_us);
+                span.time += reported.time.share(shared_us, reported.to_us - reported.from_us);
+            }
+        }
+    }
+
+    /// Appends a span for each second up to an instant. Beyond the limit, spans get wider.
+    fn extend_to(&mut self, at_us: u64) {
+        let mut end_us = self.pending.back().map_or(self.compared_until_us, |span| span.to_us);
+        let seconds = at_us.saturating_sub(end_us).div_ceil(SECOND_US);
+        let width_us = seconds.div_ceil(limits::LOAD_SPANS_PENDING_MAX as u64) * SECOND_US;
+        while end_us < at_us {
+            let rest_us = (at_us - end_us).div_ceil(SECOND_US).saturating_mul(SECOND_US);
+            let to_us = end_us.saturating_add(width_us.min(rest_us));
+            self.pending.push_back(LoadSpan { from_us: end_us, to_us, time: LoadTime::default() });
+            end_us = to_us;
+        }
+        while self.pending.len() > limits::LOAD_SPANS_PENDING_MAX
+            && let Some(oldest) = self.pending.pop_front()
+            && let Some(next) = self.pending.front_mut()
+        {
+            next.from_us = oldest.from_us;
+            next.time += oldest.time;
+        }
+    }
+
+    fn compare_until(&mut self, complete_us: u64, end_us: u64, spec: &RunSpec) {
+        let end_us = spec.plan.ends_at_us().map_or(end_us, |planned_us| planned_us.min(end_us));
+        while let Some(span) = self.pending.pop_front_if(|span| span.to_us <= complete_us) {
+            self.compared_until_us = span.to_us;
+            let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
+            if span.from_us >= self.reset_us.max(self.measured_since_us) && span.from_us < span.to_us {
+                self.compare(span, &Demand::of(span, spec));
+            }
+        }
+    }
+
+    fn compare(&mut self, span: LoadSpan, demand: &Demand) {
+        let LoadSpan { from_us, to_us, time } = span;
+        self.compared_us += to_us - from_us;
+        self.planned_milli = self.planned_milli.saturating_add(demand.amount_milli);
+        if time.delivered_us.saturating_add(ROUNDING_US) >= demand.least_us {
+            return;
+        }
+        let missing_us = demand.full_us.saturating_sub(time.delivered_us);
+        let gap = Gap {
+            from_us,
+            to_us,
+            planned_milli: demand.amount_milli,
+            missing_milli: scale(demand.amount_milli, missing_us, demand.full_us),
+            suspended_milli: scale(demand.amount_milli, time.suspended_us.min(missing_us), demand.full_us),
+            outage_us: if missing_us > time.delivered_us { to_us - from_us } else { 0 },
+        };
+        let is_full = self.gaps.len() >= limits::INCIDENTS_KEPT_MAX;
+        match self.gaps.last_mut() {
+            Some(last) if last.to_us == from_us || is_full => last.extend(&gap),
+            Some(_) | None => self.gaps.push(gap),
+        }
+    }
+}
+
+impl Gap {
+    fn extend(&mut self, next: &Self) {
+        self.to_us = next.to_us;
+        self.planned_milli = self.planned_milli.saturating_add(next.planned_milli);
+        self.missing_milli = self.missing_milli.saturating_add(next.missing_milli);
+        self.suspended_milli = self.suspended_milli.saturating_add(next.suspended_milli);
+        self.outage_us += next.outage_us;
+    }
+}
+
+impl Demand {
+    fn of(LoadSpan { from_us, to_us, .. }: LoadSpan, spec: &RunSpec) -> Self {
+        let (plan, width_us) = (&spec.plan, to_us - from_us);
+        if plan.arrivals().is_some() {
+            let full_us = SLOTS_U64.saturating_mul(width_us);
+            let least_us = SLOTS_U64.saturating_mul(to_us.saturating_sub(from_us.max(SECOND_US)));
+            return Self { amount_milli: plan.arrivals_due(from_us, to_us).saturating_mul(1_000), full_us, least_us };
+        }
+        // Classes with fixed counts alone may have fewer users than the plan.
+        let users_max = classes::users_max(&spec.shares).unwrap_or(u64::MAX);
+        let users = |from_us, to_us| sample_users(plan, from_us, to_us).map(move |users| users.min(users_max));
+        let full_us = scale(users(from_us, to_us).sum(), width_us, SAMPLES);
+        let before = from_us.checked_sub(SECOND_US).and_then(|before_us| users(before_us, from_us).min());
+        let least = users(from_us, to_us).fold(before.unwrap_or(0), u64::min);
+        Self { amount_milli: full_us / 1_000, full_us, least_us: least.saturating_mul(width_us) }
+    }
+}
+
+fn sample_users(plan: &Plan, from_us: u64, to_us: u64) -> impl Iterator<Item = u64> {
+    (0..SAMPLES).map(move |sample| plan.users_at(from_us + scale(to_us - from_us, 2 * sample + 1, 2 * SAMPLES)))
+}
