@@ -122,4 +122,9 @@ fn a_row_for_each_user_reaches_the_users_of_every_arbiter() {
     let run = run(scenario, &[("rows.csv", 6)], &["-t", "2s"]);
     assert_eq!((run.counts("/products", 6), run.total()), (vec![1; 6], 6));
     assert_eq!(run.warnings("data feeder rows: all 6 rows were drawn"), 1);
+    assert_eq!(
+        run.ended.summary["incidents"]["users_out_of_rows"],
+        serde_json::json!([{"feeder": "rows", "users": 2}])
+    );
+    assert_eq!(run.warnings("2 users ended because data feeder `rows` had no rows left"), 1);
 }

@@ -8,6 +8,7 @@ mod cluster;
 mod cluster_files;
 mod cluster_members;
 mod cluster_restore;
+mod cluster_validity;
 mod debug_user;
 mod demo;
 mod drills;

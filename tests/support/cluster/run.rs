@@ -87,6 +87,16 @@ impl Ended {
         self.summary["drills"].as_array().expect("a list").clone()
     }
 
+    /// Its summary.
+    pub fn summary(&self) -> &Value {
+        &self.summary
+    }
+
+    /// Its exit code.
+    pub fn code(&self) -> Option<i32> {
+        self.output.status.code()
+    }
+
     /// Whether it ended with exit code 0.
     pub fn passed(&self) -> bool {
         self.output.status.success()
