@@ -1,7 +1,7 @@
 //! Finds the port of a URL that has none, such as `https://host`: that of a master, or that of a load balancer.
 //!
-//! Either port may belong to another service, so each is probed without credentials, and only one that answers as Akrida
-//! does is used.
+//! Either port may belong to another service, so each is probed without credentials, and the first that answers as Akrida
+//! does is used. If none does, a login on the masters' port is taken for that of a proxy in front of a master.
 
 use akrida_api::masters::Endpoint;
 use akrida_api::{ApiError, ClusterStatus, MasterUrl, NOT_LET_IN, limits as api_limits, paths};
@@ -41,7 +41,7 @@ async fn find(
     [direct, balancer]: [Endpoint; 2],
     secure: Endpoint,
 ) -> Result<Endpoint, Fault> {
-    let mut faults = Vec::new();
+    let (mut faults, mut behind_proxy) = (Vec::new(), None);
     let mut untried = vec![balancer, direct];
     while let Some(endpoint) = untried.pop() {
         let fault = match probe(http, &master.url_at(endpoint, &format!("{}?local=true", paths::CLUSTER))).await {
@@ -52,6 +52,10 @@ async fn find(
                 }
                 Fault::passing("it redirects to HTTPS")
             }
+            Ok(Service::Other { status: 401 }) if endpoint == direct => {
+                behind_proxy = Some(direct);
+                continue;
+            }
             Ok(Service::Other { status }) => Fault::passing(format!(
                 "the response (status {status}) is not Akrida's; name the port to use it anyway"
             )),
@@ -60,7 +64,7 @@ async fn find(
         faults.push(Fault { reason: format!("port {}: {}", endpoint.port, fault.reason), ..fault });
     }
     let reasons: Vec<&str> = faults.iter().map(|fault| fault.reason.as_str()).collect();
-    Err(Fault { reason: reasons.join("; "), is_lasting: faults[0].is_lasting })
+    behind_proxy.ok_or_else(|| Fault { reason: reasons.join("; "), is_lasting: faults[0].is_lasting })
 }
 
 async fn probe(http: &awc::Client, url: &str) -> Result<Service, Fault> {
@@ -130,14 +134,14 @@ mod tests {
     #[test]
     fn the_first_port_that_is_akridas_is_chosen_and_no_probe_has_credentials() {
         let master: MasterUrl = "http://ann:secret@127.0.0.1".parse().expect("a URL");
-        for (bodies, chosen) in [([SIGN_IN, SIGN_IN], Some(0)), ([FOREIGN, SIGN_IN], Some(1)), ([FOREIGN; 2], None)] {
+        for (bodies, chosen, probes) in [([SIGN_IN, SIGN_IN], 0, 1), ([FOREIGN, SIGN_IN], 1, 2), ([FOREIGN; 2], 0, 2)] {
             let servers = bodies.map(serve);
             let candidates = [servers[0].0, servers[1].0];
             let finding = async { find(&http_client(None, None, None), &master, candidates, candidates[1]).await };
             let found = actix_rt::System::new().block_on(finding);
-            assert_eq!(found.ok(), chosen.map(|at: usize| candidates[at]));
+            assert_eq!(found.ok(), Some(candidates[chosen]));
             let heads: Vec<String> = servers.iter().filter_map(|(_, heads)| heads.try_recv().ok()).collect();
-            assert_eq!(heads.len(), chosen.map_or(2, |at| at + 1));
+            assert_eq!(heads.len(), probes);
             assert!(heads.iter().all(|head| !head.contains("authorization")), "{heads:?}");
         }
     }
