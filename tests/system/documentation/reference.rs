@@ -67,7 +67,10 @@ fn metrics() -> [BTreeSet<String>; 2] {
             let names = texts.iter().map(|text| text.split(|letter| !is_of_name(letter)).next().unwrap().to_owned());
             known.extend(names.clone());
             // Those are named as by the exporters of Locust and boomer, which the manual names instead.
-            if !path.ends_with("exporters.rs") && !path.ends_with("tests.rs") {
+            let is_of_exporters = path.ends_with("exporters.rs");
+            // The importer names Python modules.
+            let is_of_importer = path.starts_with(sources().join("crates/import-locust"));
+            if !is_of_exporters && !is_of_importer && !path.ends_with("tests.rs") {
                 own.extend(names);
             }
         }
