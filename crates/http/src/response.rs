@@ -43,7 +43,7 @@ impl Response {
         }
     }
 
-    /// Removes the codings that the headers declare. A body that nobody looks at is not kept, and so not decoded.
+    /// Removes the codings that the headers declare. A body that nothing reads is not kept, and so not decoded.
     pub(super) fn decode_body(&mut self) {
         if self.body.is_empty() {
             return;

@@ -165,7 +165,7 @@ impl WebSocket {
         }
     }
 
-    /// The same when nobody will ask for a message again. No backlog can hide the end of the connection then.
+    /// The same when no later step reads a message. No backlog can hide the end of the connection then.
     pub async fn keep_discarding(&mut self) -> HttpError {
         loop {
             if let Err(error) = self.read().await {

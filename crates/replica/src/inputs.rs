@@ -13,13 +13,13 @@ use crate::change::MemberChange;
 use crate::config::{ReplicaConfig, ReplicaError};
 use crate::event::LogEvent;
 use crate::fail_back::FailBack;
+use crate::fast_election::{FastElection, is_probe};
 use crate::leadership::{Leadership, PeerReport, TransferReason};
 use crate::members::{Members, contains};
 use crate::mirror::Mirror;
 use crate::output::{Output, Write};
 use crate::ready::Writes;
 use crate::removal_notice::RemovalNotice;
-use crate::roll_call::{RollCall, is_probe};
 use crate::screen::{Refused, screen};
 use crate::stored::{Stored, StoredSnapshot};
 use crate::timeouts::Timeouts;
@@ -42,7 +42,7 @@ pub struct Replica {
     pub(super) fail_back: FailBack,
     /// Whether the applied state has an active run.
     pub(super) is_run_active: bool,
-    pub(super) roll_call: RollCall,
+    pub(super) fast_election: FastElection,
     /// Members that were removed and may not know it.
     pub(super) farewells: Vec<RemovalNotice>,
     /// When each member was last heard, and what it said of itself.
@@ -98,7 +98,7 @@ impl Replica {
             change: None,
             fail_back: FailBack::default(),
             is_run_active: false,
-            roll_call: RollCall::default(),
+            fast_election: FastElection::default(),
             farewells: Vec::new(),
             heard: BTreeMap::new(),
             snapshots_sent: BTreeMap::new(),
@@ -138,7 +138,7 @@ impl Replica {
         if self.removed {
             return;
         }
-        self.call_roll();
+        self.tick_fast_election();
         self.give_up_silent_snapshots();
         self.repeat_farewells();
         self.go_on_with_change();

@@ -23,12 +23,12 @@ pub(super) struct Leadership {
     transfer: Option<TransferReason>,
     /// A term in which this replica leads because an operator wants it.
     held: Option<u64>,
-    rivals: Option<Rivals>,
+    contenders: Option<Contenders>,
 }
 
-/// The masters that were present at a roll call after which this replica campaigned.
+/// The masters that were present when this replica began a fast election.
 #[derive(Debug)]
-struct Rivals {
+struct Contenders {
     /// The term that it campaigned for.
     term: u64,
     tick: u64,
@@ -169,17 +169,17 @@ impl Replica {
     }
 
     /// This replica campaigns because it is the best of these masters.
-    pub(super) fn note_rivals(&mut self, members: Vec<u64>) {
-        self.leadership.rivals = Some(Rivals { term: self.node.raft.term + 1, tick: self.ticks, members });
+    pub(super) fn note_contenders(&mut self, members: Vec<u64>) {
+        self.leadership.contenders = Some(Contenders { term: self.node.raft.term + 1, tick: self.ticks, members });
     }
 
-    /// Whether a member was present at the roll call that this replica has just won, and has answered it since.
-    fn is_rival(&self, member: u64) -> bool {
-        let is_recent = |rivals: &&Rivals| {
-            rivals.term == self.node.raft.term && self.ticks - rivals.tick <= limits::ROLL_CALL_GRACE_TICKS
+    /// Whether a member was present at the fast election that this replica has just won, and has answered it since.
+    fn is_contender(&self, member: u64) -> bool {
+        let is_recent = |contenders: &&Contenders| {
+            contenders.term == self.node.raft.term && self.ticks - contenders.tick <= limits::FAST_ELECTION_GRACE_TICKS
         };
-        let rivals = self.leadership.rivals.as_ref().filter(is_recent);
-        rivals.is_some_and(|rivals| rivals.members.contains(&member)) && self.has_answered(member)
+        let contenders = self.leadership.contenders.as_ref().filter(is_recent);
+        contenders.is_some_and(|contenders| contenders.members.contains(&member)) && self.has_answered(member)
     }
 
     /// Gives the lead to a better master, if there has been one for long enough and no run is active.
@@ -233,7 +233,7 @@ impl Replica {
     fn candidate(&self, member: u64) -> Option<Candidate> {
         let priority = self.heard.get(&member)?.priority?;
         let is_fit = self.is_healthy(member) && self.is_caught_up(member);
-        Some(Candidate { id: RaftId(member), priority, is_fit, was_present: self.is_rival(member) })
+        Some(Candidate { id: RaftId(member), priority, is_fit, was_present: self.is_contender(member) })
     }
 
     /// The voters of the latest configuration but this replica, in order.

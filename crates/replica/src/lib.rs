@@ -12,7 +12,7 @@
 //! - [`replica`](self): `inputs` and `ready` go around raft-rs; `screen` refuses messages that it would panic on
 //! - [`change`]: members are added and removed in steps
 //! - [`fail_back`]: when a better master gets the lead
-//! - `roll_call`: a group without a leader elects one at once
+//! - `fast_election`: a group without a leader elects one at once
 //! - [`formation`]: how a group comes to be, and how a lost disk joins it again
 //! - [`status`]: what a master shows of the group
 //! - [`ticks`]: how many ticks are due
@@ -21,6 +21,7 @@ pub mod change;
 pub mod config;
 pub mod event;
 pub mod fail_back;
+mod fast_election;
 pub mod formation;
 mod inputs;
 mod leadership;
@@ -31,7 +32,6 @@ mod mirror;
 pub mod output;
 mod ready;
 mod removal_notice;
-mod roll_call;
 pub mod screen;
 mod snapshots;
 pub mod status;

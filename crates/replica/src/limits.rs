@@ -49,11 +49,11 @@ pub const RAFT_CAUGHT_UP_ENTRIES: u64 = 100;
 pub const RAFT_DISK_PATIENCE: Duration = Duration::from_secs(3);
 
 /// Ticks between the probes of a master without a leader: 100 ms in the program.
-pub const ROLL_CALL_EVERY_TICKS: u64 = 5;
+pub const PROBE_EVERY_TICKS: u64 = 5;
 
 /// Ticks for which a probe shows that its sender has no leader.
-pub const ROLL_CALL_VALID_TICKS: u64 = 3 * ROLL_CALL_EVERY_TICKS;
+pub const PROBE_VALID_TICKS: u64 = 3 * PROBE_EVERY_TICKS;
 
 /// Ticks that a quorum without a leader waits for the other voters, unless the election timeout is shorter: 3 s in the
 /// program. A master that is running reconnects within 2 s.
-pub const ROLL_CALL_GRACE_TICKS: u64 = 150;
+pub const FAST_ELECTION_GRACE_TICKS: u64 = 150;

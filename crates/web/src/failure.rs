@@ -64,7 +64,7 @@ impl Failure {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, "the cluster has no leader at the moment")
     }
 
-    /// Nobody leads, and no election will change that.
+    /// There is no leader, and no election will change that.
     pub(super) fn no_quorum() -> Self {
         let reason = "the cluster has no leader and no quorum; the Cluster page and 'akrida cluster status' show why";
         Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, reason)

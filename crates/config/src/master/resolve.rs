@@ -301,7 +301,7 @@ fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
 }
 
 impl WrittenMonitoring {
-    /// Masters on different hosts serve metrics unless told not to. A port that nobody asked for must not keep this
+    /// Masters on different hosts serve metrics unless told not to. A port that was not asked for must not keep this
     /// master from starting, nor another one on its host.
     fn of_master(self, ports: ObservedPorts, own: &NodeConfig, nodes: &[NodeConfig]) -> MonitoringConfig {
         let is_unset = self.metrics_enabled.is_none() && ports.metrics.is_none();

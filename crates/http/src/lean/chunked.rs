@@ -92,7 +92,7 @@ impl Chunked {
                 State::SizeFirst
             }
             (State::TrailerStart, b'\r') => State::EndLf,
-            // Nobody looks at trailers, so they may hold anything that a header may.
+            // Trailers are not read, so they may hold anything that a header may.
             (State::TrailerStart | State::EndLf, b'\n') => State::Done,
             (State::Trailer, b'\n') => State::TrailerStart,
             (State::TrailerStart | State::Trailer, 1..) => State::Trailer,

@@ -28,7 +28,7 @@ const DESCRIPTIONS: &[&str] = &[
     "url",
 ];
 
-/// Tokens that identify nobody: those against forged requests, of pagination and of retries.
+/// Tokens that identify no user: those against forged requests, of pagination and of retries.
 const PUBLIC_TOKENS: &[&str] =
     &["authenticity", "continuation", "csrf", "idempotency", "next", "page", "requestverification", "sync", "xsrf"];
 

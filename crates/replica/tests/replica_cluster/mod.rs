@@ -1,8 +1,8 @@
 //! Groups of replicas in a simulated world.
 
 mod elections;
+mod fast_election;
 mod faults;
 mod hostile;
 mod members;
-mod roll_call;
 mod world;

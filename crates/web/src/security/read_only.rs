@@ -1,7 +1,7 @@
 //! Read-only sessions, which let people see why a cluster has no quorum.
 //!
 //! Without a quorum no session can be written to the log, so this kind is stored nowhere: the cookie holds the user and
-//! the time, sealed like an ordinary session, and every surviving master can verify it. Nobody can revoke it, so it
+//! the time, sealed like an ordinary session, and every surviving master can verify it. It cannot be revoked, so it
 //! has the role of a viewer and ends with the outage in which it was opened.
 
 use std::time::Duration;

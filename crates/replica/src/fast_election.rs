@@ -11,7 +11,7 @@ use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
 
 use crate::inputs::Replica;
-use crate::limits::{ROLL_CALL_EVERY_TICKS, ROLL_CALL_GRACE_TICKS, ROLL_CALL_VALID_TICKS};
+use crate::limits::{FAST_ELECTION_GRACE_TICKS, PROBE_EVERY_TICKS, PROBE_VALID_TICKS};
 
 /// Marks a pre-vote request as a probe. Release 0.1.0 answers it as a pre-vote request, which changes nothing.
 const PROBE: &[u8] = b"probe";
@@ -35,7 +35,7 @@ struct Election {
 
 /// What a replica has learned since it last had a leader.
 #[derive(Debug, Default)]
-pub(super) struct RollCall {
+pub(super) struct FastElection {
     /// The other voters that have no leader, each with the tick of its last probe.
     present: BTreeMap<u64, (Rank, u64)>,
     /// The tick since which they and this replica are a quorum.
@@ -59,56 +59,56 @@ impl Replica {
             return self.node.ping();
         }
         let rank = Rank { log_term: probe.log_term, log_index: probe.index, priority: probe.priority, id: probe.from };
-        self.roll_call.present.insert(probe.from, (rank, self.ticks));
+        self.fast_election.present.insert(probe.from, (rank, self.ticks));
         // A candidate sends no probes, so this one has given up.
-        self.roll_call.election.take_if(|election| election.candidate == probe.from && election.term < probe.term);
+        self.fast_election.election.take_if(|election| election.candidate == probe.from && election.term < probe.term);
     }
 
     /// Notes a request for votes that raft-rs has accepted the term of.
     pub(super) fn note_election(&mut self, candidate: u64, term: u64) {
         if term == self.node.raft.term {
-            self.roll_call.election = Some(Election { candidate, term, tick: self.ticks });
+            self.fast_election.election = Some(Election { candidate, term, tick: self.ticks });
         }
     }
 
     /// Called with every tick: probes while there is no leader, and campaigns when it is this replica's turn.
-    pub(super) fn call_roll(&mut self) {
+    pub(super) fn tick_fast_election(&mut self) {
         let raft = &self.node.raft;
         let has_leader = raft.leader_id != 0 && raft.election_elapsed < self.config.election_ticks;
         if has_leader || raft.state == StateRole::Candidate || !raft.promotable() {
-            self.roll_call = RollCall::default();
+            self.fast_election = FastElection::default();
             return;
         }
-        self.update_roll();
-        if self.ticks < self.roll_call.next_probe {
+        self.expire_probes();
+        if self.ticks < self.fast_election.next_probe {
             return;
         }
-        self.roll_call.next_probe = self.ticks + ROLL_CALL_EVERY_TICKS;
+        self.fast_election.next_probe = self.ticks + PROBE_EVERY_TICKS;
         self.send_probes();
         if self.is_own_turn() {
-            self.note_rivals(self.roll_call.present.keys().copied().collect());
+            self.note_contenders(self.fast_election.present.keys().copied().collect());
             // It fails only for messages of other kinds.
             let _ = self.node.campaign();
         }
     }
 
-    fn update_roll(&mut self) {
-        let (now, roll) = (self.ticks, &mut self.roll_call);
-        roll.present.retain(|_, (_, tick)| now - *tick <= ROLL_CALL_VALID_TICKS);
-        roll.election.take_if(|election| now - election.tick >= self.config.election_ticks as u64);
-        let present = roll.present.keys().copied().chain([self.config.id.0]).collect();
+    fn expire_probes(&mut self) {
+        let (now, probes) = (self.ticks, &mut self.fast_election);
+        probes.present.retain(|_, (_, tick)| now - *tick <= PROBE_VALID_TICKS);
+        probes.election.take_if(|election| now - election.tick >= self.config.election_ticks as u64);
+        let present = probes.present.keys().copied().chain([self.config.id.0]).collect();
         let has_quorum = self.node.raft.prs().has_quorum(&present);
-        roll.quorum_since = has_quorum.then(|| roll.quorum_since.unwrap_or(now));
+        probes.quorum_since = has_quorum.then(|| probes.quorum_since.unwrap_or(now));
     }
 
     /// A voter that is absent may be the leader, or a better master that is just starting: it gets a grace period.
     fn is_own_turn(&self) -> bool {
-        let roll = &self.roll_call;
-        let Some(since) = roll.quorum_since else { return false };
-        let grace = ROLL_CALL_GRACE_TICKS.min(self.config.election_ticks as u64);
-        let is_complete = self.other_voters().iter().all(|voter| roll.present.contains_key(voter));
-        let is_best = roll.present.values().all(|(rank, _)| *rank < self.rank());
-        (is_complete || self.ticks - since >= grace) && is_best && roll.election.is_none() && self.writes.is_empty()
+        let probes = &self.fast_election;
+        let Some(since) = probes.quorum_since else { return false };
+        let grace = FAST_ELECTION_GRACE_TICKS.min(self.config.election_ticks as u64);
+        let is_complete = self.other_voters().iter().all(|voter| probes.present.contains_key(voter));
+        let is_best = probes.present.values().all(|(rank, _)| *rank < self.rank());
+        (is_complete || self.ticks - since >= grace) && is_best && probes.election.is_none() && self.writes.is_empty()
     }
 
     fn send_probes(&mut self) {

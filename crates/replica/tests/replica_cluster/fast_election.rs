@@ -1,7 +1,7 @@
 //! A group without a leader elects one long before an election timeout, and a group with a leader keeps it.
 
 use akrida_model::ids::RaftId;
-use akrida_replica::limits::ROLL_CALL_GRACE_TICKS as GRACE;
+use akrida_replica::limits::FAST_ELECTION_GRACE_TICKS as GRACE;
 
 use super::world::World;
 
