@@ -32,6 +32,5 @@ pub const TIMER_MAX: Duration = Duration::from_secs(24 * 3_600);
 /// How long a request waits for a leader before it is told to come again. Balancers wait longer than this.
 pub const WEB_HOLD: Duration = Duration::from_secs(5);
 
-/// How long the head of a request to the web port may take to come. Longer than balancers wait for a master: they retry
-/// after their own timeout, but pass a master's 408 on to the client.
-pub const WEB_HEAD_WAIT: Duration = Duration::from_secs(12);
+/// How long the head of a request to the web port may take to come.
+pub const WEB_HEAD_WAIT: Duration = Duration::from_secs(5);

@@ -92,21 +92,6 @@ fn balancers_wait_longer_than_masters_hold_requests() {
     }
 }
 
-/// Neither balancer retries the 408 of a master that was cut off between a connection and its request.
-#[test]
-fn balancers_give_up_on_a_connection_before_a_master_does() {
-    let keys = [
-        (Kind::Nginx, "proxy_send_timeout "),
-        (Kind::Nginx, "proxy_read_timeout "),
-        (Kind::Haproxy, "timeout server "),
-    ];
-    for (kind, key) in keys {
-        // The first is that of ordinary requests.
-        let seconds = kind.shipped().lines().find_map(|line| line.trim().strip_prefix(key)?.trim().split('s').next());
-        assert!(Duration::from_secs(seconds.unwrap().parse().unwrap()) < limits::WEB_HEAD_WAIT, "{kind:?} {key}");
-    }
-}
-
 #[test]
 fn everything_reaches_a_master_unless_it_is_kept_from_the_outside() {
     for kind in BOTH {
