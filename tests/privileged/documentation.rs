@@ -74,6 +74,7 @@ fn files_of_other_tools_are_imported_as_it_is_told() {
         ("shop.har", "crates/import/samples/shop.har"),
         ("openapi.yml", "crates/import/samples/pets.yml"),
         ("shop.postman_collection.json", "crates/import/samples/shop.postman_collection.json"),
+        ("staging.json", "tests/system/postman/environment.json"),
         ("locustfile.py", "crates/import/samples/locustfile.py"),
     ];
     follow("moving.md", &samples);
