@@ -97,8 +97,8 @@ impl Run {
     /// Compares the rest when the run ends. One that lost its workers ends early, and owes no load after that.
     pub(super) fn compare_last_load(&mut self) {
         let Some(delivery) = &mut self.extension.delivery else { return };
-        let was_stopped = self.stop_reason.is_some_and(|reason| reason != StopReason::WorkerLost);
-        let end_us = self.spec.plan.ends_at_us().filter(|_| was_stopped).unwrap_or(self.stats.until_us);
+        let is_cut_short = self.stop_reason == Some(StopReason::WorkerLost);
+        let end_us = self.spec.plan.ends_at_us().filter(|_| !is_cut_short).unwrap_or(self.stats.until_us);
         delivery.extend_to(end_us);
         delivery.compare_until(u64::MAX, end_us, &self.spec);
     }

@@ -143,6 +143,19 @@ fn time_for_which_no_worker_reported_is_missing_at_the_end() {
 }
 
 #[test]
+fn an_outage_counts_although_the_workers_never_learned_of_the_reset_before_it() {
+    let mut log = Log::running(&["a"], closed(20));
+    log.report("a", 0..4, &load(20, 0));
+    log.apply(Command::ResetStatistics { run: RUN, at_us: 4 * SECOND, keep_series: true }).expect("resets");
+    let mut intervals = MergedIntervals::default();
+    let interval = Interval { from_us: 4 * SECOND, to_us: 20 * SECOND, load: load(0, 320), ..Interval::default() };
+    intervals.add(&worker("a"), &interval);
+    let batch = DeltaBatch { run: RUN, parts: vec![last_part("a", 5)], intervals };
+    log.apply(Command::MergeDeltas(Box::new(batch))).expect("continues");
+    assert_eq!(RunView::of(log.run()).incidents.shortfall.map(|shortfall| shortfall.missing), Some(320.0));
+}
+
+#[test]
 fn an_outage_before_a_reset_does_not_count() {
     let mut log = running(closed(20));
     log.report_both(0..10, &load(0, 10));
