@@ -128,3 +128,22 @@ fn a_row_for_each_user_reaches_the_users_of_every_arbiter() {
     );
     assert_eq!(run.warnings("2 users ended because data feeder `rows` had no rows left"), 1);
 }
+
+#[test]
+fn arrivals_that_find_no_row_are_no_reason_to_doubt_a_run() {
+    let akrida = Akrida::with_scenario(
+        "load: { arrival_rate: 20/s }
+data: { rows: { file: rows.csv, pick: unique } }
+users: { Visitor: { tasks: { only: 'GET /products/{{ rows.id }}' } } }",
+    );
+    fs::write(akrida.folder().join("rows.csv"), "id\n1\n2\n").expect("a file");
+    let target = start(TargetOptions { workers: 1, ..TargetOptions::default() }).expect("the target starts");
+    let ended = akrida.run(&["-H", &target.url(), "-t", "2s"]);
+    let (summary, text) = (&ended.summary, &ended.stderr);
+    // Those that still wait for a user at the end are dropped too.
+    let without_rows = summary["incidents"]["users_out_of_rows"][0]["users"].as_u64().expect(text);
+    let lost = ["dropped", "missed"].map(|key| summary["arrivals"][key].as_u64().expect(text));
+    let mut reasons = summary["validity"]["reasons"].as_array().expect(text).iter();
+    let reason = reasons.find(|reason| reason["reason"].to_string().contains("were dropped")).expect(text);
+    assert_eq!(reason["verdict"] == "VALID", lost[0] + lost[1] <= without_rows, "{text}");
+}

@@ -68,7 +68,7 @@ pub(super) fn validity(run: &Run) -> Validity {
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
     let silence = silence(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
-    Validity::judge(run.stats(), arrivals(run), limits, shortfall::excuses_losses(run))
+    Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
         .with_reasons(incidents.shortfall.iter().filter_map(Shortfall::reason).collect())
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, &incidents)

@@ -50,15 +50,10 @@ pub struct Validity {
 }
 
 impl Validity {
-    /// Judges a run by the limits of its scenario. With `excuses_missed`, missed arrivals are listed and do not count.
+    /// Judges a run by the limits of its scenario. `excused` of the lost arrivals are listed and do not count.
     #[must_use]
-    pub fn judge(
-        stats: &RunStats,
-        arrivals: Option<ArrivalsView>,
-        limits: ValidityLimits,
-        excuses_missed: bool,
-    ) -> Self {
-        let lost = arrivals.and_then(|arrivals| lost_arrivals(arrivals, limits.invalid_lost_ppm, excuses_missed));
+    pub fn judge(stats: &RunStats, arrivals: Option<ArrivalsView>, limits: ValidityLimits, excused: u64) -> Self {
+        let lost = arrivals.and_then(|arrivals| lost_arrivals(arrivals, limits.invalid_lost_ppm, excused));
         let cpu = cpu(stats).into_iter().map(|(weight, reason)| (unless(limits.accepted.cpu, weight), reason));
         let reasons: Vec<_> = [lag(stats, limits), lost, held_back(stats), unsent(stats), rounded(stats)]
             .into_iter()
@@ -181,9 +176,9 @@ fn lag(stats: &RunStats, limits: ValidityLimits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn lost_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excuses_missed: bool) -> Option<(Verdict, String)> {
+fn lost_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64) -> Option<(Verdict, String)> {
     let ArrivalsView { due, dropped, missed, .. } = arrivals;
-    let verdict = match dropped + if excuses_missed { 0 } else { missed } {
+    let verdict = match (dropped + missed).saturating_sub(excused) {
         0 => Verdict::Valid,
         lost if lost.saturating_mul(1_000_000) > due.saturating_mul(invalid_ppm) => Verdict::Invalid,
         _ => Verdict::Degraded,
@@ -245,7 +240,7 @@ mod tests {
     use super::*;
 
     fn judge(stats: &RunStats) -> Validity {
-        Validity::judge(stats, None, ValidityLimits::default(), false)
+        Validity::judge(stats, None, ValidityLimits::default(), 0)
     }
 
     fn lagging(us: u64) -> RunStats {
@@ -269,7 +264,7 @@ mod tests {
     fn a_scenario_may_allow_more_lag_or_less() {
         let judge = |degraded_us, invalid_us| {
             let limits = ValidityLimits { degraded_us, invalid_us, ..ValidityLimits::default() };
-            Validity::judge(&lagging(20_000), None, limits, false).verdict
+            Validity::judge(&lagging(20_000), None, limits, 0).verdict
         };
         assert_eq!(judge(50_000, 100_000), Verdict::Valid);
         assert_eq!(judge(5_000, 10_000), Verdict::Invalid);
@@ -298,7 +293,7 @@ mod tests {
             |dropped| ArrivalsView { peak, distribution, due, started: due - dropped, late, dropped, missed };
         let judge = |invalid_lost_ppm, dropped| {
             let limits = ValidityLimits { invalid_lost_ppm, ..ValidityLimits::default() };
-            Validity::judge(&RunStats::default(), Some(arrivals(dropped)), limits, false).verdict
+            Validity::judge(&RunStats::default(), Some(arrivals(dropped)), limits, 0).verdict
         };
         let usual = |dropped| judge(LOST_ARRIVALS_INVALID_PPM, dropped);
         assert_eq!([0, 1, 10, 11].map(usual), [Verdict::Valid, Verdict::Degraded, Verdict::Degraded, Verdict::Invalid]);
@@ -314,7 +309,7 @@ mod tests {
         let incidents = Incidents { leader_changes_s: vec![5.0], lost_workers: vec![lost], ..Incidents::default() };
         let judge = |accepted| {
             let limits = ValidityLimits { accepted, ..ValidityLimits::default() };
-            let judged = Validity::judge(&stats, None, limits, false).after(&incidents, 1, accepted, None);
+            let judged = Validity::judge(&stats, None, limits, 0).after(&incidents, 1, accepted, None);
             (judged.verdict, judged.reasons.len())
         };
         let all = Accepted { cpu: true, elections: true, worker_losses: true };
