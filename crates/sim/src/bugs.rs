@@ -1,6 +1,6 @@
 //! Known bugs, put into the harness on purpose: what is not caught would not be found either.
 //!
-//! A forgotten vote needs so much bad luck at once that hundreds of seeds do not catch it; all others are caught within 200
+//! A forgotten vote needs so much bad luck at once that it has no test; all others are caught within 1 000 seeds
 //! (`tests/seeds/many_seeds.rs`).
 
 use std::fmt;

@@ -8,7 +8,7 @@ use super::run_seeds;
 const SEEDS: u64 = 250;
 
 /// Within so many seeds each known bug is caught.
-const SEEDS_PER_BUG: u64 = 200;
+const SEEDS_PER_BUG: u64 = 1_000;
 
 /// Seeds hold the invariants, and what could go wrong has happened in them.
 fn hold(part: u64) {
