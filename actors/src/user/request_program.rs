@@ -227,7 +227,7 @@ impl RequestTemplate {
     }
 }
 
-/// The class's headers, but for its credentials if the request has none, and the type of another kind of body.
+/// The class's headers, without its credentials if the request has none, and without the type of another kind of body.
 fn inherited_headers(defaults: &RequestDefaults, request: &Request) -> Vec<(Arc<str>, Template)> {
     let is_anonymous = matches!(request.auth, Some(Auth::Absent));
     let is_kept = |name: &str| !is_anonymous || !name.eq_ignore_ascii_case(AUTHORIZATION.as_str());

@@ -12,7 +12,7 @@ pub(crate) struct Head {
     /// Its length, with the empty line.
     pub(crate) bytes: usize,
     pub(super) framing: Framing,
-    /// Whether it names a coding of the body, but for chunks.
+    /// Whether it names a coding of the body other than `chunked`.
     pub(super) is_encoded: bool,
     /// Whether a header goes on in a further line.
     pub(crate) is_folded: bool,

@@ -53,7 +53,7 @@ async fn both_write_the_same_request() {
     }
 }
 
-/// The lines of a request's head, sorted and in lower case, but for the date that awc adds, and its body.
+/// The lines of a request's head, sorted and in lower case, without the date that awc adds, and its body.
 fn canonical(request: &[u8], address: SocketAddr) -> (Vec<String>, Vec<u8>) {
     let end = request.windows(4).position(|four| four == b"\r\n\r\n").unwrap();
     let head =

@@ -31,7 +31,7 @@ const OF_THE_CLIENT: &[&str] = &["accept", "content-type", "host", "origin", "se
 /// Cookies that a note names.
 const NAMED_COOKIES_MAX: usize = 8;
 
-/// Adds the headers of an entry, but for its cookies, to a request that has its body.
+/// Adds the headers of an entry, except its cookies, to a request that has its body.
 pub(super) fn add(context: &mut Context<'_>, request: &mut Request) {
     let entry = context.entry;
     for (name, (at, value)) in merge(entry) {
