@@ -75,7 +75,7 @@ pub enum DataProblem {
     /// There is a header or an empty list and nothing else.
     #[error("there are no rows")]
     NoRows,
-    /// The first JSON row has no values.
+    /// The header, or the first JSON row, has no values.
     #[error("the first row has no values")]
     NoColumns,
     /// A column without a name, by its number from 1.

@@ -117,7 +117,6 @@ impl<'t> Reader<'t> {
     fn add_row(&mut self, row: Vec<(String, &str)>) -> Result<(), DataProblem> {
         let table = match &mut self.table {
             Some(table) => table,
-            None if row.is_empty() => return Err(DataProblem::NoColumns),
             None => self.table.insert(TableBuilder::new(row.iter().map(|(key, _)| key.as_str()), CellKind::Json)?),
         };
         let mut cells = vec![None; table.columns().len()];

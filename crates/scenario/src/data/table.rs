@@ -123,8 +123,10 @@ pub(super) struct TableBuilder(Table);
 impl TableBuilder {
     /// A table with these columns and no rows.
     pub(super) fn new<'n>(names: impl ExactSizeIterator<Item = &'n str>, kind: CellKind) -> Result<Self, DataProblem> {
-        if names.len() > DATA_COLUMNS_MAX {
-            return Err(DataProblem::TooManyColumns(names.len()));
+        match names.len() {
+            0 => return Err(DataProblem::NoColumns),
+            1..=DATA_COLUMNS_MAX => {}
+            count => return Err(DataProblem::TooManyColumns(count)),
         }
         let mut table = Table {
             columns: Vec::new(),

@@ -48,6 +48,13 @@ fn files_as_spreadsheets_save_them_are_read_like_clean_ones() {
 }
 
 #[test]
+fn a_header_of_empty_quoted_names_is_refused() {
+    for text in ["\"\"\n\"\"\n", "\"\",\" \"\n\"\",\"\"\n", "\"\"\na\n"] {
+        assert!(read(text).ends_with("the first row has no values"), "{text:?}: {}", read(text));
+    }
+}
+
+#[test]
 fn values_stay_what_they_are() {
     for (text, expected) in [
         ("a, b ,c\n x ,\"\"\"y\"\"\",\"1\r\n2\"\n", "a|b|c /  x |\"y\"|1\r\n2"),
