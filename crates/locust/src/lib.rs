@@ -10,11 +10,13 @@
 //! - [`session`]: the master half of Locust's protocol, without clock and socket
 //! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
 //! - [`message`]: what both sides say; [`zmtp`] carries it
+//! - [`client`]: the connections of `self.client`
 //! - [`host`]: connects the process that has a `LocalRunner` or a `MasterRunner` with runs
 //! - [`python`]: finds Python, reads locustfiles, starts Locust's processes
 
 pub mod bridge;
 pub mod chosen_classes;
+pub mod client;
 pub mod external_runner;
 pub mod host;
 pub mod limits;

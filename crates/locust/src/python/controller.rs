@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 use super::frames;
 use super::outline::{Outline, OutlineError, OutlineRequest};
 use super::process::{Console, Exited, Process};
+use crate::client::ClientOptions;
 use crate::host::protocol::{Command, Event, Settings};
 
 /// Which of Locust's runners a controller has.
@@ -38,6 +39,8 @@ pub struct LoadRequest {
     pub otel: bool,
     /// Where its output goes.
     pub console: Console,
+    /// How `self.client` sends.
+    pub client: ClientOptions,
     /// Whether [`Controller::init`] follows. Only the outline after that has the load shapes then.
     pub inits_at_once: bool,
     /// What the outline depends on.

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::process::{Console, Exited, Process};
+use crate::client::ClientOptions;
 
 /// What the processes of a run are started with.
 #[derive(Clone, Debug)]
@@ -22,6 +23,8 @@ pub struct Launch {
     pub file: PathBuf,
     /// Where their output goes.
     pub console: Console,
+    /// How `self.client` sends.
+    pub client: ClientOptions,
     /// Further options of Locust's own.
     pub stock_arguments: Vec<String>,
     /// Values of options that the locustfile adds, and user classes. Any option of Locust's own among them ends the
@@ -55,6 +58,7 @@ impl Launch {
             python,
             file,
             console,
+            client: ClientOptions::default(),
             stock_arguments: Vec::new(),
             arguments: Vec::new(),
             own_arguments: Vec::new(),

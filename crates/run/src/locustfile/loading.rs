@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use akrida_config::logging::LogLevel;
+use akrida_locust::client::ClientOptions;
 use akrida_locust::host::protocol::Settings;
 use akrida_locust::python::controller::{Controller, LoadRequest, Role};
 use akrida_locust::python::interpreter::SearchPaths;
@@ -109,6 +110,7 @@ pub(super) fn inspect(file: &Path, python: Option<&Path>, outline: OutlineReques
         is_headless: true,
         otel: false,
         console: Console { log_level: "WARNING", shares_stdout: false },
+        client: ClientOptions::default(),
         inits_at_once: false,
         outline,
     };
@@ -124,6 +126,7 @@ fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Controller> {
         is_headless: options.mode == StartMode::Headless,
         otel: options.otel && purpose == Purpose::RunHere,
         console: Console { shares_stdout: console.shares_stdout && purpose != Purpose::Inspect, ..console },
+        client: ClientOptions::default(),
         inits_at_once: inits_at_once(purpose),
         outline: OutlineRequest {
             arguments: Some(options.of_locustfile.clone()),

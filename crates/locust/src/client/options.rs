@@ -1,0 +1,17 @@
+//! How `self.client` of a locustfile sends.
+
+use std::sync::Arc;
+
+use akrida_http::allowed_hosts::AllowedHost;
+use akrida_scenario::dns::DnsPolicy;
+
+/// How `self.client` of a locustfile sends.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClientOptions {
+    /// Whether every request uses Locust's own connections.
+    pub is_stock: bool,
+    /// The hosts that requests may go to; any if there is no list.
+    pub allowed: Option<Arc<[AllowedHost]>>,
+    /// When names are looked up; for each connection if `None`.
+    pub dns: Option<DnsPolicy>,
+}
