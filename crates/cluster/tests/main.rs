@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod client_path_formats;
 mod golden;
 mod load_formats;
 mod state_formats;

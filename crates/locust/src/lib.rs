@@ -17,6 +17,7 @@
 pub mod bridge;
 pub mod chosen_classes;
 pub mod client;
+mod client_report;
 pub mod external_runner;
 pub mod host;
 pub mod limits;

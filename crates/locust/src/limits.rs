@@ -45,6 +45,12 @@ pub const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Time between two reports of a process, of which there is one each second, from which on it stood still.
 pub const STANDSTILL_MIN: Duration = Duration::from_secs(3);
 
+/// Kinds of generator errors that are taken from one report; further ones are counted together.
+pub const GENERATOR_ERROR_KINDS_MAX: usize = 32;
+
+/// Longest such kind; the rest is cut.
+pub const GENERATOR_ERROR_CHARS_MAX: usize = 200;
+
 /// How long Locust processes get to load their file and to connect. A leader waits longer for its workers, and so hears why.
 pub const READY_WAIT: Duration = Duration::from_secs(50);
 

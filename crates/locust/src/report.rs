@@ -16,6 +16,7 @@ use akrida_model::stats::measurements::{
     EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements, Untimed,
 };
 
+use crate::client_report;
 use crate::message::from_worker::{Entry, Exception, FailedTimes, Failure, Report};
 
 /// Values in microseconds, ascending, and how often each occurred.
@@ -36,13 +37,13 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
         let endpoint = endpoint(entry, failed.as_ref());
         let rounded = if is_rounded { endpoint.requests().saturating_sub(endpoint.untimed.count()) } else { 0 };
         measured.rounded_latencies = measured.rounded_latencies.saturating_add(rounded);
-        measured.http_exchanges = measured.http_exchanges.saturating_add(endpoint.requests());
         measured.endpoints.entry(key(&entry.method, &entry.name)).or_default().merge(&endpoint);
     }
     for failure in report.errors.values() {
         let count = ErrorCount { occurrences: failure.occurrences, first_seen_us: now_us, last_seen_us: now_us };
         measured.errors.entry(error_key(failure)).and_modify(|known| known.merge(count)).or_insert(count);
     }
+    client_report::add(report, &mut measured);
     measured
 }
 

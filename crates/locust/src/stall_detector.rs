@@ -19,13 +19,14 @@ impl StallDetector {
     /// Adds to what a report of a run tells what the process would have sent while it stood still, at its last pace.
     pub(crate) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
         let pause_s = report.seconds_since_report.unwrap_or(0.0).min(limits::SILENCE_MAX.as_secs_f64());
+        let requests = measured.requests();
         if pause_s < limits::STANDSTILL_MIN.as_secs_f64() {
-            self.pace_per_s = (measured.http_exchanges as f64 / pause_s.max(1.0)).round() as u64;
+            self.pace_per_s = (requests as f64 / pause_s.max(1.0)).round() as u64;
             return;
         }
         // Without a pace, what it tells stands for one second: that is the longest that it runs without a report.
-        let pace_per_s = if self.pace_per_s == 0 { measured.http_exchanges } else { self.pace_per_s };
-        let unsent = ((pause_s * pace_per_s as f64) as u64).saturating_sub(measured.http_exchanges);
+        let pace_per_s = if self.pace_per_s == 0 { requests } else { self.pace_per_s };
+        let unsent = ((pause_s * pace_per_s as f64) as u64).saturating_sub(requests);
         if unsent == 0 {
             return;
         }

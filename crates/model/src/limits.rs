@@ -102,6 +102,12 @@ pub const EXCEPTIONS_MAX: usize = 200;
 /// Data feeders that a run names when their rows run out; further ones are counted under [`OTHER`].
 pub const FEEDERS_REPORTED_MAX: usize = 100;
 
+/// Distinct reasons for which requests of a locustfile left the fast path; further ones are counted under [`OTHER`].
+pub const CLIENT_REASONS_MAX: usize = 64;
+
+/// Longest such reason that is kept; the rest is cut.
+pub const CLIENT_REASON_CHARS_MAX: usize = 200;
+
 /// The name that collects what exceeds a bound.
 pub const OTHER: &str = "(other)";
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use akrida_model::ids::RunId;
 use akrida_model::limits;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
+use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::threshold::quantity::{Quantity, Unit};
 use akrida_model::threshold::result::{self, ThresholdResult, Violation};
@@ -165,6 +166,15 @@ fn thresholds() -> Vec<ThresholdResult> {
     ]
 }
 
+/// A run of a locustfile whose requests took all three paths.
+pub(crate) fn locustfile() -> RunView {
+    let mut view = small();
+    view.client_paths.add(ClientPath::Fast, "", 5);
+    view.client_paths.add(ClientPath::Transport, "redirect", 1);
+    view.client_paths.add(ClientPath::Stock, "stream=True", 2);
+    view
+}
+
 /// A run that was stopped before its first request.
 pub(crate) fn empty() -> RunView {
     RunView {
@@ -208,6 +218,7 @@ pub(crate) fn hostile() -> RunView {
     let nodes = vec![text.clone()];
     view.exceptions = vec![ExceptionView { count: 1, message: text.clone(), traceback: text.clone(), nodes }];
     view.generator_errors = vec![(text.clone(), 1)];
+    view.client_paths.add(ClientPath::Stock, &text, 1);
     view.validity.reasons = vec![(Verdict::Invalid, text.to_string())];
     view.thresholds = thresholds();
     view.thresholds.iter_mut().for_each(|result| (result.text, result.reason) = (text.clone(), Some(text.clone())));

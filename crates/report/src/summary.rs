@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 
 use crate::numbers::finite;
 use crate::percentiles::IN_SUMMARY;
-use crate::{load_text, utc};
+use crate::{client_paths, load_text, utc};
 
 /// The version of the form; it changes when a key changes its meaning or goes, not when one is added.
 pub const SCHEMA_VERSION: u32 = 1;
@@ -45,7 +45,7 @@ pub fn series(points: &[HistoryPoint]) -> Value {
 
 /// The summary of a run but for its time series.
 pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
-    let summary = json!({
+    let mut summary = json!({
         "schema_version": SCHEMA_VERSION,
         "akrida_version": env!("CARGO_PKG_VERSION"),
         "run": run(view),
@@ -62,6 +62,9 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
         "drills": view.incidents.drills.iter().map(drill).collect::<Vec<_>>(),
         "validity": validity(&view.validity),
     });
+    if !view.client_paths.is_empty() {
+        summary["locust_client"] = client_paths::to_json(&view.client_paths);
+    }
     match summary {
         Value::Object(summary) => summary,
         _ => Map::new(),
@@ -337,6 +340,7 @@ mod tests {
             sample_view::open(),
             sample_view::empty(),
             sample_view::hostile(),
+            sample_view::locustfile(),
         ] {
             let read: Value = serde_json::from_str(&to_text(&view)).expect("it is JSON");
             assert_eq!(problems(&read), Vec::<String>::new());
@@ -447,6 +451,17 @@ mod tests {
         assert_eq!((of(3, "observed"), of(3, "unit"), of(3, "violation")), (Value::Null, Value::Null, Value::Null));
         assert_eq!(of(3, "reason"), json!("no requests"));
         assert_eq!(of(1, "limit"), json!({"metric": "p95", "of": "/", "value": 5_000, "unit": "us"}));
+    }
+
+    #[test]
+    fn only_a_locustfile_has_the_paths_of_its_client() {
+        let reasons = json!([
+            {"path": "stock", "reason": "stream=True", "requests": 2},
+            {"path": "transport", "reason": "redirect", "requests": 1},
+        ]);
+        let expected = json!({"fast": 5, "transport": 1, "stock": 2, "reasons": reasons});
+        assert_eq!(summary(&sample_view::locustfile())["locust_client"], expected);
+        assert_eq!(summary(&sample_view::small()).get("locust_client"), None);
     }
 
     #[test]

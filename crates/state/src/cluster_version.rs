@@ -13,7 +13,7 @@ use crate::command::Command;
 /// - 0: the first release, before any master has been heard
 /// - 1: every master has been heard; [`Command::ReadmitWorker`]
 /// - 2: [`MASTER_SIDE`], [`UNTIMED_REQUESTS`]
-/// - 3: [`LOAD_REPORTS`]
+/// - 3: [`LOAD_REPORTS`], [`CLIENT_PATHS`]
 pub const NEWEST: u32 = 3;
 
 /// The version that has hosted runs and warnings.
@@ -24,6 +24,9 @@ pub const UNTIMED_REQUESTS: u32 = 2;
 
 /// The version that compares the delivered load with the plan.
 pub const LOAD_REPORTS: u32 = 3;
+
+/// The version that counts the requests of a locustfile by the path that they took.
+pub const CLIENT_PATHS: u32 = 3;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.
@@ -40,6 +43,7 @@ impl Command {
         match self {
             Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
             Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
+            Self::MergeDeltas(batch) if batch.intervals.has_client_paths() => CLIENT_PATHS,
             Self::MergeDeltas(batch)
                 if batch.intervals.seconds.values().any(|second| second.measurements.has_untimed()) =>
             {

@@ -22,15 +22,24 @@ impl Run {
 
     /// When the last request of the last point ended. If nothing was cut off, the run was over with it. Otherwise the point
     /// goes on for a part of a second more, and the request was probably sent just before the plan ended. So it is where
-    /// Locust has the users, which tells of no schedule: the last report of its processes takes a while.
+    /// Locust has the users: the last report of its processes takes a while.
     fn last_request_us(&self, point: &Point, plan_end_us: u64) -> u64 {
         let measured = &self.stats().total;
-        if self.phase() == RunPhase::Ended && measured.interrupted == 0 && measured.schedule_lag.is_some() {
+        if self.phase() == RunPhase::Ended && measured.interrupted == 0 && !self.has_locust_users() {
             return point.to_us;
         }
         let requests = measured.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
         let latencies = requests.flat_map(|(_, measured)| [&measured.ok_latency, &measured.failed_latency]);
         let slowest_us = latencies.filter_map(|latency| latency.max_us()).max().unwrap_or(0);
         plan_end_us.saturating_add(slowest_us).min(point.to_us).max(point.from_us)
+    }
+
+    /// A run that has ended has no bundle that would say so. Stock Locust workers report no schedule lag.
+    fn has_locust_users(&self) -> bool {
+        let (spec, measured) = (self.spec(), &self.stats().total);
+        std::path::Path::new(&*spec.scenario).extension().is_some_and(|extension| extension == "py")
+            || spec.distribution.master_side.is_some()
+            || !measured.client_paths.is_empty()
+            || measured.schedule_lag.is_none()
     }
 }

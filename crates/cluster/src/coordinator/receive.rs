@@ -3,8 +3,9 @@
 use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
+use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::delta::Delta;
-use akrida_state::cluster_version::{LOAD_REPORTS, UNTIMED_REQUESTS};
+use akrida_state::cluster_version::{CLIENT_PATHS, LOAD_REPORTS, UNTIMED_REQUESTS};
 use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::RunPhase;
@@ -212,6 +213,10 @@ impl Coordinator {
         }
         if at.state.cluster_version() < LOAD_REPORTS {
             batch.intervals.seconds.values_mut().for_each(|second| second.load = None);
+        }
+        if at.state.cluster_version() < CLIENT_PATHS {
+            let seconds = batch.intervals.seconds.values_mut();
+            seconds.for_each(|second| second.measurements.client_paths = ClientPaths::default());
         }
         self.propose(Command::MergeDeltas(Box::new(batch)))
     }

@@ -4,7 +4,9 @@
 //! - protocol 2: segments of the master side, warnings, requests without a response time,
 //!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
-//! - protocol 3: load reports in deltas
+//! - protocol 3: load reports and client paths in deltas
+
+use akrida_model::stats::client_paths::ClientPaths;
 
 use super::frame::FrameKind;
 use super::{FromWorker, ToWorker};
@@ -33,6 +35,7 @@ impl FromWorker {
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
             Self::Delta(mut delta) if protocol < 3 => {
                 delta.interval.load = None;
+                delta.interval.measurements.client_paths = ClientPaths::default();
                 if protocol < 2 {
                     delta.interval.measurements.fold_untimed();
                 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use akrida_model::stats::client_paths::ClientPath;
 use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
@@ -93,7 +94,57 @@ pub struct Report {
     pub seconds_since_report: Option<f64>,
     /// The users that exist, by class; `None` if the worker does not say.
     pub user_classes_count: Option<BTreeMap<String, u64>>,
+    /// Requests on the wire, redirects and retries included; `None` for one for each request. This key and the following
+    /// ones come from workers that we start.
+    #[serde(deserialize_with = "or_default")]
+    pub http_exchanges: Option<u64>,
+    /// Parts of the response times, by name and method.
+    #[serde(deserialize_with = "or_default")]
+    pub phases: Vec<EndpointPhases>,
+    /// How late planned work started.
+    #[serde(deserialize_with = "or_default")]
+    pub schedule_lag: TimesUs,
+    /// Requests in flight that were cut off.
+    #[serde(deserialize_with = "or_default")]
+    pub interrupted: u64,
+    /// Requests that the generator could not send, by cause.
+    #[serde(deserialize_with = "or_default")]
+    pub generator_errors: BTreeMap<String, u64>,
+    /// How the requests of `self.client` were sent.
+    #[serde(deserialize_with = "or_default")]
+    pub client_paths: Vec<PathCount>,
 }
+
+/// How often each time occurred, in microseconds.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(transparent)]
+pub struct TimesUs(#[serde(deserialize_with = "counts")] pub Vec<(f64, u64)>);
+
+/// Name, method, and the phases of their requests.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct EndpointPhases(
+    #[serde(deserialize_with = "name")] pub String,
+    #[serde(deserialize_with = "name")] pub String,
+    pub PhaseTimes,
+);
+
+/// What the native client measured of some requests, beside their response times.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub struct PhaseTimes {
+    /// Time to connect.
+    pub connect: TimesUs,
+    /// Time of the TLS handshake.
+    pub tls: TimesUs,
+    /// Time to the first byte.
+    pub first_byte: TimesUs,
+    /// In an open model: response times from when the requests were due.
+    pub corrected: TimesUs,
+}
+
+/// A path, the reason for it, and the requests that took it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct PathCount(pub ClientPath, pub String, pub u64);
 
 /// Name, method, and how often each response time of a failed request occurred, in milliseconds.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -232,6 +283,20 @@ fn name<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> 
         Name::Other(Value::Bool(true)) => "True".to_owned(),
         Name::Other(Value::Bool(false)) => "False".to_owned(),
         Name::Other(other) => other.to_string(),
+    })
+}
+
+/// A listener of `report_to_master` may add a key of the same name with any value. That must not cost the whole report.
+fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(deserializer: D) -> Result<T, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Field<T> {
+        Expected(T),
+        Other(IgnoredAny),
+    }
+    Ok(match Field::deserialize(deserializer)? {
+        Field::Expected(value) => value,
+        Field::Other(IgnoredAny) => T::default(),
     })
 }
 

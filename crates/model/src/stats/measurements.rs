@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Serialize, Serializer};
 
+use super::client_paths::ClientPaths;
 use super::endpoint::EndpointKey;
 use super::histogram::{Exact, Histogram};
 use super::text::{error_text, traceback_text};
@@ -15,7 +17,7 @@ use crate::limits;
 pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
 
 /// Everything that was measured in a span.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Measurements {
     /// Per endpoint; at most `limits::ENDPOINTS_MAX` of each kind and one "(other)".
     pub endpoints: BTreeMap<EndpointKey, EndpointMeasurements>,
@@ -35,8 +37,48 @@ pub struct Measurements {
     /// Arrivals of an open model.
     pub arrivals: Arrivals,
     /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds, as Locust does it.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default)]
     pub rounded_latencies: u64,
+    /// How the requests of a locustfile's `self.client` were sent. Written only from cluster version and protocol 3 on.
+    #[serde(default)]
+    pub client_paths: ClientPaths,
+}
+
+/// Fields are written by position, so an empty one is left out only if all after it are. A derived form cannot do that.
+impl Serialize for Measurements {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self {
+            endpoints,
+            errors,
+            exceptions,
+            generator_errors,
+            http_exchanges,
+            interrupted,
+            schedule_lag,
+            arrivals,
+            rounded_latencies,
+            client_paths,
+        } = self;
+        let has_paths = !client_paths.is_empty();
+        let has_rounded = has_paths || *rounded_latencies > 0;
+        let length = 8 + usize::from(has_rounded) + usize::from(has_paths);
+        let mut fields = serializer.serialize_struct("Measurements", length)?;
+        fields.serialize_field("endpoints", endpoints)?;
+        fields.serialize_field("errors", errors)?;
+        fields.serialize_field("exceptions", exceptions)?;
+        fields.serialize_field("generator_errors", generator_errors)?;
+        fields.serialize_field("http_exchanges", http_exchanges)?;
+        fields.serialize_field("interrupted", interrupted)?;
+        fields.serialize_field("schedule_lag", schedule_lag)?;
+        fields.serialize_field("arrivals", arrivals)?;
+        if has_rounded {
+            fields.serialize_field("rounded_latencies", rounded_latencies)?;
+        }
+        if has_paths {
+            fields.serialize_field("client_paths", client_paths)?;
+        }
+        fields.end()
+    }
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -235,6 +277,7 @@ impl Measurements {
         self.interrupted = self.interrupted.saturating_add(other.interrupted);
         self.arrivals.merge(other.arrivals);
         self.rounded_latencies = self.rounded_latencies.saturating_add(other.rounded_latencies);
+        self.client_paths.merge(&other.client_paths);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

@@ -65,6 +65,12 @@ impl MergedIntervals {
         self.seconds.values().any(|merged| merged.load.is_some())
     }
 
+    /// Whether any of them counts requests by the path that they took.
+    #[must_use]
+    pub fn has_client_paths(&self) -> bool {
+        self.seconds.values().any(|merged| !merged.measurements.client_paths.is_empty())
+    }
+
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
         let second = interval.from_us / limits::INTERVAL.as_micros() as u64;

@@ -7,10 +7,13 @@ use akrida_model::plan::arrivals::Distribution;
 use akrida_state::view::{ArrivalsView, RunView};
 
 use super::{Layout, Rates, printable, tables};
-use crate::{drill_text, load_text, validity_text};
+use crate::{client_paths, drill_text, load_text, validity_text};
 
 /// The width of the labels.
 const LABEL_WIDTH: usize = 18;
+
+/// Reasons for leaving the fast path that are printed; the summary file has all.
+const FALLBACKS_SHOWN: usize = 5;
 
 pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let mut text = String::new();
@@ -31,6 +34,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
     text += &line("Interrupted", &view.interrupted.to_string());
+    text += &locust_client(view);
     text += &generator_errors(view);
     text += &left_out(view);
     text += &drills(view);
@@ -69,6 +73,19 @@ fn arrivals_text(arrivals: ArrivalsView) -> String {
         Distribution::Poisson => "about ",
     };
     format!("{about}{due} due, {started} started, {late} late, {dropped} dropped, {missed} missed")
+}
+
+fn locust_client(view: &RunView) -> String {
+    let Some(shares) = client_paths::shares(&view.client_paths) else { return String::new() };
+    let mut text = line("Locust client", &shares);
+    let fallbacks = client_paths::fallbacks(&view.client_paths);
+    for fallback in fallbacks.iter().take(FALLBACKS_SHOWN) {
+        text += &line("", &format!("{} {}: {}", fallback.path.as_str(), fallback.requests, printable(fallback.reason)));
+    }
+    if fallbacks.len() > FALLBACKS_SHOWN {
+        text += &line("", &format!("and {} more; --summary-json has all reasons", fallbacks.len() - FALLBACKS_SHOWN));
+    }
+    text
 }
 
 fn generator_errors(view: &RunView) -> String {

@@ -1,5 +1,6 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+use akrida_model::stats::client_paths::ClientPath;
 use akrida_state::view::validity::Verdict;
 
 use super::*;
@@ -111,6 +112,18 @@ fn an_open_model_has_both_latencies_and_tells_what_became_of_its_arrivals() {
                  Arrivals           about 14 due, 9 started, 3 late, 2 dropped, 1 missed\n\
                  Schedule lag       p50 1.00 ms, p99 1.98 ms, max 2.00 ms\nHTTP exchanges ";
     assert!(text.contains(lines), "{text}");
+}
+
+#[test]
+fn a_locustfile_has_the_shares_of_its_paths_and_the_most_frequent_reasons() {
+    let mut view = sample_view::locustfile();
+    let block = "\nLocust client      fast 5 (62.5 %), transport 1 (12.5 %), stock 2 (25.0 %)\n                   \
+                 stock 2: stream=True\n                   transport 1: redirect\nValidity";
+    let text = summary(&view, Layout::Pipe);
+    assert!(text.contains(block), "{text}");
+    (3..8).for_each(|requests| view.client_paths.add(ClientPath::Stock, &format!("reason {requests}"), requests));
+    let text = summary(&view, Layout::Pipe);
+    assert!(text.contains("stock 3: reason 3\n                   and 2 more; --summary-json has"), "{text}");
 }
 
 #[test]

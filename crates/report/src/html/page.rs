@@ -1,6 +1,7 @@
 //! The texts that the template of the report shows, ready to print.
 
 use akrida_model::plan::arrivals::Distribution;
+use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use akrida_state::view::{ArrivalsView, EndpointView, ErrorView, ExceptionView, RunView};
@@ -9,7 +10,7 @@ use serde::Serialize;
 use super::phases::{self, Phases};
 use crate::numbers::{finite, grouped};
 use crate::percentiles::{IN_HTML, at_us};
-use crate::{drill_text, duration_text, load_text, milliseconds, utc, validity_text};
+use crate::{client_paths, drill_text, duration_text, load_text, milliseconds, utc, validity_text};
 
 #[derive(Serialize)]
 pub(super) struct Page {
@@ -36,6 +37,8 @@ pub(super) struct Page {
     failures: Vec<FailureRow>,
     exceptions: Vec<ExceptionRow>,
     generator_errors: Vec<(String, String)>,
+    /// Requests, share, path and reason.
+    client_paths: Vec<[String; 4]>,
     version: &'static str,
     run_id: String,
 }
@@ -119,6 +122,7 @@ pub(super) fn content(view: &RunView) -> Page {
         failures: view.errors.iter().map(failure).collect(),
         exceptions: view.exceptions.iter().map(exception).collect(),
         generator_errors: view.generator_errors.iter().map(|(kind, n)| (kind.to_string(), grouped(*n))).collect(),
+        client_paths: client_path_rows(&view.client_paths),
         version: env!("CARGO_PKG_VERSION"),
         run_id: view.run.id.to_string(),
     }
@@ -243,6 +247,15 @@ fn row(line: &EndpointView) -> Row {
 fn percentiles(latency: &Histogram) -> Vec<String> {
     let text = |quantile| at_us(latency, quantile).map_or_else(|| "N/A".to_owned(), milliseconds::for_table);
     IN_HTML.iter().map(|(quantile, _)| text(*quantile)).collect()
+}
+
+fn client_path_rows(paths: &ClientPaths) -> Vec<[String; 4]> {
+    let fast = Fallback { path: ClientPath::Fast, reason: "", requests: paths.requests(ClientPath::Fast) };
+    let rows = std::iter::once(fast).chain(client_paths::fallbacks(paths)).filter(|row| row.requests > 0);
+    rows.map(|Fallback { path, reason, requests }| {
+        [grouped(requests), client_paths::share(paths, requests), path.as_str().to_owned(), reason.to_owned()]
+    })
+    .collect()
 }
 
 fn failure(error: &ErrorView) -> FailureRow {

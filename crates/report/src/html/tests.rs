@@ -161,6 +161,15 @@ fn an_empty_run_has_a_page_without_charts() {
 }
 
 #[test]
+fn only_a_locustfile_has_the_paths_of_its_client() {
+    let html = page(&sample_view::locustfile());
+    let fast = "<td class=\"num\">5</td><td class=\"num\">62.5 %</td><td>fast</td>";
+    let stock = "<td class=\"num\">25.0 %</td><td>stock</td><td class=\"text\">stream=True</td>";
+    assert!(html.contains(fast) && html.contains(stock), "{html}");
+    assert!(!page(&sample_view::small()).contains("Locust client"));
+}
+
+#[test]
 fn the_same_run_gives_the_same_page() {
     assert_eq!(page(&sample_view::busy()), page(&sample_view::busy()));
 }

@@ -60,6 +60,7 @@ pub(in crate::live) fn view() -> RunView {
         heat: akrida_model::stats::heat::HeatMap::default(),
         rounded_latencies: 0,
         master_side: None,
+        client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
     }
 }
 

@@ -128,3 +128,18 @@ fn the_last_report_of_locust_may_come_late() {
     log.apply(batch(vec![DeltaPart { finished: true, ..part("a", 1, 11) }])).expect("continues");
     assert!(RunView::of(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
 }
+
+#[test]
+fn the_last_report_of_a_locustfile_may_come_late_also_if_it_has_schedule_lag() {
+    let mut log = Log::running(&["a"], RunSpec { scenario: "locustfile.py".into(), ..spec(LossPolicy::Replace) });
+    let (run, reason) = (RUN, command::StopReason::Requested);
+    log.apply(Command::StopRun { run, at_us: 10_000_000, reason }).expect("stops");
+    let Command::MergeDeltas(mut all) = batch(vec![DeltaPart { finished: true, ..part("a", 1, 11) }]) else {
+        panic!("statistics are merged")
+    };
+    for merged in all.intervals.seconds.values_mut() {
+        merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
+    }
+    log.apply(Command::MergeDeltas(all)).expect("continues");
+    assert!(RunView::of(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
+}

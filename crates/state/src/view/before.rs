@@ -2,6 +2,7 @@
 
 use akrida_model::ids::RunId;
 use akrida_model::limits;
+use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 
@@ -54,6 +55,7 @@ impl RunView {
             heat: HeatMap::default(),
             rounded_latencies: 0,
             master_side: None,
+            client_paths: ClientPaths::default(),
         }
     }
 }

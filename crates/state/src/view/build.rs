@@ -57,6 +57,7 @@ impl RunView {
             heat: stats.heat.clone(),
             rounded_latencies: stats.total.rounded_latencies,
             master_side: run.master_side().map(MasterSideView::of),
+            client_paths: stats.total.client_paths.clone(),
         }
     }
 }

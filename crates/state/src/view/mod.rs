@@ -20,6 +20,7 @@ use std::sync::Arc;
 
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
+use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::UsersOutOfRows;
@@ -84,6 +85,9 @@ pub struct RunView {
     /// Its master-side code; `None` unless the run is hosted.
     #[serde(default)]
     pub master_side: Option<MasterSideView>,
+    /// How the requests of a locustfile's `self.client` were sent.
+    #[serde(default, skip_serializing_if = "ClientPaths::is_empty")]
+    pub client_paths: ClientPaths,
 }
 
 /// What happened in mid-run to the cluster that generated the load.

@@ -1,4 +1,5 @@
 use akrida_model::limits::LATENCY_DIGITS;
+use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
 use akrida_state::view::line::RunLine;
@@ -34,6 +35,23 @@ fn untimed_requests_take_no_time_until_every_master_knows_them() {
         let view = RunView::of(leader.run());
         assert_eq!((view.total.requests, view.total.latency.count()), (4, timed));
         assert_eq!((view.history[0].requests, view.history[0].mean_us), (4, Some(1.0 / timed as f64)));
+    }
+}
+
+#[test]
+fn client_paths_count_once_and_only_when_every_master_knows_them() {
+    for (version, requests) in [(2, 0), (3, 5)] {
+        let mut leader = Leader::running(&["a"], endless());
+        leader.proposals.push_back(Command::RaiseVersion(version));
+        leader.commit_all();
+        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+        delta.interval.measurements.client_paths.add(ClientPath::Stock, "stream=True", 5);
+        for _ in 0..2 {
+            leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
+            assert!(leader.proposals.iter().all(|command| (command.since() == 3) == (version == 3)));
+            leader.commit_all();
+        }
+        assert_eq!(RunView::of(leader.run()).client_paths.requests(ClientPath::Stock), requests);
     }
 }
 

@@ -1,0 +1,53 @@
+//! The paths of a locustfile's requests keep their bytes, and builds that do not know them get none.
+
+use akrida_cluster::wire::FromWorker;
+use akrida_cluster::wire::body::{pack, unpack};
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::stats::client_paths::{ClientPath, ClientPaths};
+use akrida_model::stats::delta::{Delta, Interval};
+use akrida_model::stats::run::{MergedIntervals, RunStats};
+
+use crate::golden::variants::sample_of;
+use crate::golden::{assert_same, compare};
+
+fn paths() -> ClientPaths {
+    let mut paths = ClientPaths::default();
+    paths.add(ClientPath::Fast, "", 7);
+    paths.add(ClientPath::Transport, "redirect", 2);
+    paths.add(ClientPath::Stock, "stream=True", 1);
+    paths
+}
+
+/// Without rounded latencies, whose field comes before the paths and is otherwise left out.
+fn delta(paths: ClientPaths) -> Delta {
+    let mut interval = Interval { to_us: 1_000_000, users: vec![1], ..Interval::default() };
+    interval.measurements.client_paths = paths;
+    let (worker, incarnation) = (WorkerId("w1".into()), Incarnation(1));
+    Delta { run: RunId(7), worker, incarnation, seq: Seq(1), interval, last: false, exchanges_so_far: 0 }
+}
+
+#[test]
+fn client_paths_keep_their_bytes_on_the_wire_in_the_log_in_snapshots_and_in_views() {
+    let (delta, mut intervals, mut stats) = (delta(paths()), MergedIntervals::default(), RunStats::default());
+    intervals.add(&delta.worker, &delta.interval);
+    stats.merge(&intervals);
+    assert_eq!(stats.total.client_paths, paths());
+    let message = FromWorker::Delta(Box::new(delta));
+    let samples = [
+        sample_of("delta", &message),
+        sample_of("intervals", &intervals),
+        sample_of("run-stats", &stats),
+        ("named".to_owned(), rmp_serde::to_vec_named(&paths()).unwrap()),
+    ];
+    let known = compare("client-paths", &samples);
+    assert_same("delta", &unpack::<FromWorker>(&known[0].1).unwrap(), &message);
+    assert_same("run-stats", &unpack::<RunStats>(&known[2].1).unwrap(), &stats);
+}
+
+#[test]
+fn earlier_protocols_get_deltas_without_client_paths() {
+    let message = |paths| FromWorker::Delta(Box::new(delta(paths)));
+    let sent = |protocol| message(paths()).for_protocol(protocol).map(|message| pack(&message));
+    let (plain, full) = (pack(&message(ClientPaths::default())), pack(&message(paths())));
+    assert_eq!([1, 2, 3].map(sent), [Some(plain.clone()), Some(plain), Some(full)]);
+}
