@@ -4,6 +4,8 @@ import re
 from typing import NamedTuple
 
 ANY = object()
+# The number of the connection on which a request of test_clients.py has arrived.
+CONNECTION = r".*/received/\d+/connection"
 
 
 class Accepted(NamedTuple):
@@ -103,6 +105,23 @@ ACCEPTED = [
         2,
     ),
     Accepted(r"listener_raises\.request-workers-.*", r"master: event quit", "the same exit code", [[2]]),
+    Accepted(
+        r"(http|fast)\.(stream_\w+|session_(stream|send)|request_sent_again|redirect_of_file|expect_continue"
+        r"|data_(buffers|pairs|number|bytes_io|file|generator\w*))-.*",
+        CONNECTION,
+        "requests on the stock path have connections of their own, beside the native ones of the same session",
+    ),
+    Accepted(
+        r"http\.(method_invalid|headers_(names|invalid_values))-.*",
+        CONNECTION,
+        "urllib3 closes an idle connection when it refuses to write a request; Akrida keeps it",
+    ),
+    Accepted(
+        r"http\.argument_verify_without_tls-.*",
+        CONNECTION,
+        "requests has a pool for each value of `verify` even without TLS; Akrida has one",
+    ),
+    Accepted(r"http\.many_servers-.*", CONNECTION, "urllib3 keeps the connections of ten hosts; Akrida keeps all"),
 ]
 
 _LOOP = "the endless loop of a greenlet that the runner starts itself; its effects are compared"

@@ -1,0 +1,6 @@
+"""Cases for `self.client` of HttpUser and FastHttpUser. pytest imports them, so no module imports Locust at its top."""
+
+from . import arguments, cookies, libraries, redirects, replies, responses, sessions, transports
+from .case import CASES
+
+__all__ = ["CASES", "arguments", "cookies", "libraries", "redirects", "replies", "responses", "sessions", "transports"]

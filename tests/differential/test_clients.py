@@ -1,0 +1,119 @@
+"""`self.client` must send, return, raise and count the same in Akrida as in Locust.
+
+Each case is a test. One run of locustfiles/clients.py has a batch of the selected cases of a version and a variant.
+"""
+
+import csv
+import json
+import math
+import re
+from collections import Counter, defaultdict
+
+import pytest
+from accepted import is_accepted
+from certificates import create_certificates
+from execution import Execution
+from locustfiles.client_cases import CASES
+from observations import differences
+
+from scenarios import Scenario
+
+# What the rows of the final tables have in them that differs from run to run.
+PORT_OR_ADDRESS = re.compile(r"(?:(?<=:)|(?<=port=)|(?<=', ))\d{5}\b|0x[0-9a-f.]{4,}")
+# Akrida's table has the text of `response.failure()` alone, as Locust's console has.
+CAUGHT = re.compile(r"""^CatchResponseError\((['"])(.*)\1\)$""")
+MAX_SHOWN_DIFFERENCES = 12
+# A case has 1.4 names on average, and Akrida reports 500 names.
+MAX_CASES_PER_RUN = 240
+QUICK_WITHOUT_LISTENER = re.compile(r"catch_|first_use_|method_|listener_|user_|re(name|quest|st)|argument_(name|cont)")
+
+
+class ClientCase:
+    def __init__(self, case, variant, version):
+        self.name, self.run = case.id, (variant, version)
+        self.id = f"{case.id}-{variant}-{version}"
+        is_selected = variant == "listener" or QUICK_WITHOUT_LISTENER.match(case.name)
+        self.is_quick = version == "newest" and is_selected and not case.is_slow
+
+
+def parameters():
+    for version in ("newest", "oldest"):
+        for variant in ("listener", "silent"):
+            for case in (ClientCase(case, variant, version) for case in CASES.values()):
+                yield pytest.param(case, id=case.id, marks=[] if case.is_quick else [pytest.mark.extended])
+
+
+def observe(run, names, akrida, directory, certificates, wait_s):
+    """Maps the name of each case to its observations."""
+    variant, version = run
+    scenario = Scenario(
+        f"clients.{variant}",
+        "-u 1 -r 1" + (" --csv tables" if akrida else ""),
+        evidence="",
+        variables={"CLIENT_CASES": "cases", "CLIENT_CERTIFICATES": str(certificates)},
+        files={"cases": "\n".join(names)},
+    )
+    directory.mkdir(parents=True)
+    observed = Execution(scenario, "alone", version, akrida, directory, 4 * wait_s).observe()
+    cases = {name: observed.get(f"local: {name}", [[{}]])[0][0] for name in names}
+
+    rows = defaultdict(Counter)
+    for key, figures in observed.items():
+        if key.startswith("report: "):
+            rows[key].update(figures)
+    if akrida:
+        with (directory / "tables_failures.csv").open(newline="") as file:
+            failures = [[row["Method"], row["Name"], row["Error"], row["Occurrences"]] for row in csv.DictReader(file)]
+    else:
+        failures = observed["local: failures"][0][0]
+    for method, name, error, occurrences in failures:
+        text = CAUGHT.sub(r"\2", error)
+        rows[f"failures: {method} {name} {text}"]["occurrences"] += int(occurrences)
+    for key, figures in rows.items():
+        name = re.search(r"/((?:http|fast)\.\w+)/", key)
+        assert name, f"the row {key!r} belongs to no case"
+        cases[name[1]].setdefault(PORT_OR_ADDRESS.sub("<number>", key), Counter()).update(figures)
+    return cases
+
+
+@pytest.fixture(scope="module")
+def client_runs(request, runs):
+    """Maps each case to the directory of its runs, and the futures of their observations in Locust and in Akrida."""
+    selected = defaultdict(list)
+    for item in request.session.items:
+        if case := getattr(item, "callspec", None) and item.callspec.params.get("client_case"):
+            selected[case.run].append(case)
+    certificates, wait_s = runs.directory / "certificates", request.config.getoption("wait")
+    create_certificates(certificates)
+
+    started = {}
+    for run, cases in selected.items():
+        batches = math.ceil(len(cases) / MAX_CASES_PER_RUN)
+        for number in range(batches):
+            batch = cases[number::batches]
+            directory = runs.directory / "-".join(["clients", *run, str(number)])
+            futures = [
+                runs.pool.submit(observe, run, [c.name for c in batch], akrida, directory / side, certificates, wait_s)
+                for side, akrida in [("locust", None), ("akrida", runs.akrida)]
+            ]
+            started |= dict.fromkeys(batch, (directory, futures))
+    return started
+
+
+@pytest.mark.parametrize("client_case", list(parameters()))
+def test_same_as_locust(client_case, client_runs, runs):
+    directory, futures = client_runs[client_case]
+    logs = f"commands, logs and journals: {directory}"
+    for error in filter(None, (future.exception() for future in futures)):
+        # Raising it again for each case would take minutes.
+        pytest.fail(f"the run failed: {error!r}; {logs}", pytrace=False)
+    locust, akrida = (future.result()[client_case.name] for future in futures)
+
+    assert "/6 after/stats/total" in locust, f"the case does not finish in Locust: {locust.get('/unfinished')}; {logs}"
+    lines = [
+        f"{key}\n    Locust: {json.dumps(expected)[:700]}\n    Akrida: {json.dumps(actual)[:700]}"
+        for key, (expected, actual) in differences(locust, akrida).items()
+        if not (runs.akrida and is_accepted(client_case, key, actual))
+    ]
+    if lines:
+        pytest.fail("\n".join([f"{len(lines)} differences", *lines[:MAX_SHOWN_DIFFERENCES], logs]), pytrace=False)
