@@ -191,7 +191,7 @@ fn has_way_to(address: SocketAddr) -> bool {
 }
 
 /// The name that a certificate must be for.
-struct ServerName(Box<str>);
+pub(super) struct ServerName(pub(super) Box<str>);
 
 impl Host for ServerName {
     fn hostname(&self) -> &str {

@@ -12,6 +12,7 @@
 //! - [`http2`]: HTTP/2 where a server chooses it
 //! - [`websocket`]: WebSockets, on connections of their own
 //! - [`proxy`]: tunnels through a proxy
+//! - [`raw`]: connections for callers that render and parse HTTP themselves
 //! - [`counts`]: what all clients of the process have done, for monitoring
 //! - [`open_connections`]: how many there are, for monitoring
 //! - [`dns`]: how a name becomes an address
@@ -55,6 +56,7 @@ pub mod meter;
 pub mod observe;
 pub mod open_connections;
 pub mod proxy;
+pub mod raw;
 pub mod redirect;
 pub mod request;
 pub mod response;

@@ -31,7 +31,7 @@ pub struct Meter {
 }
 
 /// An idle time below which a connection is used again without a probe: no more than one turn of the event loop.
-const PROBE_AFTER: Duration = Duration::from_millis(1);
+pub(super) const PROBE_AFTER: Duration = Duration::from_millis(1);
 
 impl Meter {
     /// A new request begins now.

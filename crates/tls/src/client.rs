@@ -80,11 +80,26 @@ pub enum TlsError {
 /// # Errors
 /// When a file cannot be read or used.
 pub fn build(options: &TlsOptions) -> Result<Arc<ClientConfig>, TlsError> {
+    build_with(options, roots(options.ca_file.as_deref())?)
+}
+
+/// The same for a client that trusts `ca_file` alone, as Python's do.
+///
+/// # Errors
+/// When a file cannot be read or used.
+pub fn build_without_system_roots(options: &TlsOptions) -> Result<Arc<ClientConfig>, TlsError> {
+    let mut roots = RootCertStore::empty();
+    if let Some(file) = &options.ca_file {
+        roots.add_parsable_certificates(certificates(file)?);
+    }
+    build_with(options, roots)
+}
+
+fn build_with(options: &TlsOptions, roots: RootCertStore) -> Result<Arc<ClientConfig>, TlsError> {
     let provider = Arc::new(crate::crypto_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
         .map_err(TlsError::Unavailable)?;
-    let roots = roots(options.ca_file.as_deref())?;
     let builder = match &options.ca_file {
         _ if options.insecure => {
             builder.dangerous().with_custom_certificate_verifier(Arc::new(AcceptAny(Arc::clone(&provider))))

@@ -5,7 +5,7 @@ use crate::limits;
 
 /// Where in a chunked body the next byte is.
 #[derive(Debug)]
-pub(super) struct Chunked {
+pub(crate) struct Chunked {
     state: State,
     /// Bytes of the current chunk that are still to come.
     left: u64,
@@ -30,11 +30,11 @@ enum State {
 }
 
 impl Chunked {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { state: State::SizeFirst, left: 0, line_bytes: 0 }
     }
 
-    pub(super) fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         self.state == State::Done
     }
 
@@ -43,7 +43,7 @@ impl Chunked {
     ///
     /// # Errors
     /// When it is no chunked body, or a line is longer than anybody needs.
-    pub(super) fn next<'a>(&mut self, input: &mut &'a [u8]) -> Result<Option<&'a [u8]>, HttpError> {
+    pub(crate) fn next<'a>(&mut self, input: &mut &'a [u8]) -> Result<Option<&'a [u8]>, HttpError> {
         while self.state != State::Done {
             if self.state == State::Data {
                 let length = usize::try_from(self.left).unwrap_or(usize::MAX).min(input.len());

@@ -11,19 +11,19 @@ pub(crate) struct Head {
     pub(crate) status: u16,
     /// Its length, with the empty line.
     pub(crate) bytes: usize,
-    pub(super) framing: Framing,
+    pub(crate) framing: Framing,
     /// Whether it names a coding of the body other than `chunked`.
-    pub(super) is_encoded: bool,
+    pub(crate) is_encoded: bool,
     /// Whether a header goes on in a further line.
     pub(crate) is_folded: bool,
-    pub(super) sets_cookies: bool,
+    pub(crate) sets_cookies: bool,
     /// Whether the server leaves the connection open.
-    pub(super) keep_alive: bool,
+    pub(crate) keep_alive: bool,
 }
 
 /// Where a body ends (RFC 9112, section 6.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Framing {
+pub(crate) enum Framing {
     /// After this many bytes.
     Length(u64),
     /// After the last chunk.

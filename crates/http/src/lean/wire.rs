@@ -50,7 +50,7 @@ impl fmt::Debug for Scratch {
 }
 
 /// Whether something came on an idle connection, be it its end. Costs a system call only if the event loop says so.
-pub(super) fn has_input(stream: &mut Stream) -> bool {
+pub(crate) fn has_input(stream: &mut Stream) -> bool {
     let mut byte = [0];
     if let Stream::Plain(tcp) = stream {
         return !matches!(tcp.try_read(&mut byte), Err(error) if error.kind() == io::ErrorKind::WouldBlock);

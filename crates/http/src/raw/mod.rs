@@ -1,0 +1,328 @@
+//! Connections for a caller that renders its own requests and parses its own responses, such as Python's libraries.
+//!
+//! Bytes pass unchanged, and nothing is retried or redirected. A response is read to its end in one operation where its
+//! framing allows that, so that its time does not depend on how busy the caller is.
+
+mod framer;
+
+use std::cell::RefCell;
+use std::future::{Future, poll_fn};
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Poll, ready};
+use std::time::{Duration, Instant};
+
+use actix_rt::net::TcpStream;
+use actix_service::Service as _;
+use actix_tls::connect::Connection;
+use actix_tls::connect::rustls_0_23::TlsConnector;
+use akrida_scenario::dns::DnsPolicy;
+use bytes::Bytes;
+use rustls::ClientConfig;
+use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
+
+use crate::connect::ServerName;
+use crate::dns::{KnownAddresses, Resolver};
+use crate::lean::wire::has_input;
+use crate::limits;
+use crate::meter::PROBE_AFTER;
+use crate::open_connections::Counted;
+use crate::stream::Stream;
+pub use framer::Regular;
+use framer::{Framer, Progress};
+
+const READ_BYTES: usize = 64 * 1024;
+
+/// What the connections of one thread share.
+#[derive(Debug)]
+pub struct RawNetwork {
+    resolver: Resolver,
+    has_dns_policy: bool,
+    input: RefCell<Box<[u8]>>,
+}
+
+impl RawNetwork {
+    /// Without a policy, each connection looks its name up and tries the addresses in the resolver's order.
+    #[must_use]
+    pub fn new(dns: Option<DnsPolicy>) -> Self {
+        let resolver = Resolver::new(dns, KnownAddresses::default(), limits::RESOLVED_NAMES_MAX);
+        Self { resolver, has_dns_policy: dns.is_some(), input: RefCell::new(vec![0; READ_BYTES].into()) }
+    }
+}
+
+/// How a connection is secured.
+#[derive(Clone, Debug)]
+pub enum Security {
+    /// Not at all.
+    Plain,
+    /// By TLS.
+    Tls(Arc<ClientConfig>),
+    /// By TLS settings that cannot be used.
+    Unusable,
+}
+
+/// What a connection is asked to do. `Send` and `Exchange` connect first if they begin a request and have to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Operation {
+    /// Connects, unless it is connected and the server has not closed it. Its bytes are the own address, a space and
+    /// the server's.
+    Connect,
+    /// Writes a part of a request.
+    Send(Bytes),
+    /// Writes a request or its last part, and reads the response.
+    Exchange(Bytes),
+    /// Reads more of the response.
+    Read,
+}
+
+/// Limits for each step, as those of a socket; `None` waits for ever.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Timeouts {
+    /// For each address, and for the handshake.
+    pub connect: Option<Duration>,
+    /// For a write, and for each read.
+    pub transfer: Option<Duration>,
+}
+
+/// Why an operation has ended early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// An error number of the operating system.
+    Os(i32),
+    /// A timeout.
+    Timeout,
+    /// The timeout of the handshake.
+    HandshakeTimeout,
+    /// The name has no address.
+    Lookup,
+    /// The handshake failed, or the server refused the client's certificate after it. No request was processed.
+    Handshake,
+    /// An error of TLS later on.
+    Tls,
+}
+
+/// What has come of an operation. It stays valid when the operation is dropped.
+#[derive(Debug, Default)]
+pub struct Outcome {
+    /// What was read.
+    pub bytes: Vec<u8>,
+    /// Set if that is a whole regular response.
+    pub regular: Option<Regular>,
+    /// What came after those bytes.
+    pub fault: Option<Fault>,
+    /// Whether it got no connection.
+    pub is_unconnected: bool,
+    /// Whether the server has closed the connection after those bytes.
+    pub has_ended: bool,
+    /// Whether the request has become [an exchange](crate#what-counts-as-an-exchange) in this operation.
+    pub is_exchange: bool,
+    /// Time to connect, with the lookup.
+    pub connect: Option<Duration>,
+    /// Time of the handshake.
+    pub tls: Option<Duration>,
+    /// When the first byte was read.
+    pub first_byte: Option<Instant>,
+}
+
+/// A place for one connection to a server. It connects again when the server has closed it between requests.
+pub struct RawConnection {
+    host: Box<str>,
+    port: u16,
+    security: Security,
+    /// Spreads connections over the addresses of a name.
+    number: u64,
+    open: Option<Open>,
+    framer: Framer,
+    is_mid_request: bool,
+    is_counted: bool,
+}
+
+struct Open {
+    stream: Stream,
+    counted: Counted,
+    used_at: Instant,
+    has_answered: bool,
+}
+
+impl std::fmt::Debug for RawConnection {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RawConnection").field("host", &self.host).field("port", &self.port).finish_non_exhaustive()
+    }
+}
+
+impl RawConnection {
+    /// One that is not connected yet. An IPv6 address has no brackets.
+    #[must_use]
+    pub fn new(host: Box<str>, port: u16, security: Security, number: u64) -> Self {
+        let framer = Framer::new(false);
+        Self { host, port, security, number, open: None, framer, is_mid_request: false, is_counted: false }
+    }
+
+    /// Does an operation. If this is dropped before its end, the connection must be dropped, too.
+    pub async fn perform(&mut self, network: &RawNetwork, operation: Operation, timeouts: Timeouts, out: &mut Outcome) {
+        out.fault = self.try_perform(network, operation, timeouts, out).await.err();
+        if out.has_ended || out.regular.is_some_and(|regular| !regular.keep_alive) {
+            self.open = None;
+        }
+        if let Some(open) = &mut self.open {
+            open.counted.set_idle(true);
+            open.used_at = Instant::now();
+        }
+    }
+
+    async fn try_perform(
+        &mut self,
+        network: &RawNetwork,
+        operation: Operation,
+        timeouts: Timeouts,
+        out: &mut Outcome,
+    ) -> Result<(), Fault> {
+        let begins_request = operation != Operation::Read && !self.is_mid_request;
+        if begins_request && !self.open.as_mut().is_some_and(Open::is_usable) {
+            (self.open, out.is_unconnected) = (None, true);
+            // Boxed: lookup and handshake need several times the room of everything else.
+            self.open = Some(Box::pin(self.connect(network, timeouts.connect, out)).await?);
+            out.is_unconnected = false;
+        }
+        if let (true, Operation::Send(bytes) | Operation::Exchange(bytes)) = (begins_request, &operation) {
+            (self.framer, self.is_counted) = (Framer::new(bytes.starts_with(b"HEAD ")), false);
+        }
+        self.is_mid_request = matches!(operation, Operation::Send(_));
+        let Some(open) = &mut self.open else {
+            out.has_ended = true;
+            return Ok(());
+        };
+        open.counted.set_idle(false);
+        match operation {
+            Operation::Connect => {
+                if let (Ok(own), Ok(peer)) = (open.stream.tcp().local_addr(), open.stream.tcp().peer_addr()) {
+                    out.bytes = format!("{own} {peer}").into_bytes();
+                }
+                return Ok(());
+            }
+            Operation::Send(bytes) => return open.write(&bytes, timeouts.transfer).await,
+            Operation::Exchange(bytes) => match open.write(&bytes, timeouts.transfer).await {
+                Ok(()) => (self.is_counted, out.is_exchange) = (true, true),
+                // The server may have answered before it refused the rest.
+                Err(Fault::Os(number)) if is_hang_up(number) => {}
+                Err(fault) => return Err(fault),
+            },
+            Operation::Read => {}
+        }
+        let read = self.read(network, timeouts.transfer, out).await;
+        self.framer.begin_piece();
+        // With TLS 1.3 the server judges the client's certificate after the client's handshake has ended.
+        out.is_exchange &= read != Err(Fault::Handshake);
+        read
+    }
+
+    async fn connect(&self, network: &RawNetwork, limit: Option<Duration>, out: &mut Outcome) -> Result<Open, Fault> {
+        let tls = match &self.security {
+            Security::Plain => None,
+            Security::Tls(config) => Some(TlsConnector::service(Arc::clone(config))),
+            Security::Unusable => return Err(Fault::Handshake),
+        };
+        let began = Instant::now();
+        let addresses = network.resolver.resolve(&self.host, DnsPolicy::PerConnection).await;
+        let addresses = addresses.map_err(|_| Fault::Lookup)?;
+        let first = if network.has_dns_policy { (self.number % addresses.len() as u64) as usize } else { 0 };
+        let mut connected = Err(Fault::Lookup);
+        for address in addresses.iter().cycle().skip(first).take(addresses.len()) {
+            connected = within(limit, TcpStream::connect(SocketAddr::new(*address, self.port))).await;
+            if connected.is_ok() {
+                break;
+            }
+        }
+        let tcp = connected?;
+        // The kernel refuses this only for a dead connection, which the next step notices.
+        let _ = tcp.set_nodelay(true);
+        out.connect = Some(began.elapsed());
+        let stream = match tls {
+            None => Stream::Plain(tcp),
+            Some(tls) => {
+                let began = Instant::now();
+                let secured = within(limit, tls.call(Connection::new(ServerName(self.host.clone()), tcp))).await;
+                let secured = secured.map_err(|fault| {
+                    if fault == Fault::Timeout { Fault::HandshakeTimeout } else { Fault::Handshake }
+                })?;
+                out.tls = Some(began.elapsed());
+                Stream::Tls(Box::new(secured.into_parts().0))
+            }
+        };
+        Ok(Open { stream, counted: Counted::new(), used_at: Instant::now(), has_answered: false })
+    }
+
+    /// Reads until the response is complete, cannot be followed, or fills a piece.
+    async fn read(&mut self, network: &RawNetwork, limit: Option<Duration>, out: &mut Outcome) -> Result<(), Fault> {
+        let Some(open) = &mut self.open else { return Ok(()) };
+        while out.bytes.len() < limits::RAW_PIECE_BYTES_MAX {
+            let added = match within(limit, open.read(network, &mut out.bytes)).await {
+                Err(Fault::Tls) if !open.has_answered => return Err(Fault::Handshake),
+                read => read?,
+            };
+            if added == 0 {
+                out.has_ended = true;
+                break;
+            }
+            open.has_answered = true;
+            out.first_byte.get_or_insert_with(Instant::now);
+            out.is_exchange |= !std::mem::replace(&mut self.is_counted, true);
+            let progress = self.framer.advance(&out.bytes, added);
+            if progress == Progress::Complete {
+                out.regular = self.framer.regular(&mut out.bytes);
+            }
+            if progress != Progress::Partial {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Open {
+    /// Whether nothing has come while it was idle, be it its end.
+    fn is_usable(&mut self) -> bool {
+        let has_ended =
+            has_input(&mut self.stream) || (self.used_at.elapsed() > PROBE_AFTER && self.stream.peer_has_ended());
+        !has_ended
+    }
+
+    async fn write(&mut self, bytes: &[u8], limit: Option<Duration>) -> Result<(), Fault> {
+        let written = async {
+            self.stream.write_all(bytes).await?;
+            self.stream.flush().await
+        };
+        within(limit, written).await
+    }
+
+    /// Appends what one read gives, and returns its length.
+    fn read(&mut self, network: &RawNetwork, bytes: &mut Vec<u8>) -> impl Future<Output = io::Result<usize>> {
+        poll_fn(move |cx| {
+            let mut input = network.input.borrow_mut();
+            let mut input = ReadBuf::new(&mut input);
+            match ready!(Pin::new(&mut self.stream).poll_read(cx, &mut input)) {
+                // How rustls reports an end that was not announced.
+                Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => return Poll::Ready(Err(error)),
+                _ => bytes.extend_from_slice(input.filled()),
+            }
+            Poll::Ready(Ok(input.filled().len()))
+        })
+    }
+}
+
+async fn within<T>(limit: Option<Duration>, step: impl Future<Output = io::Result<T>>) -> Result<T, Fault> {
+    let done = match limit {
+        Some(limit) => tokio::time::timeout(limit, step).await.map_err(|_| Fault::Timeout)?,
+        None => step.await,
+    };
+    done.map_err(|error| error.raw_os_error().map_or(Fault::Tls, Fault::Os))
+}
+
+fn is_hang_up(error_number: i32) -> bool {
+    matches!(
+        io::Error::from_raw_os_error(error_number).kind(),
+        io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset
+    )
+}
