@@ -10,5 +10,6 @@ mod extended;
 mod from_the_browser;
 mod locustfiles;
 mod locustfiles_on_cluster;
+mod native_client;
 mod on_one_machine;
 mod projects;

@@ -26,14 +26,16 @@ class Importer:
     """Imports the modules of the package from memory."""
 
     def __init__(self, sources: "dict[str, str]") -> None:
-        self.sources = {PACKAGE: "", **{f"{PACKAGE}.{name}": source for name, source in sources.items()}}
+        named = {f"{PACKAGE}/{path}".replace("/__init__", "").replace("/", "."): text for path, text in sources.items()}
+        self.sources = {PACKAGE: "", **named}
 
     def find_spec(
         self, name: str, path: object = None, target: object = None
     ) -> Optional[importlib.machinery.ModuleSpec]:
         if name not in self.sources:
             return None
-        return importlib.machinery.ModuleSpec(name, self, is_package=name == PACKAGE)  # type: ignore[arg-type]
+        is_package = any(other.startswith(f"{name}.") for other in self.sources)
+        return importlib.machinery.ModuleSpec(name, self, is_package=is_package)  # type: ignore[arg-type]
 
     def create_module(self, spec: object) -> None:
         return None

@@ -90,6 +90,12 @@ pub const RELOADS_MAX: u32 = 3;
 /// Requests for routes of a locustfile that wait for their response.
 pub const ROUTE_REQUESTS_MAX: usize = 256;
 
+/// Longest part of a request in one frame of the client socket. `client_link.py` has the same.
+pub const CLIENT_PAYLOAD_BYTES_MAX: usize = 1_024 * 1_024;
+
+/// Combinations of roots and client certificates that stay loaded for one process.
+pub const CLIENT_TLS_SETTINGS_MAX: usize = 256;
+
 /// Lines that a process may write before the log is open.
 pub const HELD_LINES_MAX: usize = 1_000;
 

@@ -35,7 +35,7 @@ fn told(process: &str, name: &str, value: &str) -> [String; 3] {
 }
 
 /// Masters and two workers: `worker-1` has the file, and `worker-2` gets it from the masters.
-fn cluster_for(file: &str) -> Cluster {
+pub(super) fn cluster_for(file: &str) -> Cluster {
     let python = environment().display().to_string();
     let of_worker = |(worker, file)| {
         let told = |name, value| told(worker, name, value);
@@ -274,7 +274,7 @@ fn start_run(cluster: &Cluster, target: &Target, file: &str, arguments: &[&str])
 }
 
 /// Starts one against the host that the file names, unless the arguments say another.
-fn start_run_of(cluster: &Cluster, file: &str, arguments: &[&str]) -> Child {
+pub(super) fn start_run_of(cluster: &Cluster, file: &str, arguments: &[&str]) -> Child {
     let python = environment().display().to_string();
     let mut command = cluster.command(&["run", "--masters", &cluster.addresses(), "-f", file, "--python", &python]);
     command.args(["--only-summary", "--summary-json", "out.json"]).args(arguments);
@@ -297,7 +297,7 @@ fn reported(run: Child, cluster: &Cluster) -> u64 {
     exchanges(&summary(run, cluster))
 }
 
-fn summary(run: Child, cluster: &Cluster) -> Value {
+pub(super) fn summary(run: Child, cluster: &Cluster) -> Value {
     let ended = run.wait_with_output().unwrap();
     assert!(ended.status.success(), "{}\n{}", String::from_utf8_lossy(&ended.stderr), cluster.logs());
     let summary = fs::read_to_string(cluster.folder().join("out.json")).unwrap();

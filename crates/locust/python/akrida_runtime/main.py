@@ -22,6 +22,9 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
         body = json.dumps(answer).encode()
         os.write(parent, struct.pack(">II", len(body), 0xFFFFFFFF) + body)
         return
+    from . import client
+
+    client.install(configuration["client"])
     if configuration["role"] == "worker":
         from . import worker
 

@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import functools
 import math
 import time
 from collections import Counter
 from typing import Any, Callable
 
+from gevent import getcurrent
 from locust import stats
+
+from .client.link import link
+from .client.tally import tally
+from .patching import module_of
+
+NO_ATTRIBUTES: dict[str, Any] = {}
+STATS_MODULE = vars(stats)
 
 
 def three_digits(milliseconds: float) -> float:
@@ -16,7 +25,19 @@ def three_digits(milliseconds: float) -> float:
 
 
 def count_rounded(times: list[float]) -> dict[float, int]:
-    return dict(Counter(map(three_digits, times)))
+    counts: Counter[float] = Counter()
+    for milliseconds, count in Counter(times).items():
+        counts[three_digits(milliseconds)] += count
+    return dict(counts)
+
+
+def count_rounded_us(times_us: list[int]) -> dict[int, int]:
+    counts: Counter[int] = Counter()
+    for microseconds, count in Counter(times_us).items():
+        counts[max(microseconds, 0) if microseconds < 1000 else round(microseconds, 3 - len(str(microseconds)))] += (
+            count
+        )
+    return dict(counts)
 
 
 def as_floats(times: list[Any]) -> list[float]:
@@ -27,11 +48,15 @@ def as_floats(times: list[Any]) -> list[float]:
 class Samples:
     """The unreported requests of one name."""
 
-    __slots__ = ("content_length", "failed_times", "failures", "may_fail", "times")
+    __slots__ = ("content_length", "corrected_us", "failed_times", "failures", "may_fail", "phases", "times")
 
     def __init__(self) -> None:
         self.times: list[Any] = []
         self.failed_times: list[Any] = []
+        # Connect, TLS and first byte, of requests on native connections.
+        self.phases: list[tuple[int | None, int | None, int | None]] = []
+        # In the open model: from when each request was due.
+        self.corrected_us: list[int] = []
         self.failures = 0
         self.content_length: Any = 0
         # Locust logs a failure right after its request.
@@ -46,12 +71,21 @@ class Recorder:
         self.samples: dict[Any, Samples] = {}
         self.errors: dict[Any, Any] = {}
         self.reported_at = time.monotonic()
+        self.is_open_model = False
+        self.stock_log = stats.StatsEntry.log
         self.hook_entries()
         self.hook_statistics()
+        self.hook_request_event()
+
+    def begin_arrival(self, lag_s: float) -> None:
+        """The current greenlet starts the task of an arrival, this late. Its first request takes the lag on."""
+        lag_us = max(round(lag_s * 1e6), 0)
+        self.is_open_model, getcurrent().akrida_lag_us = True, lag_us
+        tally.lags_us.append(lag_us)
 
     def hook_entries(self) -> None:
         """These run for each request, so they avoid generic wrappers."""
-        log, log_error = stats.StatsEntry.log, stats.StatsEntry.log_error
+        log, log_error = self.stock_log, stats.StatsEntry.log_error
         environment, samples = self.environment, self.samples
 
         def record(entry: Any, response_time: Any, content_length: Any) -> None:
@@ -61,6 +95,9 @@ class Recorder:
                 pending.times.append(response_time)
                 pending.content_length += content_length
                 pending.may_fail = True
+                if self.is_open_model and response_time is not None:
+                    lag_us = vars(getcurrent()).pop("akrida_lag_us", 0)
+                    pending.corrected_us.append(round(float(response_time) * 1000) + lag_us)
 
         def record_failure(entry: Any, error: Any) -> None:
             log_error(entry, error)
@@ -73,6 +110,61 @@ class Recorder:
 
         for name, function in (("log", record), ("log_error", record_failure)):
             setattr(stats.StatsEntry, name, function)
+
+    def hook_request_event(self) -> None:
+        """Replaces the runner's listener by one that does the same in fewer calls, and keeps the phases."""
+        environment, samples, handlers = self.environment, self.samples, self.environment.events.request._handlers
+        position = next((at for at, handler in enumerate(handlers) if module_of(handler) == "locust.runners"), None)
+        if position is None:
+            return
+        stock, entry_type, stats_type = handlers[position], stats.StatsEntry, stats.RequestStats
+        log, log_request = entry_type.log, stats_type.log_request
+        # What the file has patched by now runs for each request.
+        is_stock = all(module_of(one) == "locust.stats" for one in (self.stock_log, log_request))
+
+        def record(method: Any, name: Any, response_time: Any, length: Any, phases: Any) -> None:
+            statistics = environment.stats
+            entry = statistics.entries.get((name, method))
+            pending = samples.get(entry)
+            if (
+                pending is not None
+                and is_stock
+                and entry_type.log is log
+                and getattr(statistics.log_request, "__func__", None) is log_request
+                and not self.is_open_model
+                and log_within_second(entry, statistics.total, response_time, length)
+            ):
+                pending.times.append(response_time)
+                pending.content_length += length
+                pending.may_fail = True
+            else:
+                statistics.log_request(method, name, response_time, length)
+                pending = samples.get(statistics.entries.get((name, method)))
+            if pending is not None:
+                pending.phases.append(phases)
+
+        @functools.wraps(stock)
+        def on_request(
+            request_type: Any,
+            name: Any,
+            response_time: Any,
+            response_length: Any,
+            exception: Any = None,
+            response: Any = None,
+            **_: Any,
+        ) -> None:
+            attributes = getattr(response, "__dict__", NO_ATTRIBUTES)
+            if "akrida_phases" not in attributes:
+                stock(request_type, name, response_time, response_length, exception)
+                return
+            if type(response_time) is int:
+                response_time = untruncated(response_time, attributes)
+            record(request_type, name, response_time, response_length, attributes["akrida_phases"])
+            if exception:
+                environment.stats.log_error(request_type, name, exception)
+
+        handlers[position] = on_request
+        tally.listeners, tally.record = [on_request], record
 
     def hook_statistics(self) -> None:
         log_error = stats.RequestStats.log_error
@@ -92,6 +184,7 @@ class Recorder:
                 if statistics is self.environment.stats:
                     self.samples.clear()
                     self.errors.clear()
+                    tally.clear()
                     if had_requests:
                         self.on_reset()
 
@@ -107,15 +200,21 @@ class Recorder:
 
     def take_report(self) -> dict[str, Any]:
         """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""
+        link.await_cancellations()
         scratch = stats.RequestStats(use_response_times_cache=False)
-        entries, failed = [], []
+        entries, failed, phases = [], [], []
         for live, pending in self.samples.items():
             entry = entry_of(scratch, live, pending)
             scratch.total.extend(entry)
             entries.append(entry.serialize())
+            if pending.phases or pending.corrected_us:
+                phases.append([entry.name, entry.method, phases_of(pending)])
             if pending.failures:
                 failed.append([entry.name, entry.method, count_rounded(as_floats(pending.failed_times))])
-        errors = {stats.StatsError.create_key(*key): error.serialize() for key, error in self.errors.items()}
+        # Older versions would quote the text once more.
+        errors = {
+            stats.StatsError.create_key(*key): {**one.serialize(), "error": key[2]} for key, one in self.errors.items()
+        }
         self.samples.clear()
         self.errors.clear()
         before, self.reported_at = self.reported_at, time.monotonic()
@@ -125,9 +224,62 @@ class Recorder:
             "errors": errors,
             "failed_response_times": failed,
             "response_time_digits": 3,
+            "phases": phases,
+            **take_tally(),
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,
         }
+
+
+def log_within_second(entry: Any, total: Any, response_time: Any, content_length: Any) -> bool:
+    """Does what `StatsEntry.log` does to both, unless this is the first request of a second, which needs more."""
+    now = time.time()
+    second = int(now)
+    if type(response_time) is not float or second not in entry.num_reqs_per_sec or second not in total.num_reqs_per_sec:
+        return False
+    bucket = STATS_MODULE.get("bucket_response_time")
+    if entry.min_response_time is None or (bucket is None and response_time >= 100):
+        return False
+    rounded = (bucket or round)(response_time)
+    for one in (total, entry):
+        one.num_requests += 1
+        one.num_reqs_per_sec[second] += 1
+        one.last_request_timestamp = now
+        one.total_response_time += response_time
+        one.total_content_length += content_length
+        if one.min_response_time is None or response_time < one.min_response_time:
+            one.min_response_time = response_time
+        if response_time > one.max_response_time:
+            one.max_response_time = response_time
+        counts = one.response_times
+        counts[rounded] = counts.get(rounded, 0) + 1
+    return True
+
+
+def untruncated(milliseconds: int, attributes: dict[str, Any]) -> float:
+    """Older versions of `FastHttpUser` cut the fraction off."""
+    took_us: int = attributes.get("akrida_took_us") or attributes["akrida_exchange"].reply.took_us
+    return took_us / 1000 if took_us // 1000 == milliseconds else milliseconds
+
+
+def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
+    columns = (*(zip(*pending.phases) if pending.phases else ((), (), ())), pending.corrected_us)
+    names = ("connect", "tls", "first_byte", "corrected")
+    return {name: count_rounded_us(list(filter(None, column))) for name, column in zip(names, columns) if any(column)}
+
+
+def take_tally() -> dict[str, Any]:
+    paths = [[path, reason, count] for (path, reason), count in tally.paths.items()]
+    taken = {
+        "client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
+        "schedule_lag": count_rounded_us(tally.lags_us),
+        "interrupted": tally.interrupted,
+        "generator_errors": dict(tally.generator_errors),
+        # Of other clients, each request counts as one.
+        **({"http_exchanges": tally.exchanges} if tally.is_used else {}),
+    }
+    tally.clear()
+    return taken
 
 
 def entry_of(scratch: Any, live: Any, pending: Samples) -> Any:

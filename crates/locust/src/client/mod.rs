@@ -1,5 +1,51 @@
-//! The connections of `self.client` in a Python process.
+//! The connections of `self.client` in a Python process. They are in a thread of this process, which times them outside
+//! Python's interpreter lock; `docs/internals/locust-client.md` has the design.
 
+mod connections;
 mod options;
+mod protocol;
 
+use std::io;
+use std::net::Shutdown;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::thread;
+
+use akrida_http::raw::RawNetwork;
+use nix::fcntl::{FcntlArg, FdFlag, fcntl};
 pub use options::ClientOptions;
+
+/// The thread with the connections of one process. It ends, and closes them, when this is dropped.
+#[derive(Debug)]
+pub(crate) struct ClientThread {
+    socket: UnixStream,
+}
+
+impl ClientThread {
+    /// Starts the thread. The next process that is spawned inherits the descriptor, which is to be closed after that.
+    pub(crate) fn start(name: &str, options: &ClientOptions) -> io::Result<(Self, OwnedFd)> {
+        let (socket, theirs) = UnixStream::pair()?;
+        fcntl(&theirs, FcntlArg::F_SETFD(FdFlag::empty()))?;
+        socket.set_nonblocking(true)?;
+        let (served, dns) = (socket.try_clone()?, options.dns);
+        thread::Builder::new().name(format!("client-{name}")).spawn(move || {
+            let _closer = served.try_clone().map(|socket| Self { socket });
+            let serve =
+                async { connections::serve(tokio::net::UnixStream::from_std(served)?, RawNetwork::new(dns)).await };
+            match actix::System::new().block_on(serve) {
+                Err(error) if !matches!(error.kind(), io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset) => {
+                    tracing::error!(%error, "the native client of a Locust process has failed");
+                }
+                _ => {}
+            }
+        })?;
+        Ok((Self { socket }, theirs.into()))
+    }
+}
+
+impl Drop for ClientThread {
+    fn drop(&mut self) {
+        // Both ends see this, however many descriptors there are. It fails only if the socket is shut down already.
+        let _ = self.socket.shutdown(Shutdown::Both);
+    }
+}

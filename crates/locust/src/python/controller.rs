@@ -82,7 +82,8 @@ impl Controller {
         let Some(python) = request.python.clone() else { return Err(OutlineError::NoPython { file }) };
         let (name, (on_exit, exited)) = (if request.role == Role::Local { "0" } else { "master" }, oneshot::channel());
         let on_exit = |exit| drop(on_exit.send(exit));
-        let started = Process::start(Program::new(&python), name, request.console, &configuration(&request), on_exit);
+        let LoadRequest { console, client, .. } = &request;
+        let started = Process::start(Program::new(&python), name, *console, client, &configuration(&request), on_exit);
         let python = python.display().to_string();
         let process = started.map_err(|reason| OutlineError::NotStarted { python: python.clone(), reason })?;
         let (outline, unread, warnings) = (Outline::default(), BytesMut::new(), Vec::new());

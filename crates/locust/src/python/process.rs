@@ -1,7 +1,7 @@
 //! A Python process with the runtime of this crate: it is started, its lines are logged, and its exit is reported.
 
 use std::io::{self, Write};
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, ExitStatus};
@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::frames;
 use super::output::Output;
+use crate::client::{ClientOptions, ClientThread};
 use crate::limits;
 
 /// How often it is looked whether a process has ended.
@@ -21,7 +22,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
 
-/// The modules of the package `akrida_runtime`, by name.
+/// The modules of the package `akrida_runtime`, by path.
 macro_rules! sources {
     ($($module:literal),*) => {
         json!({$($module: include_str!(concat!("../../python/akrida_runtime/", $module, ".py"))),*})
@@ -83,6 +84,7 @@ pub struct Process {
     pub(crate) socket: UnixStream,
     output: Output,
     _kill: mpsc::Sender<()>,
+    _client: Option<ClientThread>,
 }
 
 impl Process {
@@ -92,6 +94,7 @@ impl Process {
         mut python: Command,
         name: &str,
         console: Console,
+        client: &ClientOptions,
         configuration: &Value,
         on_exit: impl FnOnce(Exited) + Send + 'static,
     ) -> io::Result<Self> {
@@ -101,9 +104,15 @@ impl Process {
         }
         // Ctrl-C in a terminal is for us alone: we stop the users, and wait for what was measured.
         python.args(["-c", BOOTSTRAP]).stdin(OwnedFd::from(theirs)).stderr(stderr).process_group(0);
+        let (_client, inherited) = (!client.is_stock).then(|| ClientThread::start(name, client)).transpose()?.unzip();
+        let mut configuration = configuration.clone();
+        configuration["client"] = json!({
+            "descriptor": inherited.as_ref().map(AsRawFd::as_raw_fd),
+            "allowed": client.allowed.as_ref().map(|hosts| Vec::from_iter(hosts.iter().map(ToString::to_string))),
+        });
         let mut child = without_settings(&mut python).spawn()?;
-        // It holds the child's ends open.
-        drop(python);
+        // They hold the child's ends open.
+        drop((python, inherited));
         let (output, closed) = Output::read(name, lines)?;
         let ((kill, killed), last) = (mpsc::channel(), output.clone());
         thread::Builder::new().name(format!("locust-{name}")).spawn(move || {
@@ -115,6 +124,22 @@ impl Process {
         let sources = sources!(
             "arguments",
             "channel",
+            "client/__init__",
+            "client/call",
+            "client/cookies",
+            "client/fast",
+            "client/fasthttp_fast",
+            "client/fasthttp_transport",
+            "client/hosts",
+            "client/lazy",
+            "client/link",
+            "client/patches",
+            "client/pools",
+            "client/requests_fast",
+            "client/requests_transport",
+            "client/shortcut",
+            "client/sockets",
+            "client/tally",
             "controller",
             "listeners",
             "loading",
@@ -137,7 +162,7 @@ impl Process {
         frames::put_control(&mut first, &json!({"sources": sources, "configuration": configuration}));
         // This fails only if the process has exited, which is reported with its last lines.
         let _ = socket.write_all(&first);
-        Ok(Self { socket, output, _kill: kill })
+        Ok(Self { socket, output, _kill: kill, _client })
     }
 
     /// Logs its lines from now on, and those so far.

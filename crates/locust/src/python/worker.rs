@@ -102,7 +102,7 @@ impl Launch {
             "is_hosted": self.is_hosted,
             "stop_timeout_s": self.stop_timeout_s,
         });
-        let process = Process::start(python, &number.to_string(), self.console, &configuration, on_exit)?;
+        let process = Process::start(python, &number.to_string(), self.console, &self.client, &configuration, on_exit)?;
         process.release_output();
         Ok(process)
     }

@@ -1,0 +1,161 @@
+"""One call of `self.client` that stock code carries out, and the clock by which Locust times every call."""
+
+from __future__ import annotations
+
+import re
+import time
+import types
+from typing import Any, Callable
+
+import locust
+from gevent import getcurrent
+
+from .link import Connection, Reply, link
+from .pools import Pool, Route
+from .tally import tally
+
+# The versions whose requests and responses the fast path is known to reproduce.
+OLDEST_TESTED, NEWEST_TESTED = (2, 15), (2, 47)
+
+
+class UseStock(BaseException):
+    """Has a request, which no server has processed, sent on Python's own connection. Libraries do not catch it."""
+
+    def __init__(self, reason: str) -> None:
+        self.reason = reason
+
+
+class Call:
+    def __init__(self, reason: str, stock_reason: str | None = None) -> None:
+        # Why it is not on the fast path, and why it uses Python's own connections.
+        self.reason, self.stock_reason = reason, stock_reason or link.unusable_reason()
+        if locust_version()[:1] != NEWEST_TESTED[:1]:
+            self.stock_reason = untested_reason()
+        self.began = time.perf_counter()
+        # The object that has the session's connections in stock code, and the host and port of the current hop.
+        self.owner: Any = None
+        self.address: tuple[str, int] | None = None
+        # What the fast path has received and cannot handle. Stock code reads it as if it had sent the request.
+        self.replay: tuple[Pool, Connection, Reply] | None = None
+        # What was raised in the greenlet while it waited for that, such as a `gevent.Timeout`.
+        self.interruption: BaseException | None = None
+        # The first request as stock code wrote it.
+        self.first: tuple[Route, bytes] | None = None
+        self.has_native_hop = False
+        self.waited_us = self.connect_us = self.tls_us = self.first_byte_us = 0
+
+    def add(self, reply: Reply, is_first_read: bool = False) -> None:
+        if is_first_read:
+            self.first_byte_us = reply.first_byte_us and self.waited_us + reply.first_byte_us
+        self.has_native_hop = True
+        self.waited_us += reply.took_us
+        self.connect_us += reply.connect_us
+        self.tls_us += reply.tls_us
+
+    def is_native(self) -> bool:
+        return self.has_native_hop and self.stock_reason is None
+
+    def elapsed_s(self) -> float:
+        return self.waited_us / 1e6 if self.is_native() else time.perf_counter() - self.began
+
+    def drop_replay(self) -> None:
+        if self.replay is not None:
+            (pool, connection, _), self.replay = self.replay, None
+            connection.close()
+            pool.release(connection)
+
+    def run(self, send: Callable[[], Any]) -> Any:
+        """Calls stock code, whose hooks find this call by `current_call`."""
+        clock = clock_of_greenlet()
+        clock.fold()
+        outer, reading = clock.call, clock.reading
+        clock.call, clock.upcoming, tally.is_used = self, None, True
+        try:
+            response = send()
+        finally:
+            clock.call = outer
+            self.drop_replay()
+        clock.reading, clock.unread = reading, self
+        if self.is_native():
+            tally.paths["transport", self.reason] += 1
+            response.akrida_took_us = self.waited_us
+            response.akrida_phases = (self.connect_us or None, self.tls_us or None, self.first_byte_us or None)
+        else:
+            tally.paths["stock", self.stock_reason or self.reason] += 1
+        return response
+
+
+class Clock:
+    """Locust reads it before and after a call. Between the two it advances by the time on the network alone."""
+
+    __slots__ = ("call", "reading", "unread", "upcoming")
+
+    def __init__(self) -> None:
+        self.call: Call | None = None
+        # The call that Locust's `request` is to carry out, if that is known before.
+        self.upcoming: Call | None = None
+        self.reading = 0.0
+        # The call that has ended since the last reading, or its seconds. Locust may still be reading its body.
+        self.unread: Call | float | None = None
+
+    def add_fast_call(self, reply: Reply) -> None:
+        if self.unread is not None:
+            self.fold()
+        self.unread = reply[6] / 1e6
+
+    def fold(self) -> None:
+        unread, self.unread = self.unread, None
+        if unread is not None:
+            self.reading += unread if isinstance(unread, float) else unread.elapsed_s()
+
+
+def clock_of_greenlet() -> Clock:
+    try:
+        clock: Clock = getcurrent().akrida_clock
+    except AttributeError:
+        clock = getcurrent().akrida_clock = Clock()
+    return clock
+
+
+def current_call() -> Call | None:
+    return clock_of_greenlet().call
+
+
+def read_clock() -> float:
+    clock = clock_of_greenlet()
+    if clock.unread is None:
+        clock.reading = time.perf_counter()
+    else:
+        clock.fold()
+    return clock.reading
+
+
+def carry_out(call: Call, stock_request: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
+    """Calls Locust's `request` for a call that is decided already."""
+    clock = clock_of_greenlet()
+    clock.upcoming = call
+    try:
+        return stock_request(*arguments, **options)
+    finally:
+        clock.upcoming = None
+        call.drop_replay()
+
+
+def time_module() -> Any:
+    """Takes the place of `time` in Locust's two clients."""
+    module = types.ModuleType("time")
+    vars(module).update(vars(time), perf_counter=read_clock)
+    return module
+
+
+def locust_version() -> tuple[int, ...]:
+    return tuple(int(number) for number in re.findall(r"\d+", locust.__version__)[:2])
+
+
+def untested_reason() -> str | None:
+    return None if OLDEST_TESTED <= locust_version() <= NEWEST_TESTED else f"Locust {locust.__version__} is not tested"
+
+
+def count_stock_exchange() -> None:
+    """Call it when a request has been written to one of Python's own connections."""
+    tally.exchanges += current_call() is not None

@@ -1,0 +1,246 @@
+"""The socket to the connections in the parent process. `client/protocol.rs` is the other end."""
+
+from __future__ import annotations
+
+import _socket
+import contextlib
+import errno
+import itertools
+import json
+import os
+import struct
+from time import perf_counter
+from typing import Any, NamedTuple
+
+from gevent import GreenletExit, get_hub, getcurrent
+from gevent.event import Event
+
+from .tally import tally
+
+DEFINE, CONNECT, SEND, EXCHANGE, READ, CLOSE = range(6)
+IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES = (1 << bit for bit in range(6))
+# Positive faults are error numbers.
+TIMEOUT, HANDSHAKE_TIMEOUT, LOOKUP_FAILED, HANDSHAKE_FAILED, TLS_FAILED = range(-1, -6, -1)
+NO_TIMEOUT = -1.0
+
+COMMAND = struct.Struct("<IQBdd")
+REPLY = struct.Struct("<QIIHHiQQQQ")
+PAYLOAD_BYTES_MAX = 1024 * 1024
+READ_BYTES = 64 * 1024
+# A busy process writes once in this time, which saves most system calls. An idle one writes at once.
+HOLD_S = 0.0005
+# The parent answers a cancellation at once.
+CANCEL_WAIT_S = 1.0
+
+
+class Reply(NamedTuple):
+    connection: int
+    head_bytes: int
+    body_bytes: int
+    # 0 unless the response is whole and regular. Then `head` is empty, and `body` has all bytes as they came.
+    status: int
+    flags: int
+    fault: int
+    took_us: int
+    # 0 where there was no such phase.
+    connect_us: int
+    tls_us: int
+    first_byte_us: int
+    head: bytes
+    body: bytes
+
+    def wire_bytes(self) -> bytes:
+        """The response for a parser. Chunks that were joined come as one."""
+        if self.flags & WAS_CHUNKED:
+            chunk = b"%x\r\n%b\r\n" % (len(self.body), self.body) if self.body else b""
+            return self.head + chunk + b"0\r\n\r\n"
+        return self.head + self.body
+
+
+class Tls(NamedTuple):
+    # The file with the roots to trust; None accepts any certificate.
+    roots: str | None
+    offers_alpn: bool
+    certificate: str | None = None
+    key: str | None = None
+
+
+class Server(NamedTuple):
+    host: str
+    port: int
+    tls: Tls | None
+
+
+class Connection:
+    """The parent connects when it has to. Numbers are never reused, so a late reply cannot reach another request."""
+
+    __slots__ = ("is_closed", "number")
+    numbers = itertools.count()
+
+    def __init__(self, server: Server) -> None:
+        self.number, self.is_closed = next(self.numbers), False
+        link.queue(self.number, DEFINE, json.dumps(server._asdict()).encode())
+
+    def close(self) -> None:
+        if not self.is_closed:
+            self.is_closed = True
+            link.close(self.number)
+
+    # A user that has ended loses its connections to the garbage collector, as in Locust.
+    __del__ = close
+
+
+class Link:
+    def __init__(self) -> None:
+        # None unless the link is open. Other threads have other hubs, and cannot use it.
+        self.hub: Any = None
+        self.closed_reason = "--locust-client stock"
+        self.socket: Any = None
+        self.watcher: Any = None
+        # By connection; None where the greenlet has stopped waiting.
+        self.waiting: dict[int, Any] = {}
+        self.has_no_cancellations = Event()
+        self.has_no_cancellations.set()
+        self.cancellations = 0
+        self.unsent: list[bytes] = []
+        self.flushed_at = 0.0
+        self.is_flush_due = False
+        # Counts the batches of replies.
+        self.batch = 0
+
+    def open(self, descriptor: int | None) -> None:
+        if descriptor is None:
+            return
+        try:
+            # It blocks: the parent always reads, and writes whole replies.
+            self.socket = _socket.socket(fileno=descriptor)
+        except OSError:
+            self.closed_reason = "the Python program has closed the client's socket"
+            return
+        self.socket.setblocking(True)
+        os.set_inheritable(descriptor, False)
+        self.hub = get_hub()
+        self.watcher = self.hub.loop.io(descriptor, 1)
+        self.watcher.start(self.dispatch)
+        os.register_at_fork(after_in_child=lambda: self.shut("a forked process"))
+
+    def unusable_reason(self) -> str | None:
+        if self.hub is None:
+            return self.closed_reason
+        return None if get_hub() is self.hub else "a native thread"
+
+    def perform(self, connection: Connection, kind: int, payload: bytes, connect_s: float, transfer_s: float) -> Reply:
+        """Waits for the reply. If the greenlet is killed or timed out meanwhile, the connection is closed."""
+        number, hub, began = connection.number, self.hub, perf_counter()
+        if hub is None:
+            return aborted(number)
+        self.waiting[number] = getcurrent()
+        self.unsent.append(COMMAND.pack(len(payload), number, kind, connect_s, transfer_s) + payload)
+        try:
+            if began - self.flushed_at > HOLD_S:
+                self.flush()
+            elif not self.is_flush_due:
+                self.is_flush_due = True
+                hub.loop.run_callback(self.flush_due)
+            reply: Reply = hub.switch()
+        except BaseException as error:
+            self.cancel(connection, isinstance(error, GreenletExit))
+            raise
+        tally.lags_us.append(int((perf_counter() - began) * 1e6) - reply[6])
+        return reply
+
+    def cancel(self, connection: Connection, is_interrupted: bool) -> None:
+        tally.interrupted += is_interrupted
+        if connection.number in self.waiting:
+            self.waiting[connection.number] = None
+            self.cancellations += 1
+            self.has_no_cancellations.clear()
+        connection.close()
+
+    def await_cancellations(self) -> None:
+        """Their replies tell whether the server got the requests."""
+        self.has_no_cancellations.wait(CANCEL_WAIT_S)
+
+    def queue(self, number: int, kind: int, payload: bytes = b"") -> None:
+        self.unsent.append(COMMAND.pack(len(payload), number, kind, NO_TIMEOUT, NO_TIMEOUT) + payload)
+
+    def close(self, number: int) -> None:
+        """The garbage collector calls this, in any thread."""
+        if self.hub is not None and self.hub.loop is not None:
+            self.queue(number, CLOSE)
+            self.hub.loop.run_callback_threadsafe(self.flush)
+
+    def flush_due(self) -> None:
+        self.is_flush_due = False
+        self.flush()
+
+    def flush(self) -> None:
+        frames, self.unsent = self.unsent, []
+        if frames and self.hub is not None:
+            # `dispatch` notices a parent that has gone.
+            with contextlib.suppress(OSError):
+                self.socket.sendall(b"".join(frames))
+            self.flushed_at = perf_counter()
+
+    def dispatch(self) -> None:
+        """Runs in the hub, and switches straight into each waiting greenlet."""
+        try:
+            replies = self.receive()
+        except (OSError, EOFError):
+            self.shut("the native client has failed")
+            replies = [aborted(number) for number in self.waiting]
+        take = self.waiting.pop
+        self.batch += 1
+        for reply in replies:
+            tally.exchanges += reply[4] & IS_EXCHANGE
+            greenlet = take(reply[0], None)
+            if greenlet is not None:
+                greenlet.switch(reply)
+                if self.unsent and perf_counter() - self.flushed_at > HOLD_S:
+                    self.flush()
+            else:
+                self.cancellations -= 1
+                if not self.cancellations:
+                    self.has_no_cancellations.set()
+
+    def receive(self) -> list[Reply]:
+        data, start, replies = self.socket.recv(READ_BYTES) or self.receive_exactly(1), 0, []
+        size, unpack, new = REPLY.size, REPLY.unpack_from, tuple.__new__
+        while start < len(data):
+            head_start = start + size
+            if head_start > len(data):
+                data += self.receive_exactly(head_start - len(data))
+            fields = unpack(data, start)
+            body_start = head_start + fields[1]
+            start = body_start + fields[2]
+            if start > len(data):
+                data += self.receive_exactly(start - len(data))
+            replies.append(new(Reply, (*fields, data[head_start:body_start], data[body_start:start])))
+        return replies
+
+    def receive_exactly(self, length: int) -> bytes:
+        data = b""
+        while len(data) < length:
+            part = self.socket.recv(length - len(data), _socket.MSG_WAITALL)
+            if not part:
+                raise EOFError
+            data += part
+        return data
+
+    def shut(self, reason: str) -> None:
+        if self.hub is not None:
+            self.hub, self.closed_reason = None, reason
+            self.watcher.stop()
+            self.socket.close()
+
+
+def aborted(number: int, took_us: int = 0) -> Reply:
+    return Reply(number, 0, 0, 0, 0, errno.ECONNABORTED, took_us, 0, 0, 0, b"", b"")
+
+
+def aborted_since(began: float) -> Reply:
+    """Stands for the reply that a greenlet has stopped waiting for."""
+    return aborted(0, round((perf_counter() - began) * 1e6))
+
+
+link = Link()

@@ -1,0 +1,92 @@
+"""Notices library functions that the locustfile or a plugin has replaced."""
+
+from __future__ import annotations
+
+import importlib
+import inspect
+import operator
+import types
+from typing import Any
+
+from .link import link
+
+
+class Watch:
+    """Remembers attributes, and all attributes of classes and modules, as they are now.
+
+    They are named from a module on; a name that ends in `.*` stands for all attributes. Those that a version lacks are
+    left out.
+    """
+
+    def __init__(self, *names: str) -> None:
+        roots = {name.partition(".")[0] for name in names}
+        self.modules = types.SimpleNamespace(**{root: importlib.import_module(root) for root in roots})
+        self.names = [name for name in names if self.exists(name.removesuffix(".*"))]
+        self.read = operator.attrgetter(*(name.replace("*", "__dict__") for name in self.names))
+        self.remember()
+        self.unchanged_in_batch = -1
+
+    def exists(self, name: str) -> bool:
+        try:
+            operator.attrgetter(name)(self.modules)
+        except AttributeError:
+            return False
+        return True
+
+    def remember(self) -> None:
+        found = zip(self.names, self.read(self.modules))
+        self.expected = tuple(dict(value) if name.endswith("*") else value for name, value in found)
+
+    def reason(self) -> str | None:
+        found = self.read(self.modules)
+        if found != self.expected:
+            for name, now, before in zip(self.names, found, self.expected):
+                changed = now != before and self.replaced(name, now, before)
+                if changed:
+                    return f"{changed} is patched"
+            self.remember()
+        self.unchanged_in_batch = link.batch
+        return None
+
+    def replaced(self, name: str, now: Any, before: Any) -> str | None:
+        """An attribute that was merely added, and hides no inherited one, changes nothing."""
+        if not name.endswith("*"):
+            return name
+        owner = operator.attrgetter(name[:-2])(self.modules)
+        bases = inspect.getmro(owner)[1:] if isinstance(owner, type) else ()
+        for key, value in now.items():
+            # `mock.patch` may put an inherited attribute back as an own one.
+            earlier = before.get(key, next((vars(base)[key] for base in bases if key in vars(base)), value))
+            if value is not earlier and not (key.startswith("__") and not callable(value)):
+                return name[:-1] + str(key)
+        return None
+
+
+def watch_sockets() -> Watch:
+    """What decides how Python connects. Our connections would bypass a patch there."""
+    return Watch(
+        "socket.getaddrinfo",
+        "socket.socket",
+        "socket.socket.connect",
+        "ssl.SSLContext",
+        "ssl.SSLContext.wrap_socket",
+        "gevent.socket.getaddrinfo",
+        "gevent.socket.socket",
+        "urllib3.util.connection.create_connection",
+        "urllib3.util.connection.allowed_gai_family",
+        "urllib3.util.connection.HAS_IPV6",
+        "urllib3.connection.HTTPConnection.connect",
+        "urllib3.connection.HTTPConnection._new_conn",
+        "urllib3.connection.HTTPSConnection.connect",
+        "urllib3.connection.HTTPSConnection._new_conn",
+        "urllib3.connection.create_urllib3_context",
+        "urllib3.util.ssl_.SSLContext",
+        "urllib3.util.ssl_.DEFAULT_CIPHERS",
+        "geventhttpclient.connectionpool.ConnectionPool._resolve",
+        "geventhttpclient.connectionpool.ConnectionPool._create_socket",
+        "geventhttpclient.connectionpool.ConnectionPool._create_tcp_socket",
+        "geventhttpclient.connectionpool.ConnectionPool._connect_socket",
+        "geventhttpclient.connectionpool.ConnectionPool.after_connect",
+        "geventhttpclient.connectionpool.ConnectionPool.get_socket",
+        "geventhttpclient.connectionpool.SSLConnectionPool._connect_socket",
+    )

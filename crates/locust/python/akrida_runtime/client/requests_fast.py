@@ -1,0 +1,353 @@
+"""The fast path of `HttpUser`. It replaces requests below Locust's own `request`, which names and judges the call."""
+
+from __future__ import annotations
+
+import copy
+import datetime
+import functools
+import http.client
+import logging
+import operator
+import types
+from json import JSONEncoder
+from json import dumps as STOCK_DUMPS
+from time import time
+from typing import Any, Callable
+
+import requests
+import urllib3
+from locust import clients
+from requests import PreparedRequest, Response, models
+from requests.auth import HTTPBasicAuth, _basic_auth_str
+from requests.cookies import MockRequest, RequestsCookieJar
+from requests.structures import CaseInsensitiveDict
+
+from . import cookies, fast, lazy, shortcut
+from .call import Call, carry_out, clock_of_greenlet
+from .cookies import Site
+from .fast import Exchange, Form, NotFast, split_urls
+from .link import NO_TIMEOUT, link
+from .patches import Watch
+
+PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "headers", "json"))
+FAST_OPTIONS = PLAIN_OPTIONS | {"auth", "cert", "params", "timeout", "verify"}
+SESSION_METHODS = ("send", "prepare_request", "get_adapter", "merge_environment_settings")
+WATCHED = (
+    "http.client.HTTPConnection.*",
+    "locust.clients.HttpSession.*",
+    "locust.clients.LocustHttpAdapter.*",
+    "requests.PreparedRequest.*",
+    "requests.Session.*",
+    "requests.adapters.HTTPAdapter.*",
+    "requests.models.requote_uri",
+    "requests.sessions.extract_cookies_to_jar",
+    "urllib3.HTTPConnectionPool.*",
+    "urllib3.connection.HTTPConnection.*",
+)
+CONTENT_TYPES = {"json": "application/json", "form": "application/x-www-form-urlencoded"}
+SUCCESSES = frozenset((*range(200, 300), 304))
+# Without retries, requests does nothing about an error status.
+FINAL_STATUSES = SUCCESSES | frozenset(range(400, 600))
+NO_BODY = (None, None, b"")
+MODELS = vars(models)
+
+# `dumps` would make this encoder for each call.
+encode_json = JSONEncoder(allow_nan=False).encode
+methods_of = operator.attrgetter(*SESSION_METHODS)
+encode_params: Callable[[Any], Any] = models.RequestEncodingMixin._encode_params
+# What unpatched code has: `adapter_attributes`, `methods`, `patches`, `pool_options`.
+stock = types.SimpleNamespace()
+forms: dict[tuple[object, ...], Form] = {}
+
+
+def install() -> None:
+    session_type: Any = clients.HttpSession
+    stock_request, stock_send = session_type.request, session_type._send_request_safe_mode
+
+    @functools.wraps(stock_send)
+    def send_request(session: Any, method: Any, url: Any, **options: Any) -> Any:
+        clock = clock_of_greenlet()
+        sent = clock.upcoming or send(session, method, url, options)
+        if isinstance(sent, Call):
+            return sent.run(lambda: stock_send(session, method, url, **options))
+        reply = sent[4]
+        clock.add_fast_call(reply)
+        response = object.__new__(Response)
+        response.__dict__ = {
+            "akrida_exchange": sent,
+            "akrida_phases": sent.phases(),
+            "status_code": reply[3],
+            "reason": reason(None, sent),
+            "url": sent[6][0],
+            "request": sent_request(None, sent),
+            "history": [],
+            "_content": sent[5],
+            "_content_consumed": True,
+        }
+        return response
+
+    @functools.wraps(stock_request)
+    def request(session: Any, method: Any, url: Any, name: Any = None, *arguments: Any, **options: Any) -> Any:
+        if arguments or "context" in options or type(url) is not str or not shortcut.is_open(session):
+            return stock_request(session, method, url, name, *arguments, **options)
+        is_caught, start_time = options.pop("catch_response", False), time()
+        label = session.explicit_name = name or session.request_name or name
+        sent = send(session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options)
+        if isinstance(sent, Call):
+            return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
+        response: Any = object.__new__(clients.ResponseContextManager)
+        response.__dict__ = {
+            "akrida_exchange": sent,
+            "akrida_call": (method, label or sent[1], sent[6][0], start_time, session.request_event),
+            "status_code": sent[4][3],
+            "_catch_response": is_caught,
+            "_content": sent[5],
+            "_content_consumed": True,
+        }
+        if not is_caught:
+            if sent[4][3] < 400:
+                shortcut.record(method, label or sent[1], sent)
+            else:
+                response.__exit__(None, None, None)
+        return response
+
+    lazy.add_attributes(
+        Response,
+        _next=lambda *_: None,
+        connection=lambda _, exchange: exchange.more[2],
+        cookies=received_cookies,
+        elapsed=elapsed,
+        encoding=encoding,
+        headers=headers,
+        history=lambda *_: [],
+        raw=raw,
+        reason=reason,
+        request=sent_request,
+        url=lambda _, exchange: exchange.more[0],
+    )
+    lazy.add_attributes(
+        PreparedRequest,
+        _body_position=lambda *_: None,
+        _cookies=sent_cookies,
+        headers=lambda _, sent: CaseInsensitiveDict(lazy.headers_in(sent[0], sent[1])),
+        hooks=lambda *_: requests.hooks.default_hooks(),
+    )
+    session_type._send_request_safe_mode = send_request
+    # Older versions return other types.
+    if hasattr(clients.ResponseContextManager, "wrap_response"):
+        shortcut.extend(clients.ResponseContextManager)
+        session_type.request = request
+    stock.methods, stock.patches = methods_of(session_type), Watch(*WATCHED)
+    adapter = clients.LocustHttpAdapter(pool_manager=None)
+    stock.adapter_attributes, stock.pool_options = len(vars(adapter)), adapter.poolmanager.connection_pool_kw
+
+
+def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange | Call:
+    try:
+        if options.keys() <= PLAIN_OPTIONS and not session.params:
+            own, auth, tls, timeouts_s = options.get("headers"), session.auth, (session.verify, session.cert), None
+        else:
+            url, own, auth, tls, timeouts_s = settings_of(session, url, options)
+        try:
+            origin, target = split_urls.get(url) or fast.split_url(url)
+        except NotFast:
+            url = normalized(url)
+            origin, target = fast.split_url(url)
+        data, json = options.get("data"), options.get("json")
+        kind, shown_body, body = NO_BODY if data is None and json is None else body_of(data, json)
+        if auth is not None:
+            auth = credentials_of(auth)
+        layers = (tuple(session.headers._store.values()), tuple(own.items()) if own else ())
+        key = (method, origin, kind, auth, tls, layers)
+        form = forms.get(key) or fast.remember(forms, key, make_form(method.upper(), *key[1:]))
+        adapter = adapter_of(session, origin)
+    except NotFast as unfit:
+        return Call(str(unfit))
+    except Exception:
+        # Stock code raises its own error, or knows what to do.
+        return Call("an unusual argument")
+    has_retries = adapter.max_retries.total or adapter.max_retries.status_forcelist
+    statuses = SUCCESSES if has_retries else FINAL_STATUSES
+    more = (url, shown_body, adapter, session.__dict__.get("explicit_name"))
+    return fast.send(form, target, body, session.cookies, adapter.poolmanager, timeouts_s, statuses, more)
+
+
+def adapter_of(session: Any, origin: str) -> Any:
+    attributes, adapters = session.__dict__, session.adapters
+    # Reading all of this costs as much as the rest of a request, so it is done once for each batch of replies.
+    if stock.patches.unchanged_in_batch != link.batch:
+        is_logged = urllib3.connectionpool.log.isEnabledFor(logging.DEBUG)
+        changed = "urllib3 logs each request" if is_logged else stock.patches.reason()
+        if changed:
+            raise NotFast(changed)
+    is_overridden = type(session) is not clients.HttpSession and methods_of(type(session)) != stock.methods
+    if is_overridden or not attributes.keys().isdisjoint(SESSION_METHODS):
+        raise NotFast("a method of the session is overridden")
+    if session.hooks["response"] or session.trust_env or session.proxies or session.stream:
+        raise NotFast("hooks or trust_env on the session")
+    adapter = adapters["https://" if origin[4] == "s" else "http://"]
+    is_stock = type(adapter) is clients.LocustHttpAdapter and len(adapter.__dict__) == stock.adapter_attributes
+    if len(adapters) != 2 or not is_stock:
+        raise NotFast("a custom adapter")
+    manager = adapter.poolmanager
+    if type(manager) is not urllib3.PoolManager or manager.connection_pool_kw != stock.pool_options:
+        raise NotFast("a custom connection pool")
+    return adapter
+
+
+def settings_of(session: Any, url: str, options: dict[str, Any]) -> tuple[str, Any, Any, Any, Any]:
+    """The URL with its params, the request's headers, auth, the TLS settings and the timeouts."""
+    if not options.keys() <= FAST_OPTIONS:
+        check_options(options)
+    if options.get("params") or session.params:
+        url = with_params(url, options.get("params"), session.params)
+    auth, verify, cert, timeout = map(options.get, ("auth", "verify", "cert", "timeout"))
+    tls = (session.verify if verify is None else verify, session.cert if cert is None else cert)
+    timeouts_s = None if timeout is None else timeouts_of(timeout)
+    return url, options.get("headers"), session.auth if auth is None else auth, tls, timeouts_s
+
+
+def credentials_of(auth: Any) -> Any:
+    if type(auth) is HTTPBasicAuth:
+        return auth.username, auth.password
+    if type(auth) is not tuple:
+        raise NotFast("an auth object")
+    return auth
+
+
+def check_options(options: dict[str, Any]) -> None:
+    for name, value in options.items():
+        is_default = name in ("cookies", "files", "hooks", "proxies", "stream") and not value
+        if name not in FAST_OPTIONS and not is_default:
+            raise NotFast(f"the argument {name}")
+
+
+def with_params(url: str, own: Any, of_session: Any) -> str:
+    if type(of_session) is not dict or type(own) not in (dict, list, str, type(None)) or "#" in url or url[-1] == "?":
+        raise NotFast("unusual params")
+    query = encode_params({**of_session, **(own or {})} if type(own) is dict or not own else own)
+    return f"{url}{'&' if '?' in url else '?'}{query}" if query else url
+
+
+def normalized(url: str) -> str:
+    request = PreparedRequest()
+    request.prepare_url(url, None)
+    return str(request.url)
+
+
+def body_of(data: Any, json: Any) -> tuple[str | None, Any, bytes]:
+    """Its kind, the body as the request object shows it, and its bytes."""
+    if not data:
+        if json is None:
+            return NO_BODY
+        dumps = MODELS["complexjson"].dumps
+        body = (encode_json(json) if dumps is STOCK_DUMPS else dumps(json, allow_nan=False)).encode()
+        return "json", body, body
+    if type(data) is bytes:
+        return "bytes", data, data
+    if type(data) is str:
+        return "text" if data.isascii() else "non-ASCII text", data, data.encode()
+    text = encode_params(data) if type(data) in (dict, list) else None
+    if not text:
+        raise NotFast("an unusual body")
+    return "form", text, text.encode()
+
+
+def timeouts_of(timeout: Any) -> tuple[float, float]:
+    connect, transfer = timeout if type(timeout) is tuple else (timeout, timeout)
+    if not all(one is None or (type(one) in (int, float) and one > 0) for one in (connect, transfer)):
+        raise NotFast("an unusual timeout")
+    return connect or NO_TIMEOUT, transfer or NO_TIMEOUT
+
+
+def make_form(method: str, origin: str, kind: str | None, auth: Any, tls: object, layers: Any) -> Form:
+    merged = fast.merge_headers(*layers, drops_none=True)
+    lines = {key: fast.header_line(*header) for key, header in merged.items()}
+    lines.setdefault("cookie", fast.COOKIE_LINE)
+    if kind or method not in ("GET", "HEAD"):
+        lines["content-length"] = f"Content-Length: {fast.LENGTH}\r\n"
+    if kind in CONTENT_TYPES:
+        lines.setdefault("content-type", fast.header_line("Content-Type", CONTENT_TYPES[kind]))
+    if auth:
+        lines["authorization"] = fast.header_line("Authorization", _basic_auth_str(*auth))
+    host = merged.get("host")
+    authority = origin.partition("://")[2].removesuffix(":443" if origin[4] == "s" else ":80")
+    first = [] if host else [fast.header_line("Host", authority)]
+    site = Site(cookie_request, origin, host and host[1], copies_jar=True)
+    return Form(method, site, first + list(lines.values()), set() if host else {"Host"}, (kind, tls))
+
+
+def cookie_request(url: str, host_header: str | None) -> Any:
+    request = PreparedRequest()
+    request.url, request.headers = url, CaseInsensitiveDict({"Host": host_header} if host_header else {})
+    return MockRequest(request)
+
+
+# The attributes that are made on demand.
+
+
+def reason(_: object, exchange: Exchange) -> str:
+    head = exchange[4][10]
+    return head[len("HTTP/1.1 200 ") : head.index(b"\r")].strip().decode()
+
+
+def sent_request(response: object, exchange: Exchange) -> PreparedRequest:
+    form, _, head, in_jar, _, _, (url, body, _, name) = exchange
+    request = object.__new__(PreparedRequest)
+    request.__dict__ = {"method": form.method, "url": url, "body": body, "akrida_exchange": (head, form.hidden, in_jar)}
+    if name:
+        request.__dict__["_explicit_name"] = name
+    return request
+
+
+def headers(_: object, exchange: Exchange) -> Any:
+    made: Any = CaseInsensitiveDict()
+    store = made._store
+    for name, value in lazy.headers_in(exchange.reply.head.decode()):
+        key = name.lower()
+        store[key] = (store[key][0], f"{store[key][1]}, {value}") if key in store else (name, value)
+    return made
+
+
+def encoding(_: object, exchange: Exchange) -> str | None:
+    return lazy.encoding_of(b", ".join(lazy.CONTENT_TYPE.findall(exchange.reply.head)))
+
+
+def received_cookies(_: object, exchange: Exchange) -> RequestsCookieJar:
+    jar = RequestsCookieJar()
+    cookies.store(jar, exchange.form.site, exchange.target, exchange.reply.head)
+    return jar
+
+
+def sent_cookies(_: object, sent: tuple[str, set[str], list[Any]]) -> RequestsCookieJar:
+    jar = RequestsCookieJar()
+    for cookie in sent[2]:
+        jar.set_cookie(copy.copy(cookie))
+    return jar
+
+
+def elapsed(_: object, exchange: Exchange) -> datetime.timedelta:
+    return datetime.timedelta(microseconds=exchange.reply.first_byte_us)
+
+
+def raw(_: object, exchange: Exchange) -> Any:
+    recorded: Any = lazy.RecordedSocket(exchange.reply)
+    parsed = http.client.HTTPResponse(recorded, method=exchange.form.method)
+    parsed.begin()
+    made = urllib3.HTTPResponse(
+        body=parsed,
+        headers=vars(urllib3.response)["HTTPHeaderDict"](parsed.msg.items()),
+        status=parsed.status,
+        version=parsed.version,
+        reason=parsed.reason,
+        preload_content=False,
+        decode_content=False,
+        original_response=parsed,
+        request_method=exchange.form.method,
+        request_url=exchange.target,
+        retries=exchange.more[2].max_retries,
+    )
+    made.version_string = "HTTP/1.1"
+    for _ in made.stream(decode_content=True):
+        pass
+    return made

@@ -1,0 +1,212 @@
+"""The transport path of `HttpUser`: requests and urllib3 run as they are, with our sockets."""
+
+from __future__ import annotations
+
+import datetime
+import os
+import ssl
+import types
+from typing import Any, Callable
+from urllib.parse import urlparse
+
+import requests
+import urllib3
+from locust import clients
+from urllib3 import connection, connectionpool
+from urllib3.util import parse_url
+from urllib3.util.ssl_ import resolve_cert_reqs
+
+from ..patching import wrap
+from . import hosts
+from .call import Call, UseStock, clock_of_greenlet, count_stock_exchange, current_call, time_module
+from .link import Server, Tls
+from .pools import Route, close_pools, route_to
+from .sockets import HandshakeTimeout, NativeSocket, check_native
+from .tally import tally
+
+CUSTOM_TLS = (
+    "assert_fingerprint",
+    "assert_hostname",
+    "ca_cert_dir",
+    "key_password",
+    "ssl_maximum_version",
+    "ssl_minimum_version",
+    "ssl_version",
+)
+DEFAULT_PORTS = {"http": 80, "https": 443}
+
+
+class HostNotAllowed(requests.ConnectionError):
+    pass
+
+
+def install() -> None:
+    vars(clients).update(time=time_module())
+    type.__setattr__(clients.HttpSession, "send", send)
+    wrap(connectionpool.HTTPConnectionPool, "urlopen", urlopen)
+    wrap(connection.HTTPConnection, "getresponse", getresponse)
+    wrap(urllib3.PoolManager, "clear", clear)
+
+
+def send(session: Any, request: Any, **options: Any) -> Any:
+    """Each hop of a call comes through here, on every path but the fast one."""
+    clock = clock_of_greenlet()
+    outer = clock.call
+    # Without one, the file has called this itself, and Locust records nothing.
+    call = clock.call = outer or Call("", stock_reason="send()")
+    before, tally.is_used = (call.owner, call.address), True
+    try:
+        if isinstance(request, requests.PreparedRequest):
+            begin_hop(call, session, request, options.get("stream", session.stream))
+        response = super(clients.HttpSession, session).send(request, **options)
+    finally:
+        clock.call, (call.owner, call.address) = outer, before
+    for hop in (*response.history, response):
+        head_s = getattr(hop.raw, "__dict__", {}).get("akrida_head_s")
+        if head_s is not None:
+            hop.elapsed = datetime.timedelta(seconds=head_s)
+    return response
+
+
+def begin_hop(call: Call, session: Any, request: Any, is_streaming: object) -> None:
+    adapter, url = session.get_adapter(request.url), urlparse(request.url)
+    try:
+        # Versions of requests differ in the parser by which they connect.
+        other = parse_url(request.url)
+        addresses = [(url.hostname or "", url.port), (other.host or "", other.port)]
+    except ValueError:
+        # The adapter refuses it.
+        return
+    for host, port in addresses:
+        refusal = hosts.refusal(host, port or DEFAULT_PORTS.get(url.scheme))
+        if refusal:
+            call.stock_reason = "the host is not allowed"
+            raise HostNotAllowed(refusal, request=request)
+    call.owner = getattr(adapter, "poolmanager", None)
+    call.address = (url.hostname or "", url.port or DEFAULT_PORTS.get(url.scheme, 0))
+    if is_streaming:
+        call.stock_reason = "stream=True"
+
+
+def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: Any) -> Any:
+    call = current_call()
+    # Hooks and auth objects may send requests of their own.
+    is_hop = call is not None and call.address is not None and (pool.proxy or call.address == (pool.host, pool.port))
+    if call is None or not is_hop or isinstance(pool, NativePool):
+        return stock(pool, *arguments, **options)
+    try:
+        body = arguments[2] if len(arguments) > 2 else options.get("body")
+        route = None if call.replay else route_of(call, pool, body)
+        native: Any = object.__new__(NATIVE_POOLS[type(pool)])
+        vars(native).update(vars(pool), call=call, route=route, socket=None)
+        response = stock(native, *arguments, **options)
+    except UseStock as fallback:
+        call.stock_reason = fallback.reason
+    else:
+        response.akrida_head_s = native.socket.head_s()
+        return response
+    return stock(pool, *arguments, **options)
+
+
+def route_of(call: Call, pool: Any, body: object) -> Route:
+    context = pool.conn_kw.get("ssl_context")
+    if pool.proxy:
+        raise UseStock("a proxy")
+    if not isinstance(body, (bytes, str, type(None))):
+        raise UseStock("a body from a file or an iterator")
+    is_stock_pool = type(pool) in NATIVE_POOLS and pool.ConnectionCls is NATIVE_POOLS[type(pool)].stock_connection
+    if not is_stock_pool or pool.block or pool.pool is None or call.owner is None:
+        raise UseStock("a custom connection pool")
+    if not {"blocksize", "ssl_context"}.issuperset(pool.conn_kw):
+        raise UseStock("custom socket options")
+    is_stock_context = context is None or context is getattr(clients, "_preloaded_ssl_context", None)
+    if not is_stock_context or any(getattr(pool, name, None) is not None for name in CUSTOM_TLS):
+        raise UseStock("custom TLS settings")
+    tls = None
+    if pool.scheme == "https":
+        roots = pool.ca_certs or (context and requests.utils.DEFAULT_CA_BUNDLE_PATH)
+        is_verified = resolve_cert_reqs(pool.cert_reqs) != ssl.CERT_NONE
+        if is_verified and not roots:
+            raise UseStock("custom TLS settings")
+        tls = Tls(
+            path_of(is_verified and roots), True, path_of(pool.cert_file), path_of(pool.key_file or pool.cert_file)
+        )
+    route = route_to(Server(pool.host, pool.port, tls), pool.pool.maxsize)
+    check_native(call, route)
+    return route
+
+
+def path_of(file: Any) -> str | None:
+    return os.path.abspath(os.fsdecode(file)) if file else None
+
+
+def getresponse(stock: Callable[..., Any], http_connection: Any, *arguments: Any, **options: Any) -> Any:
+    call = current_call()
+    if call is not None and call.stock_reason and not isinstance(http_connection, NativeConnection):
+        count_stock_exchange()
+    return stock(http_connection, *arguments, **options)
+
+
+def clear(stock: Callable[[Any], None], manager: Any) -> None:
+    close_pools(manager)
+    stock(manager)
+
+
+class NativePool:
+    """A copy of a stock pool for one hop. The stock pool keeps Python's own connections."""
+
+    call: Call
+    route: Route | None
+    socket: NativeSocket | None
+    _new_conn: Callable[[], Any]
+
+    def _get_conn(self, timeout: object = None) -> Any:
+        if self.socket is not None:
+            # A retry.
+            self.route = self.socket.pool.route
+        made = self._new_conn()
+        made.native_pool = self
+        return made
+
+    def _put_conn(self, used: Any) -> None:
+        if used is not None and used.sock is not None:
+            used.sock.release()
+            used.sock = None
+
+
+class NativeConnection:
+    native_pool: NativePool
+    sock: Any
+
+    def connect(self) -> None:
+        def create_connection(_: object, timeout: object, **__: object) -> NativeSocket:
+            pool.socket = NativeSocket(pool.call, pool.route, timeout)
+            pool.socket.connect()
+            return pool.socket
+
+        # urllib3's own function turns errors into its own, with our socket in place of Python's.
+        pool, stock = self.native_pool, STOCK_NEW_CONN
+        names = {**stock.__globals__, "connection": types.SimpleNamespace(create_connection=create_connection)}
+        try:
+            self.sock = types.FunctionType(stock.__code__, names)(self)
+        except HandshakeTimeout as timeout:
+            raise timeout.as_python_has_it() from None
+        tls = self.sock.pool.route.server.tls
+        self.is_verified = bool(tls and tls.roots)
+
+
+def native_twin(stock: Any, mixin: type, **attributes: object) -> Any:
+    """Failure texts show the names of these classes."""
+    return type(stock.__name__, (mixin, stock), {"__module__": stock.__module__, **attributes})
+
+
+STOCK_NEW_CONN = connection.HTTPConnection._new_conn
+NATIVE_POOLS: dict[type, Any] = {
+    pool: native_twin(
+        pool,
+        NativePool,
+        stock_connection=pool.ConnectionCls,
+        ConnectionCls=native_twin(pool.ConnectionCls, NativeConnection),
+    )
+    for pool in (connectionpool.HTTPConnectionPool, connectionpool.HTTPSConnectionPool)
+}
