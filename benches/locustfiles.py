@@ -1,4 +1,4 @@
-"""What Akrida adds to Python's Locust, and what its users notice of a lost leader.
+"""What a locustfile costs in Akrida and in Locust, and what its users notice of a lost leader.
 
 Started by locustfiles.sh. See docs/performance.md.
 """
@@ -13,21 +13,18 @@ import tempfile
 import time
 from pathlib import Path
 
+import locust_clients
 from measure import script, setup
 from measure.cluster import MASTERS, Cluster
 from measure.figures import Spread
 from measure.generators import BENCHES, TOOLS
-from measure.nginx import Nginx
 from measure.ports import free_ports
 from measure.process import BenchError, Process
 from measure.script import Goal, show_goals
-from measure.steady import await_connections
 from measure.target import Target
 
 LOCUSTFILE = BENCHES / "peers/locustfile.py"
-BUSY_USERS = 20
 WARM_UP_S, WATCH_S = 3.0, 6.0
-OVERHEAD_MAX = 0.05
 
 # Each waits a tenth of a second, so that the load says whether all of them run, and not how fast this machine is.
 PACED_USERS, PACED_WAIT_S = 60, "0.1"
@@ -45,37 +42,9 @@ def run(options: argparse.Namespace) -> int:
     setup.install(["nginx"] if options.python else ["nginx", "locust"])
     options.python = options.python or TOOLS / "locust"
     akrida = script.akrida_of(options)
-    missed = overhead(akrida, options) if options.rounds else 0
+    missed = locust_clients.run(akrida, options) if options.rounds else 0
     missed |= failover(akrida, options) if options.kills else 0
     return missed | many_peers(akrida, options) if options.peers else missed
-
-
-def overhead(akrida: Path, options: argparse.Namespace) -> int:
-    """Processor time of Akrida's own process, divided by that of the Locust process that it has started."""
-    shares, rates = [], []
-    with tempfile.TemporaryDirectory(prefix="akrida-bench-") as name:
-        folder = Path(name)
-        with Nginx(folder, setup.TARGET_CPU, options.nice) as nginx:
-            for number in range(options.rounds):
-                print(f"overhead {number + 1}/{options.rounds}", file=sys.stderr)
-                command = [
-                    str(akrida), "-f", str(LOCUSTFILE), "--python", str(options.python), "-H", nginx.url("small"),
-                    "-u", str(BUSY_USERS), "-r", str(BUSY_USERS), "-t", "60s", "--headless", "--only-summary",
-                    "--processes", "1"]
-                with Process(command, folder / "akrida.log", setup.GENERATOR_CPU, options.nice) as process:
-                    await_connections(nginx, BUSY_USERS, process)
-                    time.sleep(WARM_UP_S)
-                    own, all_cpu, requests = process.own_cpu_s(), process.cpu_s(), nginx.status().requests
-                    time.sleep(WATCH_S)
-                    own, all_cpu = process.own_cpu_s() - own, process.cpu_s() - all_cpu
-                    rates.append((nginx.status().requests - requests) / WATCH_S)
-                    if process.has_ended() or all_cpu <= own:
-                        raise BenchError(f"Locust does not run: {process.last_words()}")
-                    shares.append(own / (all_cpu - own))
-    share = Spread.of(shares)
-    return show_goals("A locustfile on one machine", [
-        Goal("processor time of Akrida / of Locust", share.text(4), f"≤ {OVERHEAD_MAX}", share.median <= OVERHEAD_MAX),
-        Goal("requests per second of one Locust process", Spread.of(rates).text(0), "", None)])
 
 
 def failover(akrida: Path, options: argparse.Namespace) -> int:
@@ -173,7 +142,9 @@ def requests_in(summary: Path) -> int:
 def arguments() -> argparse.Namespace:
     """The options."""
     parser = argparse.ArgumentParser(prog="locustfiles.sh", description="Measures Python's Locust behind Akrida.")
-    parser.add_argument("--rounds", type=int, default=5, metavar="N", help="rounds of the test of processor time")
+    parser.add_argument("--rounds", type=int, default=3, metavar="N", help="rounds of the comparison with stock Locust")
+    parser.add_argument("--case", dest="cases", action="append", choices=[*locust_clients.CASES, "memory", "latency"],
+                        help="compare only this; may be repeated")
     parser.add_argument("--kills", type=int, default=10, metavar="N", help="kills of the leader (default 10)")
     parser.add_argument("--peers", type=int, default=200, metavar="N", help="Locust workers on a bridge (default 200)")
     parser.add_argument("--python", type=Path, metavar="PATH", help="a virtual environment that has Locust")

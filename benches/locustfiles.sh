@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Shows what Akrida adds to Python's Locust, what the loss of a leader costs its users, and what many Locust workers cost a
-# bridge.
+# Shows what a locustfile costs in Akrida and in Locust, what the loss of a leader costs its users, and what many Locust
+# workers cost a bridge.
 #
-#   benches/locustfiles.sh [--rounds N] [--kills N] [--peers N] [--akrida PATH] [--python PATH] [--nice N]
+#   benches/locustfiles.sh [--rounds N] [--case NAME] [--kills N] [--peers N] [--akrida PATH] [--python PATH] [--nice N]
 #
 # Exits with 1 if a goal is missed (docs/performance.md).
 set -euo pipefail

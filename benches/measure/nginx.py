@@ -18,6 +18,7 @@ from measure.ports import await_port, free_ports
 from measure.process import BenchError, Process
 
 BIG_BYTES = 10_240
+LARGE_BYTES = 100_000
 JSON_FILE = BENCHES / "realistic.json"
 # nginx reserves memory for each connection that it may have, and some systems allow a thousand million files.
 FILES_MAX = 65_536
@@ -49,6 +50,9 @@ http {{
         ssl_certificate {root}/server.pem;
         ssl_certificate_key {root}/server.key;
         location = / {{ return 200 "Hello, World!"; }}
+        location = /cookie {{ add_header Set-Cookie "session=$request_id; Path=/; HttpOnly"; return 200 "Hello"; }}
+        location = /large {{ root {root}; }}
+        location = /redirect {{ return 302 /; }}
     }}
     server {{
         listen 127.0.0.1:{big} backlog=16384;
@@ -90,6 +94,7 @@ class Nginx:
         self._asked = 0
         self._ports = dict(zip(PORTS, free_ports(len(PORTS)), strict=True))
         (folder / "big").write_bytes(b"x" * BIG_BYTES)
+        (folder / "large").write_bytes(b"x" * LARGE_BYTES)
         make_certificate(folder)
         (folder / "nginx.conf").write_text(self._configuration())
         command = ["nginx", "-p", str(folder), "-c", str(folder / "nginx.conf"), "-e", str(self._error_log)]
