@@ -56,7 +56,7 @@ fn links(text: &str) -> Vec<String> {
 #[test]
 fn every_link_leads_somewhere() {
     let mut broken = Vec::new();
-    for page in pages_in("docs").into_iter().chain(pages_in("")) {
+    for page in ["docs", "docs/internals", ""].into_iter().flat_map(pages_in) {
         let text = fs::read_to_string(&page).unwrap();
         for link in links(&text).into_iter().filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
@@ -93,7 +93,9 @@ fn the_table_of_contents_has_every_page_once() {
     let summary = fs::read_to_string(sources().join("docs/SUMMARY.md")).unwrap();
     let mut listed = links(&summary);
     listed.sort();
-    let names = pages_in("docs").into_iter().map(|page| page.file_name().unwrap().to_str().unwrap().to_owned());
+    let docs = sources().join("docs");
+    let paths = ["docs", "docs/internals"].into_iter().flat_map(pages_in);
+    let names = paths.map(|page| page.strip_prefix(&docs).unwrap().to_str().unwrap().to_owned());
     let mut pages: Vec<_> = names.filter(|name| name != "SUMMARY.md").collect();
     pages.sort();
     assert_eq!(listed, pages);
