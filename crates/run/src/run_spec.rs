@@ -8,7 +8,7 @@ use std::time::Duration;
 use akrida_api::{RunParams, StartRun};
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
-use akrida_model::plan::classes::{ClassSequence, ClassShare};
+use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
@@ -32,7 +32,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
     let shares = shares(scenario);
-    let users = ClassSequence::new(&shares).users_max().map_or(params.users, |most| most.min(params.users));
+    let users = classes::users_max(&shares).map_or(params.users, |most| most.min(params.users));
     let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
     Ok(RunSpec {
         plan: scenario.load.plan(users, rate, params.run_time),
@@ -72,7 +72,7 @@ pub fn for_cluster(
 pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> Vec<String> {
     let params = &options.params;
     let mut warnings = scenario.remarks.clone();
-    let most = ClassSequence::new(&shares(scenario)).users_max();
+    let most = classes::users_max(&shares(scenario));
     if let Some(most) = most.filter(|most| *most < params.users) {
         warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", params.users));
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_model::ids::RunId;
 use akrida_model::limits::USERS_MAX;
 use akrida_model::plan::Plan;
-use akrida_model::plan::classes::ClassSequence;
+use akrida_model::plan::classes;
 use akrida_model::plan::rate::SpawnRate;
 
 use crate::command::{Refusal, StopReason};
@@ -167,5 +167,5 @@ fn is_over(run: &Run, at_us: u64) -> bool {
 
 /// No more users than the fixed counts of the classes allow.
 fn capped(run: &Run, users: u64) -> u64 {
-    users.min(USERS_MAX).min(ClassSequence::new(&run.spec.shares).users_max().unwrap_or(u64::MAX))
+    users.min(USERS_MAX).min(classes::users_max(&run.spec.shares).unwrap_or(u64::MAX))
 }

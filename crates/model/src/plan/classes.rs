@@ -18,6 +18,7 @@ pub struct ClassSequence {
     fixed_up_to: Vec<u64>,
     /// One period of the weighted classes; empty when no class has a weight.
     period: Vec<u16>,
+    users_max: Option<u64>,
 }
 
 /// Longest period; larger weights are scaled down to it.
@@ -43,7 +44,7 @@ impl ClassSequence {
         });
         let weights: Vec<u64> =
             classes.iter().map(|class| if class.fixed_count > 0 { 0 } else { u64::from(class.weight_milli) }).collect();
-        Self { fixed_up_to: fixed_up_to.collect(), period: period(&reduced(&weights)) }
+        Self { fixed_up_to: fixed_up_to.collect(), period: period(&reduced(&weights)), users_max: users_max(classes) }
     }
 
     /// The class of a user; `None` if only fixed counts are given and the user is beyond them.
@@ -57,10 +58,10 @@ impl ClassSequence {
         self.period.get(at as usize).map(|class| usize::from(*class))
     }
 
-    /// The most users there can be; `None` if there is no such bound.
+    /// The [`users_max`] of its classes.
     #[must_use]
     pub fn users_max(&self) -> Option<u64> {
-        self.period.is_empty().then(|| self.fixed_up_to.last().copied().unwrap_or(0))
+        self.users_max
     }
 }
 
