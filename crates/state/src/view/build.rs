@@ -28,6 +28,7 @@ impl RunView {
         let (requests, groups) =
             endpoints(stats, elapsed_s, &current).partition(|(kind, _)| *kind == EndpointKind::Request);
         let views = |lines: Vec<(EndpointKind, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
+        let incidents = incidents(run);
         Self {
             run: info(run),
             status: status(run),
@@ -52,8 +53,8 @@ impl RunView {
             arrivals: arrivals(run),
             thresholds: run.threshold_results(),
             history: history::points(run),
-            incidents: incidents(run),
-            validity: validity(run),
+            validity: validity(run, &incidents),
+            incidents,
             heat: stats.heat.clone(),
             rounded_latencies: stats.total.rounded_latencies,
             master_side: run.master_side().map(MasterSideView::of),
@@ -62,8 +63,7 @@ impl RunView {
     }
 }
 
-pub(super) fn validity(run: &Run) -> Validity {
-    let incidents = incidents(run);
+pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
@@ -72,8 +72,8 @@ pub(super) fn validity(run: &Run) -> Validity {
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
         .with_reasons(incidents.shortfall.iter().filter_map(Shortfall::reason).collect())
         .without_figures_of(run.missing())
-        .of_run_that_stopped(stop_reason, &incidents)
-        .after(&incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
+        .of_run_that_stopped(stop_reason, incidents)
+        .after(incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
         .with_idle_time(idle::longest_of(run))
         .with_silence(silence)
         .with_reasons(no_requests.into_iter().collect())
@@ -151,7 +151,7 @@ fn arrivals(run: &Run) -> Option<ArrivalsView> {
     })
 }
 
-fn incidents(run: &Run) -> Incidents {
+pub(super) fn incidents(run: &Run) -> Incidents {
     let seconds = |us: u64| us as f64 / 1e6;
     let lost = run.losses().iter().map(|loss| LostWorkerView {
         worker: loss.worker.clone(),

@@ -39,7 +39,7 @@ impl RunLine {
             requests: stats.total.requests(),
             failures: requests.map(|(_, measured)| measured.failures()).fold(0, u64::saturating_add),
             thresholds_missed: missed(&run.threshold_results()),
-            validity: build::validity(run).verdict,
+            validity: build::validity(run, &build::incidents(run)).verdict,
         }
     }
 }
