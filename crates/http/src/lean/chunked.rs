@@ -82,12 +82,13 @@ impl Chunked {
             (State::Size | State::SizeSpace, b';') => State::Extension,
             (State::Size | State::SizeSpace | State::Extension, b'\r') => State::SizeLf,
             (State::Extension, b'\t' | 0x20..=0x7e | 0x80..) => State::Extension,
-            (State::SizeLf, b'\n') => {
+            // As in the head, a bare line feed ends a line too.
+            (State::Size | State::SizeSpace | State::Extension | State::SizeLf, b'\n') => {
                 self.line_bytes = 0;
                 if self.left == 0 { State::TrailerStart } else { State::Data }
             }
             (State::DataCr, b'\r') => State::DataLf,
-            (State::DataLf, b'\n') => {
+            (State::DataCr | State::DataLf, b'\n') => {
                 self.line_bytes = 0;
                 State::SizeFirst
             }
@@ -141,6 +142,11 @@ mod tests {
     }
 
     #[test]
+    fn lines_may_end_in_a_bare_line_feed() {
+        assert_eq!(decode(b"2\nok\n1;a\n\r\n0 \n\n", 1), Ok((b"ok\r".to_vec(), 0, true)));
+    }
+
+    #[test]
     fn what_is_not_chunked_is_refused() {
         for body in [
             "x\r\n",
@@ -150,9 +156,9 @@ mod tests {
             "+1\r\n",
             "0x1\r\n",
             "1 1\r\n",
-            "1\n",
+            "\n",
             "1\r\nab",
-            "1\r\na\n",
+            "1\r\na\rb",
             "10000000000000000\r\n",
             "1;\x01\r\n",
             "0\r\nA: \0\r\n\r\n",
