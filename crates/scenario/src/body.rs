@@ -187,7 +187,7 @@ impl<'a> ParsedBody<'a> {
             Err(_) => "body is not UTF-8, expected JSON".to_owned(),
         };
         if let Some(reason) = self.undecoded_reason() {
-            return Err(format!("body is no JSON, {reason}"));
+            return Err(format!("body is not JSON, {reason}"));
         }
         JsonDocument::parse(self.text()).map_err(|_| error)
     }

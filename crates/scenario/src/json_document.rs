@@ -5,9 +5,11 @@
 //! from the text.
 
 use std::ops::Range;
+use std::sync::LazyLock;
 
 use minijinja::Value;
 use minijinja::value::Serde;
+use regex::Regex;
 use serde_json_path::{JsonPath, PathElement};
 
 use crate::value::{json, number};
@@ -29,7 +31,10 @@ pub(crate) struct JsonDocument {
 impl JsonDocument {
     /// Parses a text.
     pub(crate) fn parse(text: &str) -> Result<Self, serde_json::Error> {
-        let tree = serde_json::from_str(text)?;
+        let tree = match serde_json::from_str(text) {
+            Ok(tree) => tree,
+            Err(error) => return replace_lone_surrogates(text).map_or(Err(error), |text| Self::parse(&text)),
+        };
         let exact = has_long_numbers(text).then(|| json::read(text)).flatten();
         Ok(Self { tree, exact: exact.map(|root| (text.into(), root)) })
     }
@@ -52,6 +57,20 @@ impl JsonDocument {
     pub(crate) fn has_collection(&self, path: &JsonPath) -> bool {
         path.query(&self.tree).into_iter().any(|found| found.is_array() || found.is_object())
     }
+}
+
+/// The text with U+FFFD for each escape of half a surrogate pair; `None` if it has none. JSON allows them, and
+/// JavaScript writes one for a string that was cut in an emoji, but `serde_json` refuses the whole text.
+fn replace_lone_surrogates(text: &str) -> Option<String> {
+    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
+        let (high, low) = (r"\\u[dD][89abAB][[:xdigit:]]{2}", r"\\u[dD][c-fC-F][[:xdigit:]]{2}");
+        Regex::new(&format!(r"\\\\|{high}{low}|({high}|{low})")).expect("the pattern is a constant, and tested")
+    });
+    let mut replaced: Option<String> = None;
+    for lone in ESCAPE.captures_iter(text).filter_map(|groups| groups.get(1)) {
+        replaced.get_or_insert_with(|| text.to_owned()).replace_range(lone.range(), r"\ufffd");
+    }
+    replaced
 }
 
 /// Whether a text has a run of digits and points that may be a long number. It looks at few of the other bytes.
@@ -112,6 +131,14 @@ fn find_large_numbers(text: &str) -> Vec<(Range<usize>, Value)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn half_a_surrogate_pair_is_a_replacement_character() {
+        let document = JsonDocument::parse(r#"["a\ud83d", "\ud83d\ud83d\ude00\uDE00", "\\ud83d"]"#).expect("JSON");
+        let found = document.query(&JsonPath::parse("$[*]").expect("valid"), "$[*]");
+        assert_eq!(found, ["a\u{fffd}", "\u{fffd}😀\u{fffd}", r"\ud83d"].map(Value::from));
+        assert!(JsonDocument::parse(r#"["\ud83d""#).is_err());
+    }
 
     fn query(document: &str, source: &str) -> String {
         let found =

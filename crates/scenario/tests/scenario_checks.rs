@@ -293,7 +293,7 @@ fn a_body_in_a_compression_that_was_not_undone_is_called_compressed() {
     let response = Response { headers, ..Response::of(b"\x8b\xff\x03".to_vec()) };
     let note = "its coding \"compress\" is not supported; send `Accept-Encoding: gzip`";
     for (check, message) in [
-        ("{ json: { $.id: 7 } }", "body is no JSON"),
+        ("{ json: { $.id: 7 } }", "body is not JSON"),
         ("{ body: one }", "body does not contain \"one\""),
         ("{ body: { not_contains: one } }", "body does not contain \"one\""),
         ("{ regex: one }", "body does not match \"one\""),
