@@ -3,6 +3,7 @@
 //! The engine is minijinja. An undefined variable is an error, never an empty string.
 
 mod filters;
+mod order;
 mod rewrite;
 mod tokens;
 mod url;
@@ -139,6 +140,16 @@ pub struct Templates {
 /// The variable in which an expression's value is found after evaluation.
 const VALUE: &str = "__value";
 
+/// Parts of the engine's errors for text where it needs a number.
+const TEXT_FOR_NUMBER: &[&str] = &[
+    "string and number",
+    "number and string",
+    "numbers, got string",
+    "round value (string)",
+    "convert string to i",
+    "'string' cannot be formatted",
+];
+
 impl Templates {
     /// An empty set whose templates may call what `register` adds.
     #[must_use]
@@ -153,6 +164,7 @@ impl Templates {
         environment.set_fuel(Some(limits::TEMPLATE_INSTRUCTIONS_MAX));
         signature::register(&mut environment);
         filters::register(&mut environment);
+        order::register(&mut environment);
         register(&mut environment);
         Self { environment, hints: VariableHints::default(), count: 0 }
     }
@@ -402,6 +414,9 @@ fn failure(source: &str, error: &minijinja::Error) -> TemplateError {
         }
         (_, Some(letter)) => {
             format!("a name has letters from a to z, not `{letter}`; a column with others is written `row[\"…\"]`")
+        }
+        (Some(detail), None) if TEXT_FOR_NUMBER.iter().any(|part| detail.contains(part)) => {
+            format!("{}: {detail}; `| int` and `| float` convert text to a number", error.kind())
         }
         (Some(detail), None) => format!("{}: {detail}", error.kind()),
         (None, None) => error.kind().to_string(),

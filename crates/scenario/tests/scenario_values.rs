@@ -67,6 +67,28 @@ fn text_that_spells_a_number_compares_as_that_number() {
 }
 
 #[test]
+fn text_that_spells_a_number_is_ordered_and_calculated_with_as_that_number() {
+    let variables = "ten: '10', zip: 0042, all: ['9', '10', '02'], rows: [{ n: '10' }, { n: '9' }]";
+    for (expression, expected) in [
+        ("all | sort | join(' ')", "02 9 10"),
+        ("all | sort(reverse=true) | join(' ')", "10 9 02"),
+        ("(all + ['x']) | sort | join(' ')", "02 10 9 x"),
+        ("[all | min, all | max, [ten, 100] | min, [zip, 7] | max] | join(' ')", "02 10 10 0042"),
+        ("(rows | sort(attribute='n') | first).n ~ (rows | max(attribute='n')).n", "910"),
+        ("[ten is even, ten is odd, ten is divisibleby('5'), zip is even]", "[True, False, True, True]"),
+        ("all | select('odd') | join", "9"),
+        ("[ten - 1, ten / 4, ten // 4, ten % 4, ten ** 2, 1 + ten - 1]", "[9, 2.5, 2, 2, 100, 10]"),
+        ("ten + ten", "1010"),
+    ] {
+        assert_eq!(render(variables, &format!("{{{{ {expression} }}}}")).as_deref(), Ok(expected), "{expression}");
+    }
+    for expression in ["ten + 1", "1 + ten", "all | sum", "ten | round", "range(ten)", "'%d' | format(ten)"] {
+        let error = render(variables, &format!("{{{{ {expression} }}}}")).unwrap_err();
+        assert!(error.ends_with("`| int` and `| float` convert text to a number"), "{error}");
+    }
+}
+
+#[test]
 fn what_has_no_order_is_an_error_with_a_fix() {
     for (expression, fix) in [("word > 18", "`| float(0)`"), ("1 <= ''", "`| float(0)`"), ("[1] > 0", "`| length`")] {
         let error = render("word: abc", &format!("{{{{ {expression} }}}}")).unwrap_err();
@@ -85,7 +107,7 @@ fn numbers_of_variables_keep_their_spelling_and_their_value() {
         ("{{ pin }} {{ price }} {{ phone }}", "0042 1.10 +15550100"),
         ("{{ 'v' ~ price ~ pin * 2 }} {{ phone | urlencode }} {{ pin | base64 }}", "v1.1084 %2B15550100 MDA0Mg=="),
         ("{{ pins | join('-') }} {{ random_choice(pins) }} {{ pin | string | length }}", "010-9 010 4"),
-        ("{{ pin + 1 }} {{ 2 * price }} {{ -pin }} {{ 50 - pin // one }} {{ pins | max }}", "43 2.2 -42 8 10"),
+        ("{{ pin + 1 }} {{ 2 * price }} {{ -pin }} {{ 50 - pin // one }} {{ pins | max }}", "43 2.2 -42 8 010"),
         ("{{ price | round }} {{ pin | int }} {{ '%.3f' | format(price) }} {{ pins[one] }}", "1.0 42 1.100 9"),
         ("{{ pin == 42 }} {{ pin is even }} {{ not zero }} {{ [price] | tojson }}", "True True True [1.1]"),
         ("{% for i in range(one) %}{% set a, b = [pin, i] %}{{ a }}{% endfor %}", "0042"),

@@ -36,6 +36,9 @@ pub(super) fn register(environment: &mut Environment<'static>) {
     environment.add_filter(MATCHES_UNLESS_TEXT, to_matches_unless_text);
     environment.add_filter("int", to_integer);
     environment.add_filter("tojson", to_json);
+    environment.add_test("even", |value: &Value| tests::is_even(to_factor(value)));
+    environment.add_test("odd", |value: &Value| tests::is_odd(to_factor(value)));
+    environment.add_test("divisibleby", is_divisible);
     for (operator, names) in TESTS {
         for name in names.iter().copied().chain([operator]) {
             environment
@@ -86,6 +89,14 @@ fn contains(state: &State, container: &Value, wanted: &Value) -> Result<bool, Er
         }
         _ => Err(invalid("`in` needs a list, an object or text; `all: true` makes an extraction a list")),
     }
+}
+
+fn is_divisible(value: &Value, divisor: &Value) -> Result<bool, Error> {
+    let divisor = to_factor(divisor);
+    if !divisor.is_true() {
+        return Err(invalid("division by zero"));
+    }
+    Ok(tests::is_divisibleby(&to_factor(value), &divisor))
 }
 
 fn to_factor(value: &Value) -> Value {

@@ -11,11 +11,10 @@ use crate::template_size::code_of;
 use crate::value::number;
 
 /// Filters that calculate with their input.
-const NUMERIC_FILTERS: &[&str] =
-    &["abs", "date", "float", "map", "max", "min", "reject", "round", "select", "sort", "sum", "unique"];
+const NUMERIC_FILTERS: &[&str] = &["abs", "date", "float", "map", "reject", "round", "select", "sum", "unique"];
 
-/// Functions, filters and tests that calculate with their arguments.
-const NUMERIC_CALLS: &[&str] = &["batch", "divisibleby", "format", "random_int", "random_string", "range", "round"];
+/// Functions and filters that calculate with their arguments.
+const NUMERIC_CALLS: &[&str] = &["batch", "format", "random_int", "random_string", "range", "round"];
 
 /// Filters that are meant for a list.
 const LIST_FILTERS: &[&str] =
@@ -150,10 +149,12 @@ impl VariableHints {
         for (factor, after) in split(items, is_binary) {
             let operators = [before, after].into_iter().flatten().map(|item: &Item<'_>| item.token.text);
             let is_literal = matches!(factor, [item] if item.token.kind == Kind::Literal);
-            let filter = match operators.filter(|operator| *operator != "~").max_by_key(|operator| *operator == "*") {
-                Some("*") if !is_literal => FACTOR,
-                Some(_) if !is_literal && self.has_numerals => NUMBER,
-                _ => "",
+            let filter = match operators.filter(|operator| *operator != "~").max_by_key(|operator| *operator != "+") {
+                _ if is_literal => "",
+                // It joins texts.
+                Some("+") if self.has_numerals => NUMBER,
+                Some("+") | None => "",
+                Some(_) => FACTOR,
             };
             code.push_str(&apply(self.rewrite_factor(factor), filter));
             code.extend(after.map(|item| &*item.code));

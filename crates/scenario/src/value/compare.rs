@@ -59,11 +59,7 @@ fn equal_by(left: &Value, right: &Value, scalars_equal: fn(&Value, &Value) -> bo
 /// # Errors
 /// When one is a number and the other is other text, a list or an object.
 pub(crate) fn order(left: &Value, right: &Value) -> Result<Ordering, &'static str> {
-    let number_of = |value: &Value| match value.as_str() {
-        Some(text) => number::parse(text.trim()),
-        None => is_number(value).then(|| value.clone()),
-    };
-    if let (Some(left), Some(right)) = (number_of(left), number_of(right)) {
+    if let (Some(left), Some(right)) = (number::of(left), number::of(right)) {
         return Ok(number::order(&left, &right));
     }
     let other = [(left, right), (right, left)].into_iter().find(|(one, _)| is_number(one));

@@ -68,6 +68,14 @@ pub(crate) fn is_number(value: &Value) -> bool {
     value.is_number() || is_numeral(value)
 }
 
+/// The number that a value is, or that its text spells.
+pub(crate) fn of(value: &Value) -> Option<Value> {
+    match value.as_str() {
+        Some(text) => parse(text.trim()),
+        None => is_number(value).then(|| value.clone()),
+    }
+}
+
 /// Whether there is a numeral in a value, at any depth.
 pub(crate) fn has_numeral(value: &Value) -> bool {
     match value.kind() {
