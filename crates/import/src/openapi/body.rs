@@ -56,7 +56,7 @@ pub(super) fn apply<'n>(values: &mut Values<'_, 'n>, body: &'n Node, request: &m
 fn write<'n>(values: &mut Values<'_, 'n>, chosen: &Entry, media: &'n Node, request: &mut Request) {
     let syntax = Syntax::of(&chosen.key);
     let schema = Schema::new(values.document, media.field("schema"));
-    let mut examples = values.examples(media);
+    let mut examples = values.examples(media, &schema);
     if syntax == Syntax::Json && schema.kind() != Some("string") {
         examples = examples.into_iter().map(unquote).collect();
     }

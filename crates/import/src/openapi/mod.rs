@@ -4,6 +4,7 @@
 //! satisfy its schema, and named.
 
 mod body;
+mod example;
 mod files;
 mod parameters;
 mod pattern;

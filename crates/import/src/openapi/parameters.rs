@@ -106,13 +106,13 @@ pub(super) fn apply<'n>(
 
 fn choose<'n>(values: &mut Values<'_, 'n>, name: &str, parameter: &'n Node) -> Option<Value> {
     let media = parameter.field("content").and_then(|content| content.entries().first());
-    let mut examples = values.examples(parameter);
-    examples.extend(media.into_iter().flat_map(|media| values.examples(&media.node)));
-    let is_path = parameter.str_of("in") == Some("path");
-    examples.retain(|example| !is_path || !text(example).is_empty());
     // Swagger has the keywords of the schema beside the name.
     let schema = media.map_or(parameter, |media| &media.node).field("schema");
     let schema = Schema::new(values.document, schema.or(Some(parameter).filter(|own| own.field("type").is_some())));
+    let mut examples = values.examples(parameter, &schema);
+    examples.extend(media.into_iter().flat_map(|media| values.examples(&media.node, &schema)));
+    let is_path = parameter.str_of("in") == Some("path");
+    examples.retain(|example| !is_path || !text(example).is_empty());
     let (value, _) = values.choose(name, &schema, &examples, parameter.is_set("required") || is_path)?;
     Some(if media.is_some() { text(&value).into() } else { value })
 }

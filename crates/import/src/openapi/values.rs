@@ -10,9 +10,9 @@ use serde_json::{Map, Value};
 
 use super::pattern::samples;
 use super::reference::Document;
-use super::scalar;
 use super::schema::Schema;
 use super::validate::{Validator, Violation};
+use super::{example, scalar};
 use crate::node::Node;
 use crate::note::Notes;
 use crate::text::on_one_line;
@@ -71,7 +71,7 @@ impl<'d, 'n> Values<'d, 'n> {
     }
 
     /// The examples of a parameter or a media type.
-    pub(super) fn examples(&mut self, node: &'n Node) -> Vec<Value> {
+    pub(super) fn examples(&mut self, node: &'n Node, schema: &Schema<'n>) -> Vec<Value> {
         let mut examples: Vec<&Node> = ["example", "x-example"].iter().filter_map(|key| node.field(key)).collect();
         examples.extend(node.items_of("examples"));
         for named in node.field("examples").map_or(&[][..], Node::entries) {
@@ -85,7 +85,24 @@ impl<'d, 'n> Values<'d, 'n> {
         for reference in references {
             self.notes.add(reference.at, "a `$ref` in place of the value of an example is not followed");
         }
-        examples.into_iter().map(Node::json).collect()
+        examples.into_iter().map(|node| self.read(node, schema)).collect()
+    }
+
+    /// A value that the description has for a schema.
+    fn read(&mut self, node: &Node, schema: &Schema<'n>) -> Value {
+        example::read(node, schema, self.document, self.notes)
+    }
+
+    /// The values that a schema gives itself.
+    fn given(&mut self, schema: &Schema<'n>) -> Vec<Value> {
+        let nodes = schema.parts.iter().flat_map(|part| {
+            let single = ["const", "example", "x-example"].into_iter().filter_map(|keyword| part.field(keyword));
+            single.chain(part.items_of("examples")).chain(part.field("default"))
+        });
+        let mut values: Vec<Value> =
+            nodes.filter(|node| node.peek("$ref").is_none()).map(|node| self.read(node, schema)).collect();
+        values.dedup();
+        values
     }
 
     /// The first valid example, or else a value for the schema. What is optional has one only if the description
@@ -97,7 +114,7 @@ impl<'d, 'n> Values<'d, 'n> {
         examples: &[Value],
         is_required: bool,
     ) -> Option<Chosen<'n>> {
-        if !is_required && examples.is_empty() && given(schema).is_empty() {
+        if !is_required && examples.is_empty() && self.given(schema).is_empty() {
             return None;
         }
         let hint = examples.iter().find(|example| self.validator.check(schema, example).is_ok()).or(examples.first());
@@ -175,7 +192,7 @@ impl<'d, 'n> Values<'d, 'n> {
         {
             return None;
         }
-        let given = given(schema);
+        let given = self.given(schema);
         let offered = slot.hint.map_or_else(|| given.iter().skip(slot.variant).collect(), |hint| vec![hint]);
         let mut candidates =
             offered.iter().flat_map(|value| [Some((*value).clone()), convert(value, schema)]).flatten();
@@ -233,10 +250,11 @@ impl<'d, 'n> Values<'d, 'n> {
     }
 
     fn scalar(&mut self, slot: Slot<'_>, schema: &Schema<'n>, allowed: &[Node]) -> Value {
-        let is_valid = |value: &&Value| self.validator.check(schema, value).is_ok();
-        let mut known = given(schema);
-        known.extend(allowed.iter().map(Node::json).map(|value| convert(&value, schema).unwrap_or(value)));
+        let mut known = self.given(schema);
+        let listed = allowed.iter().map(|node| self.read(node, schema));
+        known.extend(listed.map(|value| convert(&value, schema).unwrap_or(value)));
         known.sort_by_key(Value::is_null);
+        let is_valid = |value: &&Value| self.validator.check(schema, value).is_ok();
         let mut valid: Vec<&Value> = Vec::new();
         for value in known.iter().filter(is_valid) {
             valid.extend(Some(value).filter(|value| !valid.contains(value)));
@@ -336,18 +354,6 @@ impl<'d, 'n> Values<'d, 'n> {
         }
         Some(select(&kept)).filter(is_valid).unwrap_or(whole)
     }
-}
-
-/// The values that a schema gives itself.
-fn given(schema: &Schema<'_>) -> Vec<Value> {
-    let of_part = |part: &Node| {
-        let single = ["const", "example", "x-example"].into_iter().filter_map(|keyword| part.field(keyword));
-        let all = single.chain(part.items_of("examples")).chain(part.field("default"));
-        all.filter(|value| value.peek("$ref").is_none()).map(Node::json).collect::<Vec<_>>()
-    };
-    let mut values: Vec<Value> = schema.parts.iter().flat_map(|part| of_part(part)).collect();
-    values.dedup();
-    values
 }
 
 /// What an example of the wrong type means: `zip: 12345` of a string, or JSON in a text.

@@ -262,3 +262,32 @@ fn a_short_description_of_endless_values_is_refused() {
     let message = refused(&json!({ "openapi": "3.1.0", "paths": paths, "x-item": item }).to_string());
     assert!(message.contains("are too large"), "{message}");
 }
+
+#[test]
+fn an_example_without_quotes_keeps_its_digits_or_is_listed() {
+    let text = "
+openapi: 3.0.0
+servers: [{ url: 'http://a.test' }]
+paths:
+  /sims/{id}:
+    post:
+      parameters:
+        - { name: id, in: path, schema: { type: string }, example: 89000000001234567891 }
+        - { name: v, in: query, required: true, schema: { type: string, enum: [1.10] } }
+      requestBody:
+        content:
+          application/json:
+            schema: { properties: { zips: { type: array, items: { type: string } }, tel: { type: string } } }
+            example: { zips: [00420], tel: +15550100, price: 1.50, wei: 89000000001234567891 }
+";
+    let made = imported("api.yml", text, &ImportOptions::default());
+    let scenario = crate::parse("made.yml", &made.scenario).expect("YAML").json();
+    let step = &scenario["users"]["Visitor"]["tasks"]["POST /sims/{id}"]["steps"][0];
+    assert_eq!((&step["post"], &step["query"]), (&json!("/sims/89000000001234567891"), &json!({ "v": "1.10" })));
+    assert_eq!(
+        ["zips", "tel", "price"].map(|key| &step["json"][key]),
+        [&json!(["00420"]), &json!("+15550100"), &json!(1.5)]
+    );
+    let rounded: Vec<_> = made.notes.iter().filter(|note| note.message.contains("more than 64 bits")).collect();
+    assert_eq!(rounded.iter().map(|note| note.at.line).collect::<Vec<_>>(), [14]);
+}
