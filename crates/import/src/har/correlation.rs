@@ -130,7 +130,7 @@ impl Correlation {
         }
         let name = on_one_line(usage.name);
         let sources = self.sources.get(value).into_iter().flatten();
-        let sources: Vec<_> = sources.filter(|(_, place)| takes_id || !matches!(place, Place::Id(..))).collect();
+        let sources: Vec<_> = sources.filter(|(_, place)| place.is_source_for(usage.name)).collect();
         let Some((first, _)) = sources.first() else {
             let is_new = self.constants.insert(value.to_owned());
             if is_new && is_csrf_name(usage.name) && value.len() >= 8 && !value.contains(' ') {
@@ -203,6 +203,7 @@ fn locate(value: &str, place: &Place, body: &str) -> Option<Value> {
         Place::InHeader(name, text) => Some(json!({ "header": name, "regex": value_path::pattern(value, text)? })),
         Place::Exact(from) | Place::Id(from, _) => Some(from.clone()),
         Place::Cookie(name, _) => Some(json!({ "cookie": name, "default": "" })),
+        Place::Field(_) => None,
     }
 }
 

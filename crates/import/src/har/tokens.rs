@@ -37,6 +37,20 @@ pub(super) enum Place {
     Id(Value, bool),
     /// A cookie's name, and the filters that decode it.
     Cookie(String, String),
+    /// A field of this name. Its value is so short that it may be sent by chance, so it is only listed.
+    Field(String),
+}
+
+impl Place {
+    /// Whether a value that is sent under this name may come from here.
+    pub(super) fn is_source_for(&self, name: &str) -> bool {
+        let letters = |name: &str| name.replace(['_', '-'], "").to_lowercase();
+        match self {
+            Self::Id(..) => is_id_name(name),
+            Self::Field(key) => letters(key) == letters(name) || is_id_name(key) && is_id_name(name),
+            Self::Body(_) | Self::InHeader(..) | Self::Exact(_) | Self::Cookie(..) => true,
+        }
+    }
 }
 
 /// The values of a response with their places, the most reliable place first.
@@ -46,9 +60,7 @@ pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, Place)> {
     match serde_json::from_str::<Value>(body) {
         Ok(value) => {
             in_json("", &value, &mut found);
-            if has_created {
-                ids(&value, "$", &mut found);
-            }
+            in_objects(&value, "$", has_created, &mut found);
         }
         Err(_) => in_form_fields(body, &mut found),
     }
@@ -86,17 +98,24 @@ fn in_json(key: &str, value: &Value, found: &mut Vec<(String, Place)>) {
     }
 }
 
-/// The ids outside of lists: those in them belong to what was searched for, not to what was created.
-fn ids(value: &Value, path: &str, found: &mut Vec<(String, Place)>) {
+/// The short values outside of lists: those in them belong to what was searched for, not to the visitor.
+fn in_objects(value: &Value, path: &str, has_created: bool, found: &mut Vec<(String, Place)>) {
     for (key, item) in value.as_object().into_iter().flatten() {
         let path = format!("{path}{}", member(key));
         let text = item.as_str().map(str::to_owned).or(item.as_u64().map(|number| number.to_string()));
-        let is_id = |text: &String| text.len() >= ID_BYTES_MIN && text.contains(|one: char| one.is_ascii_digit());
-        match text.filter(|text| is_id_name(key) && is_id(text)) {
-            Some(text) => found.push((text, Place::Id(path.into(), item.is_number()))),
-            None => ids(item, &path, found),
+        match text.filter(|text| may_be_id(text)) {
+            Some(text) if has_created && is_id_name(key) => {
+                found.push((text, Place::Id(path.into(), item.is_number())))
+            }
+            Some(text) if !is_named_token(key, &text) => found.push((text, Place::Field(key.clone()))),
+            Some(_) => {}
+            None => in_objects(item, &path, has_created, found),
         }
     }
+}
+
+fn may_be_id(text: &str) -> bool {
+    text.len() >= ID_BYTES_MIN && text.contains(|one: char| one.is_ascii_digit())
 }
 
 /// The values of `<input>` and `<meta>`, which may have character references, and their attributes in any order.
@@ -116,6 +135,8 @@ fn in_form_fields(html: &str, found: &mut Vec<(String, Place)>) {
         let selector = format!("{element}[name={}]", Value::from(&*name));
         if seen.insert(selector.clone()) && is_named_token(&name, &value) {
             found.push((value, Place::Body(Some(json!({ "css": selector, "attribute": key })))));
+        } else if attribute("type").is_some_and(|kind| kind.eq_ignore_ascii_case("hidden")) && may_be_id(&value) {
+            found.push((value, Place::Field(name)));
         }
     }
 }

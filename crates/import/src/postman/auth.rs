@@ -1,5 +1,6 @@
 //! Translates the credentials of a request, or those that it inherits.
 
+use super::url::escape;
 use super::variables::Place;
 use super::{Import, text_of};
 use crate::draft::{Auth, Request};
@@ -70,7 +71,7 @@ impl Import<'_> {
         let (base, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
         let others = query.split('&').filter(|pair| !pair.is_empty() && pair.split('=').next() != Some(&name));
         let others: String = others.map(|pair| format!("{pair}&")).collect();
-        let value = self.key_template(&name, value, Place::Url, auth);
+        let value = self.key_template(&name, &escape(value, &['&', '#']), Place::Url, auth);
         request.url = crate::text::address(&format!("{base}?{others}{}={value}", crate::text::literal(&name))).0;
     }
 

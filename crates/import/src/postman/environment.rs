@@ -1,8 +1,10 @@
 //! Exported environments and globals of Postman.
 
+use super::text_of;
 use super::variables::{Scope, Variables};
 use crate::node::Node;
 use crate::note::Notes;
+use crate::text::on_one_line;
 use crate::{ImportError, SourceFile, unread};
 
 const IRRELEVANT: &[&str] = &[
@@ -34,6 +36,10 @@ pub(super) fn define(file: &SourceFile, variables: &mut Variables, notes: &mut N
     let is_global = environment.peek("_postman_variable_scope").and_then(Node::str) == Some("globals");
     variables.define(values.items(), if is_global { Scope::Globals } else { Scope::Environment }, Some(&file.name));
     let mut own_notes = Notes::default();
+    for entry in values.items().iter().filter(|entry| entry.peek("enabled").and_then(Node::bool) == Some(false)) {
+        let name = on_one_line(&text_of(entry, "key"));
+        own_notes.add(entry.at, format!("`{name}` is disabled and left out, although newman would use it"));
+    }
     unread::report(environment, IRRELEVANT, &mut own_notes);
     own_notes.in_order().into_iter().for_each(|note| notes.add_in(Some(&file.name), note.at, note.message));
     Ok(())

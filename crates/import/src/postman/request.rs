@@ -81,6 +81,10 @@ impl Import<'_> {
                 self.notes.add(header.at, format!("the header `{name}` is left out: it follows from the body"));
                 continue;
             }
+            if value.is_ascii() && !self.variables.resolve(&value).is_ascii() {
+                let name = on_one_line(&name);
+                self.notes.add(header.at, format!("the header `{name}` is sent in UTF-8, where Postman sends Latin-1"));
+            }
             let template = self.template(value.trim(), Place::Text, header);
             self.append_header(request, &name, template, header);
         }

@@ -109,7 +109,7 @@ fn parameter(node: &Node) -> String {
 }
 
 /// Percent-encodes these characters and control characters, outside of references.
-fn escape(text: &str, reserved: &[char]) -> String {
+pub(super) fn escape(text: &str, reserved: &[char]) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut start = 0;
     while start < text.len() {

@@ -176,3 +176,18 @@ fn cookies_that_a_user_does_not_get_from_responses_are_listed() {
         translate(&[set, entry("GET /", json!({ "request.headers": { "Cookie": "sid=1; theme=dark; old=2" } }))]);
     assert!(notes.contains("copies them): old\n") && notes.contains("responses set them: theme\n"), "{notes}");
 }
+
+#[test]
+fn a_short_value_that_comes_back_under_its_name_is_listed() {
+    let cart = r#"{"cartId": "c-77", "lock": {"revision": 1042}, "total": 250, "items": [{"sku": "a-100"}]}"#;
+    let (steps, notes) = translate(&[
+        entry("GET /cart", json!({ "response.content.text": cart })),
+        entry("GET /form", json!({ "response.content.text": "<input type=hidden name=step value=e1s2>" })),
+        entry("GET /carts/c-77?revision=1042&limit=250&sku=a-100&step=e1s2", json!({})),
+    ]);
+    assert_eq!(steps[2]["get"], "/carts/c-77");
+    let note = |(name, path)| {
+        format!("`{name}` is sent as recorded, but came in the response to GET {path}: `extract` it there\n")
+    };
+    assert_eq!(notes, [("id", "/cart"), ("revision", "/cart"), ("step", "/form")].map(note).concat());
+}

@@ -179,7 +179,10 @@ fn an_environment_overrides_the_collection_which_overrides_globals() {
         json!({ "a": "staging", "b": "collection", "c": "global", "d": "${IMPORT_D:-}", "e": "{{ '{{' }}e}}" });
     assert_eq!(scenario["variables"], expected);
     let notes: Vec<_> = made.notes.iter().map(|note| (note.file.as_deref(), &note.message[..14])).collect();
-    assert_eq!(notes, [(None, "`e` has no val"), (Some("staging.json"), "the secret `d`")]);
+    assert_eq!(
+        notes,
+        [(None, "`e` has no val"), (Some("staging.json"), "`b` is disable"), (Some("staging.json"), "the secret `d`")]
+    );
 
     let options = ImportOptions { environments: vec![file("b.json", collection.clone())], ..ImportOptions::default() };
     let error = import("a.json", &collection.to_string(), None, &options).expect_err("no environment");
@@ -210,4 +213,18 @@ fn scripts_see_the_declared_type_of_a_variable_and_its_scopes() {
     let made = imported("a.json", &collection.to_string(), &ImportOptions::default());
     assert_eq!(first_steps(&made)[0], json!({ "set": { "next": "{{ (count | int) + 1 }}" } }));
     assert_eq!(messages(&made), [r#"a statement is not translated: pm.environment.unset("…")"#]);
+}
+
+#[test]
+fn what_newman_sends_in_another_way_is_listed() {
+    let request = json!({ "url": "http://a.test/", "header": [{ "key": "X-Name", "value": "{{name}}" }] });
+    let collection = json!({ "info": {}, "item": [{ "request": request }] });
+    let values = json!([{ "key": "name", "value": "Zoë" }, { "key": "old", "value": "1", "enabled": false }]);
+    let environments = vec![SourceFile { name: "e.json".into(), text: json!({ "values": values }).to_string() }];
+    let made = imported("a.json", &collection.to_string(), &ImportOptions { environments, ..ImportOptions::default() });
+    let expected = [
+        "the header `X-Name` is sent in UTF-8, where Postman sends Latin-1",
+        "`old` is disabled and left out, although newman would use it",
+    ];
+    assert_eq!(messages(&made), expected);
 }
