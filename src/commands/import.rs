@@ -28,14 +28,14 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
         Some(Tool::Locust) => (Some(Tool::Locust), parsed_by_python(arguments.python.clone(), &bytes)?),
         tool => (tool, decoded(bytes).map_err(|line| anyhow!("{name}:{line}: not UTF-8 text"))?),
     };
-    let wishes = ImportOptions {
+    let options = ImportOptions {
         secrets: arguments.with_secrets,
         static_files: arguments.with_static,
         hosts: arguments.include_host.clone(),
         environments: arguments.environment.iter().map(|path| read_text(path)).collect::<anyhow::Result<_>>()?,
     };
     let read_file = |path: &str| read_referenced(&arguments.file.with_file_name(path));
-    let imported = match import_with(&name, &text, tool, &wishes, &read_file) {
+    let imported = match import_with(&name, &text, tool, &options, &read_file) {
         Ok(imported) => imported,
         Err(error) => {
             print_to_stderr(&format!("{error}\n"));

@@ -9,11 +9,11 @@ use crate::text::identifier;
 /// A scenario.
 #[derive(Debug, Default)]
 pub struct Draft {
-    /// What is said of all of it.
+    /// Comments on the whole scenario.
     pub comments: Vec<String>,
-    /// The base URL, if the source says one.
+    /// The base URL, if the source has one.
     pub host: Option<String>,
-    /// Variables with what is said about them.
+    /// Variables, with their comments.
     pub variables: Vec<Variable>,
     /// Credentials of all requests.
     pub auth: Option<Auth>,
@@ -74,7 +74,8 @@ impl Draft {
         });
     }
 
-    /// Says credentials once that all requests of tasks have. If one does without them, each of the others keeps its own.
+    /// Moves credentials to the top if all requests of tasks share them.
+    /// If one request has none, the others keep their own.
     pub fn gather_auth(&mut self) {
         let mut requests = Vec::new();
         let tasks = self.classes.iter_mut().flat_map(|class| &mut class.tasks);
@@ -87,7 +88,7 @@ impl Draft {
     }
 }
 
-/// A kind of user. What is `None` is not said.
+/// A user class. What is `None` is not written.
 #[derive(Debug, Default)]
 pub struct Class {
     pub comments: Vec<String>,
@@ -136,7 +137,7 @@ pub struct Step {
 pub enum Action {
     /// Sends a request.
     Request(Box<Request>),
-    /// Pauses, as `wait` says it.
+    /// Pauses, with a value for `wait`.
     Wait(String),
     /// Does steps several times.
     Repeat(String, Vec<Step>),
@@ -240,7 +241,7 @@ impl Request {
 }
 
 impl Step {
-    /// A step about which nothing is said.
+    /// A step without comments.
     pub fn of(action: Action) -> Self {
         Self { comments: Vec::new(), action }
     }

@@ -17,7 +17,7 @@ pub struct SyntaxProblem {
 /// Reads what [`crate::PARSER`] printed.
 ///
 /// # Errors
-/// What Python says is wrong with the file.
+/// The error that Python reports for the file.
 pub fn tree(printed: &str) -> Result<Node, SyntaxProblem> {
     let mut answer: Node = serde_json::from_str(printed).map_err(|error| SyntaxProblem {
         at: Position::START,

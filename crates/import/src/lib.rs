@@ -91,8 +91,8 @@ fn lines(problems: &[Problem]) -> String {
 ///
 /// # Errors
 /// When the text is broken, which is said with line and column, or holds no requests.
-pub fn import(file: &str, text: &str, tool: Option<Tool>, wishes: &ImportOptions) -> Result<Imported, ImportError> {
-    import_with(file, text, tool, wishes, &|_| Err("other files are not read here".to_owned()))
+pub fn import(file: &str, text: &str, tool: Option<Tool>, options: &ImportOptions) -> Result<Imported, ImportError> {
+    import_with(file, text, tool, options, &|_| Err("other files are not read here".to_owned()))
 }
 
 /// Gives the text of a file, by its path from the directory of the imported one, or why it cannot be read.
@@ -106,7 +106,7 @@ pub fn import_with(
     file: &str,
     text: &str,
     tool: Option<Tool>,
-    wishes: &ImportOptions,
+    options: &ImportOptions,
     read_file: &ReadFile<'_>,
 ) -> Result<Imported, ImportError> {
     let refused = |at, message: String| {
@@ -126,24 +126,24 @@ pub fn import_with(
             None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
         };
         let (draft, irrelevant) = match tool {
-            Tool::Har => (har::draft(&document, wishes, &mut notes).map_err(nothing)?, har::IRRELEVANT),
+            Tool::Har => (har::draft(&document, options, &mut notes).map_err(nothing)?, har::IRRELEVANT),
             Tool::OpenApi => {
                 let files = openapi::load_files(&mut document, file, text, read_file, &mut notes);
                 (openapi::draft(&document, &files, &mut notes).map_err(nothing)?, openapi::IRRELEVANT)
             }
             // `tool::of` never names Locust, whose files are no documents.
             Tool::Postman | Tool::Locust => {
-                (postman::draft(file, &document, &wishes.environments, &mut notes)?, postman::IRRELEVANT)
+                (postman::draft(file, &document, &options.environments, &mut notes)?, postman::IRRELEVANT)
             }
         };
         unread::report(&document, irrelevant, &mut notes);
         (tool, draft)
     };
-    if tool != Tool::Postman && !wishes.environments.is_empty() {
+    if tool != Tool::Postman && !options.environments.is_empty() {
         return Err(nothing(format!("--environment needs a Postman collection, and this is {}", tool.name())));
     }
     // Locustfiles and examples of descriptions are source code, which is copied as it is.
-    if matches!(tool, Tool::Har | Tool::Postman) && !wishes.secrets {
+    if matches!(tool, Tool::Har | Tool::Postman) && !options.secrets {
         secret::redact(&mut draft, &mut notes);
     }
     let scenario = write::scenario(file, tool, draft, &mut notes);

@@ -16,13 +16,13 @@ fn wishes_bring_what_is_left_out_otherwise() {
     for hidden in ["hunter2", "4f9a1c77", "eyJhbGci", "app.css", "metrics.example/"] {
         assert!(!without_comments(&plain).contains(hidden), "{hidden} is in\n{plain}");
     }
-    let wishes = ImportOptions {
+    let options = ImportOptions {
         secrets: true,
         static_files: true,
         hosts: vec!["metrics.example".into()],
         ..ImportOptions::default()
     };
-    let all = imported("shop.har", &text, &wishes).scenario;
+    let all = imported("shop.har", &text, &options).scenario;
     for wished in ["password: hunter2", "4f9a1c77", "get: /static/app.css", "https://metrics.example/collect"] {
         assert!(all.contains(wished), "{wished} is missing in\n{all}");
     }

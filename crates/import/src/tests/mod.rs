@@ -36,9 +36,9 @@ fn text_of(name: &str) -> String {
 }
 
 /// Imports a text and holds the scenario by what `akrida check` does.
-fn imported(name: &str, text: &str, wishes: &ImportOptions) -> Imported {
+fn imported(name: &str, text: &str, options: &ImportOptions) -> Imported {
     let tool = name.ends_with(".py").then_some(Tool::Locust);
-    let imported = import(name, text, tool, wishes).unwrap_or_else(|error| panic!("{error}"));
+    let imported = import(name, text, tool, options).unwrap_or_else(|error| panic!("{error}"));
     let source = Source { name: "made.yml", text: &imported.scenario, format: Format::Yaml };
     if let Err(problems) = load(&source, functions) {
         panic!("{problems:#?}\n{}", imported.scenario);
