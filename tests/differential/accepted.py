@@ -121,6 +121,12 @@ ACCEPTED = [
         CONNECTION,
         "requests has a pool for each value of `verify` even without TLS; Akrida has one",
     ),
+    Accepted(
+        r"http\.argument_auth_digest-.*",
+        r".*/result/elapsed",
+        "requests leaves it at zero in the response to the second request",
+        "some time",
+    ),
     Accepted(r"http\.many_servers-.*", CONNECTION, "urllib3 keeps the connections of ten hosts; Akrida keeps all"),
 ]
 

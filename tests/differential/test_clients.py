@@ -25,7 +25,9 @@ CAUGHT = re.compile(r"""^CatchResponseError\((['"])(.*)\1\)$""")
 MAX_SHOWN_DIFFERENCES = 12
 # A case has 1.4 names on average, and Akrida reports 500 names.
 MAX_CASES_PER_RUN = 240
-QUICK_WITHOUT_LISTENER = re.compile(r"catch_|first_use_|method_|listener_|user_|re(name|quest|st)|argument_(name|cont)")
+QUICK_WITHOUT_LISTENER = re.compile(
+    r"catch_|first_use_|method_|listener_|user_|stats_|rename_|request_|rest|reply_status_\d|argument_(name|context)"
+)
 
 
 class ClientCase:

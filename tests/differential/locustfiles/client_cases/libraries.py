@@ -108,8 +108,8 @@ def patched_adapter_object(t):
 
 @case(HTTP)
 def debug_log_of_urllib3(t):
-    logger = logging.getLogger("urllib3.connectionpool")
-    handler = mock.Mock(level=0, handle=lambda record: t.see(record.getMessage()))
+    logger, lines = logging.getLogger("urllib3.connectionpool"), []
+    handler = mock.Mock(level=0, handle=lambda record: lines.append(record.getMessage()))
     t.get()
     logger.setLevel(logging.DEBUG)
     try:
@@ -117,3 +117,5 @@ def debug_log_of_urllib3(t):
             t.get()
     finally:
         logger.setLevel(logging.NOTSET)
+    # Not "Starting new HTTP connection": urllib3 does not know which native connections are open.
+    return [line for line in lines if t.path in line]
