@@ -173,7 +173,7 @@ fn is_regular(head: &[u8], is_chunked: bool) -> bool {
     lengths <= 1
 }
 
-/// The head and the data of all chunks; `None` if there are extensions or trailers.
+/// The head and the data of all chunks; `None` if there are extensions, trailers or bare line feeds.
 fn join_chunks(response: &[u8], head_bytes: usize) -> Option<Vec<u8>> {
     let (head, mut rest) = response.split_at(head_bytes);
     let (mut joined, mut chunked) = (Vec::with_capacity(response.len()), Chunked::new());
@@ -184,7 +184,8 @@ fn join_chunks(response: &[u8], head_bytes: usize) -> Option<Vec<u8>> {
         let framing = &before[..before.len() - rest.len() - data.len()];
         let is_last = |line: &[u8]| line.ends_with(b"0\r\n\r\n") && memchr_iter(b'\n', line).count() <= 3;
         let is_bare = framing.iter().all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b'\r' | b'\n'));
-        if !is_bare || (data.is_empty() && !is_last(framing)) {
+        let has_crlf = memchr_iter(b'\n', framing).all(|at| framing[..at].ends_with(b"\r"));
+        if !is_bare || !has_crlf || (data.is_empty() && !is_last(framing)) {
             return None;
         }
         joined.extend_from_slice(data);
@@ -241,6 +242,7 @@ mod tests {
             "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nsurplus",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1;a=b\r\nx\r\n0\r\n\r\n",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nA: 0\r\n\r\n",
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\nx\r\n0\r\n\r\n",
             "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n",
             &many,
         ] {

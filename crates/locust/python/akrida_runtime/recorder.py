@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import math
+import operator
 import time
 from collections import Counter
 from typing import Any, Callable
@@ -117,10 +118,11 @@ class Recorder:
         position = next((at for at, handler in enumerate(handlers) if module_of(handler) == "locust.runners"), None)
         if position is None:
             return
-        stock, entry_type, stats_type = handlers[position], stats.StatsEntry, stats.RequestStats
-        log, log_request = entry_type.log, stats_type.log_request
+        stock, entry_type = handlers[position], stats.StatsEntry
+        methods_of = operator.attrgetter("log", "_log_response_time", "_log_time_of_request")
+        methods, log_request = methods_of(entry_type), stats.RequestStats.log_request
         # What the file has patched by now runs for each request.
-        is_stock = all(module_of(one) == "locust.stats" for one in (self.stock_log, log_request))
+        is_stock = all(module_of(one) == "locust.stats" for one in (self.stock_log, *methods[1:], log_request))
 
         def record(method: Any, name: Any, response_time: Any, length: Any, phases: Any) -> None:
             statistics = environment.stats
@@ -129,7 +131,7 @@ class Recorder:
             if (
                 pending is not None
                 and is_stock
-                and entry_type.log is log
+                and methods_of(entry_type) == methods
                 and getattr(statistics.log_request, "__func__", None) is log_request
                 and not self.is_open_model
                 and log_within_second(entry, statistics.total, response_time, length)

@@ -21,6 +21,7 @@ from .cookies import Site
 from .fast import Exchange, Form, NotFast, split_urls
 from .link import link
 from .patches import Watch
+from .tally import tally
 
 # The position of `stream` among the arguments of `request` after the name.
 STREAM_POSITION = 2
@@ -71,11 +72,17 @@ def install() -> None:
         sent = send(session.client, method, full_url, options_of(session, options))
         if isinstance(sent, Call):
             return carry_out(sent, stock_request, session, method, url, name, **options)
-        if not options.get("catch_response"):
-            shortcut.record(method, label, sent)
-            return response_of(sent, {"akrida_exchange": sent})
-        caught: Any = object.__new__(fasthttp.ResponseContextManager)
         call_fields = (method, label, full_url, start_time, session.request_event)
+        if not options.get("catch_response"):
+            response = response_of(sent, {"akrida_exchange": sent})
+            if session.request_event._handlers == tally.listeners:
+                shortcut.record(method, label, sent)
+            else:
+                # A listener was added meanwhile.
+                response.akrida_call, response.akrida_phases = call_fields, sent.phases()
+                session.request_event.fire(**shortcut.request_meta(response, sent))
+            return response
+        caught: Any = object.__new__(fasthttp.ResponseContextManager)
         caught.__dict__ = {"akrida_exchange": sent, "akrida_call": call_fields, "_catch_response": True}
         caught._cached_content = sent[5]
         return caught

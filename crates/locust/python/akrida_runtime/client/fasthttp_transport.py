@@ -40,7 +40,9 @@ def request(
     call = current_call()
     if call is None or not isinstance(call.owner, client.HTTPClientPool):
         return stock(http_client, method, request_uri, body, headers or {})
-    refusal = hosts.refusal(http_client.host, http_client.port)
+    refusal, connections = hosts.refusal(http_client.host, http_client.port), http_client._connection_pool
+    if http_client.use_proxy:
+        refusal = refusal or hosts.refusal(connections._connection_host, connections._connection_port)
     if refusal:
         call.stock_reason = "the host is not allowed"
         raise HostNotAllowed(refusal)

@@ -6,7 +6,6 @@ import copy
 import datetime
 import functools
 import http.client
-import logging
 import operator
 import types
 from json import JSONEncoder
@@ -28,6 +27,8 @@ from .cookies import Site
 from .fast import Exchange, Form, NotFast, split_urls
 from .link import NO_TIMEOUT, link
 from .patches import Watch
+from .requests_transport import logging_reason
+from .tally import tally
 
 PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "headers", "json"))
 FAST_OPTIONS = PLAIN_OPTIONS | {"auth", "cert", "params", "timeout", "verify"}
@@ -105,7 +106,7 @@ def install() -> None:
             "_content_consumed": True,
         }
         if not is_caught:
-            if sent[4][3] < 400:
+            if sent[4][3] < 400 and session.request_event._handlers == tally.listeners:
                 shortcut.record(method, label or sent[1], sent)
             else:
                 response.__exit__(None, None, None)
@@ -176,8 +177,7 @@ def adapter_of(session: Any, origin: str) -> Any:
     attributes, adapters = session.__dict__, session.adapters
     # Reading all of this costs as much as the rest of a request, so it is done once for each batch of replies.
     if stock.patches.unchanged_in_batch != link.batch:
-        is_logged = urllib3.connectionpool.log.isEnabledFor(logging.DEBUG)
-        changed = "urllib3 logs each request" if is_logged else stock.patches.reason()
+        changed = logging_reason() or stock.patches.reason()
         if changed:
             raise NotFast(changed)
     is_overridden = type(session) is not clients.HttpSession and methods_of(type(session)) != stock.methods

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import logging
 import os
 import ssl
 import types
@@ -12,6 +13,7 @@ from urllib.parse import urlparse
 import requests
 import urllib3
 from locust import clients
+from requests.utils import prepend_scheme_if_needed, select_proxy
 from urllib3 import connection, connectionpool
 from urllib3.util import parse_url
 from urllib3.util.ssl_ import resolve_cert_reqs
@@ -57,7 +59,7 @@ def send(session: Any, request: Any, **options: Any) -> Any:
     before, tally.is_used = (call.owner, call.address), True
     try:
         if isinstance(request, requests.PreparedRequest):
-            begin_hop(call, session, request, options.get("stream", session.stream))
+            begin_hop(call, session, request, options)
         response = super(clients.HttpSession, session).send(request, **options)
     finally:
         clock.call, (call.owner, call.address) = outer, before
@@ -68,23 +70,27 @@ def send(session: Any, request: Any, **options: Any) -> Any:
     return response
 
 
-def begin_hop(call: Call, session: Any, request: Any, is_streaming: object) -> None:
+def begin_hop(call: Call, session: Any, request: Any, options: dict[str, Any]) -> None:
     adapter, url = session.get_adapter(request.url), urlparse(request.url)
     try:
         # Versions of requests differ in the parser by which they connect.
         other = parse_url(request.url)
-        addresses = [(url.hostname or "", url.port), (other.host or "", other.port)]
+        addresses = [(url.scheme, url.hostname, url.port), (url.scheme, other.host, other.port)]
+        proxy = hosts.allowed and select_proxy(request.url, options.get("proxies", session.proxies))
+        if proxy:
+            other = parse_url(prepend_scheme_if_needed(proxy, "http"))
+            addresses.append((other.scheme, other.host, other.port))
     except ValueError:
         # The adapter refuses it.
         return
-    for host, port in addresses:
-        refusal = hosts.refusal(host, port or DEFAULT_PORTS.get(url.scheme))
+    for scheme, host, port in addresses:
+        refusal = hosts.refusal(host or "", port or DEFAULT_PORTS.get(scheme))
         if refusal:
             call.stock_reason = "the host is not allowed"
             raise HostNotAllowed(refusal, request=request)
     call.owner = getattr(adapter, "poolmanager", None)
     call.address = (url.hostname or "", url.port or DEFAULT_PORTS.get(url.scheme, 0))
-    if is_streaming:
+    if options.get("stream", session.stream):
         call.stock_reason = "stream=True"
 
 
@@ -110,8 +116,9 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
 
 def route_of(call: Call, pool: Any, body: object) -> Route:
     context = pool.conn_kw.get("ssl_context")
-    if pool.proxy:
-        raise UseStock("a proxy")
+    reason = "a proxy" if pool.proxy else logging_reason()
+    if reason:
+        raise UseStock(reason)
     if not isinstance(body, (bytes, str, type(None))):
         raise UseStock("a body from a file or an iterator")
     is_stock_pool = type(pool) in NATIVE_POOLS and pool.ConnectionCls is NATIVE_POOLS[type(pool)].stock_connection
@@ -134,6 +141,11 @@ def route_of(call: Call, pool: Any, body: object) -> Route:
     route = route_to(Server(pool.host, pool.port, tls), pool.pool.maxsize)
     check_native(call, route)
     return route
+
+
+def logging_reason() -> str | None:
+    """Its lines about connections are true only of its own."""
+    return "urllib3 logs at level DEBUG" if connectionpool.log.isEnabledFor(logging.DEBUG) else None
 
 
 def path_of(file: Any) -> str | None:
