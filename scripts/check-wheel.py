@@ -88,6 +88,12 @@ def check_run(program: Path, root: Path, environment: dict[str, str]) -> None:
     print("runs a locustfile with the Locust of its environment")
 
 
+def check_module(root: Path) -> None:
+    code = "import akrida, os; akrida.data('a.csv'); assert 'py.typed' in os.listdir(akrida.__path__[0])"
+    subprocess.run([str(root / "venv/bin/python"), "-c", code], cwd=root, check=True)
+    print("has the typed module akrida")
+
+
 def get(url: str) -> tuple[str, str]:
     """The content type and the body."""
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=TIMEOUT_S) as response:
@@ -125,6 +131,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="akrida-wheel-") as directory:
         root = Path(directory).resolve()
         program = install(wheels[0], root)
+        check_module(root)
         (root / "locustfile.py").write_text(LOCUSTFILE)
         # Nothing is activated, and the search path has no Python.
         environment = {"HOME": str(root), "PATH": str(program.parent)}

@@ -86,6 +86,12 @@ impl ArbiterClock {
     }
 }
 
+/// The monotonic clock of the machine, which other processes can read, too.
+#[must_use]
+pub fn monotonic_now() -> Duration {
+    nix::time::clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,7 +6,7 @@ use actix::{Actor, Context, Handler};
 use akrida_actors::coordinator::messages::{Propose, Submit};
 use akrida_actors::coordinator::{CoordinatorActor, LocalLog, OpenLog};
 use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
-use akrida_actors::engine::{EngineOptions, RunLinks};
+use akrida_actors::engine::{EngineOptions, EngineServices, RunLinks};
 use akrida_actors::master_side::{FromHost, HostLink, ToHost};
 use akrida_actors::worker::{Connect, MasterSideLink, MasterSideSegment, RunWarning, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
@@ -51,6 +51,7 @@ impl ExternalRunner for Preparing {
         _: &Scenario,
         assignment: &Assignment,
         links: &RunLinks,
+        _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         links.master_side.subscribe(Echo(links.master_side.clone()).start().recipient());
         links.warnings.do_send(RunWarning { run: assignment.run, text: format!("hosted: {}", links.is_hosted) });

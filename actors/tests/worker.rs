@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
-use akrida_actors::engine::{EngineOptions, RowOrigin, RunLinks};
+use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::functions;
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
@@ -174,6 +174,7 @@ impl ExternalRunner for Elsewhere {
         _: &Scenario,
         _: &Assignment,
         _: &RunLinks,
+        _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let users: Box<dyn UserPool> = Box::new(self.clone());
         Box::pin(ready(Ok(users)))
@@ -242,6 +243,7 @@ impl ExternalRunner for Stuck {
         _: &Scenario,
         assignment: &Assignment,
         _: &RunLinks,
+        _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (course, run) = (Arc::clone(&self.0), assignment.run);
         Box::pin(async move {

@@ -51,6 +51,15 @@ pub(crate) fn exit_code(text: &str) -> Result<i32, String> {
     whole_number(text, 0, 255).map(|code| code as i32)
 }
 
+/// An arrival rate as scenario files write it, per second.
+pub(crate) fn arrival_rate(text: &str) -> Result<f64, String> {
+    let is_valid = |per_s: &f64| akrida_run::open_model::arrival_rate(*per_s).is_some();
+    akrida_scenario::rate_per_s(text).filter(is_valid).ok_or_else(|| {
+        let most = limits::ARRIVAL_RATE_MAX_PER_S;
+        format!("\"{text}\" is not an arrival rate such as 200/s, 90/m or 5/h; allowed: more than 0, up to {most}/s")
+    })
+}
+
 /// A spawn rate in users per second.
 pub(crate) fn spawn_rate(text: &str) -> Result<f64, String> {
     match text.parse::<f64>() {
@@ -245,6 +254,8 @@ mod tests {
         for bad in ["0", "-1", "ten", "1.5", "10000001", "99999999999999999999"] {
             assert!(users(bad).is_err(), "{bad}");
         }
+        assert_eq!(["200/s", "90/m", "2"].map(arrival_rate), [Ok(200.0), Ok(1.5), Ok(2.0)]);
+        assert!(["0/s", "-1", "1/d", "1/s..5/s", "1e9/s", ""].iter().all(|bad| arrival_rate(bad).is_err()));
         assert_eq!(spawn_rate("0.5"), Ok(0.5));
         for bad in ["0", "-1", "NaN", "inf", "1e300", "fast"] {
             assert!(spawn_rate(bad).is_err(), "{bad}");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use actix::{Actor, Arbiter, Context, Handler};
 use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
-use akrida_actors::engine::{EngineOptions, RowOrigin, RunLinks};
+use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment, WorkerActor};
 use akrida_cluster::wire::Assignment;
@@ -99,6 +99,7 @@ impl ExternalRunner for NoUsers {
         _: &Scenario,
         _: &Assignment,
         links: &RunLinks,
+        _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         links.master_side.subscribe(Echo(links.master_side.clone()).start().recipient());
         Box::pin(ready(Ok(Box::new(Self) as Box<dyn UserPool>)))

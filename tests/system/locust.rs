@@ -7,6 +7,7 @@ mod tcp_balancer;
 
 mod api;
 mod extended;
+mod extensions;
 mod from_the_browser;
 mod locustfiles;
 mod locustfiles_on_cluster;

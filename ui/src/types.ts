@@ -273,6 +273,9 @@ export interface Load {
   reset_stats: boolean;
   /** Beside those of the scenario. */
   thresholds: string[];
+  /** Only from masters that were started with --arrival-rate. */
+  arrival_rate_per_s?: number;
+  max_users?: number;
 }
 
 export interface Problem {

@@ -5,7 +5,7 @@
 //!
 //! - [`Engine`]: gets a run ready, which may take its time: its scenario is compiled, once and then for each arbiter
 //! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
-//!   run them, too
+//!   run them, too, with the help of `services`
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
 //!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
 
@@ -16,6 +16,7 @@ mod host_arrivals;
 mod host_orders;
 mod options;
 mod running;
+mod services;
 mod stats_collector;
 pub mod user_pool;
 mod waiting;
@@ -37,10 +38,12 @@ use crate::user::exhausted::{ExhaustedNotice, RunExhausted};
 use crate::user::feeders::source::{AskRows, LeaderRows, LocalLeases, RowSource};
 use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
+use crate::user::remote::RemoteUsers;
 use crate::worker::{MasterSideLink, RunWarning};
 use host::UserHost;
 pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
+pub use services::EngineServices;
 use stats_collector::StatsCollector;
 use user_pool::UserPool;
 
@@ -76,6 +79,7 @@ struct Preparation {
     assignment: Arc<Assignment>,
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
+    remote_users: Option<Arc<dyn RemoteUsers>>,
 }
 
 impl Engine {
@@ -103,13 +107,16 @@ impl Engine {
                 // Awaited, so that the leader has it before it learns how the preparation went.
                 let _ = links.warnings.send(RunWarning { run: assignment.run, text: text.clone() }).await;
             }
-            if let Some(external_runner) = &prepared.external_runner {
-                return external_runner.prepare(&prepared.scenario, &assignment, &links).await;
-            }
             let feeders = Arc::new(feeders(&prepared, &assignment, options.row_origin, &links));
             let slots = assignment.slots.clone();
-            let permit = links.permit;
-            let preparation = Preparation { options, prepared, assignment, feeders: Arc::clone(&feeders), permit };
+            let (permit, shared) = (Arc::clone(&links.permit), Arc::clone(&feeders));
+            let preparation =
+                Preparation { options, prepared, assignment, feeders: shared, permit, remote_users: None };
+            if let Some(external_runner) = &preparation.prepared.external_runner {
+                let services = EngineServices { preparation: preparation.clone(), arbiter: arbiters[0].clone() };
+                let Preparation { prepared, assignment, .. } = &preparation;
+                return external_runner.prepare(&prepared.scenario, assignment, &links, services).await;
+            }
             let ready = join_all(arbiters.iter().enumerate().map(|(at, arbiter)| {
                 let place = ArbiterPosition { arbiter: at as u64, arbiters: arbiters.len() as u64 };
                 preparation.clone().on(arbiter, place)
@@ -151,11 +158,11 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, assignment, feeders, permit } = self;
+        let Self { options, prepared, assignment, feeders, permit, remote_users } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, options.seed).sharing(feeders);
-        let context = context.with_natives(options.natives).permitted_by(permit);
+        let context = ArbiterContext { remote_users, ..context.with_natives(options.natives).permitted_by(permit) };
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));

@@ -13,7 +13,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
 
-use super::RunLinks;
+use super::{EngineServices, RunLinks};
 use crate::clock::PlanClock;
 use crate::user::context::{StopMode, UserSpec};
 
@@ -72,5 +72,6 @@ pub trait ExternalRunner: fmt::Debug + Send + Sync {
         scenario: &Scenario,
         assignment: &Assignment,
         links: &RunLinks,
+        services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>>;
 }

@@ -15,6 +15,7 @@ use futures_util::FutureExt as _;
 
 use super::context::{SharedContext, StopMode, UserSpec};
 use super::program::Program;
+use super::remote::RemoteLife;
 use super::runner::Runner;
 use super::stop::{Phase, StopSignal};
 use crate::limits;
@@ -117,6 +118,10 @@ async fn live_out(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
 
 /// Lives, and lives again after a panic.
 async fn lives(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, stop: &Rc<StopSignal>) {
+    if let (Some(users), Some(dispatcher)) = (&context.remote_users, &context.dispatcher) {
+        // Boxed, so that other users do not grow by it.
+        return Box::pin(async { RemoteLife { context, dispatcher, spec, stop }.run(&**users).await }).await;
+    }
     loop {
         let mut runner = Runner::new(Rc::clone(context), Rc::clone(program), spec, Rc::clone(stop));
         // A life that panicked is thrown away whole; what outlives it is changed in single steps only.

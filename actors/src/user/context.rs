@@ -17,6 +17,7 @@ use super::feeders::source::LocalLeases;
 use super::feeders::{DrawPosition, RunFeeders};
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
+use super::remote::RemoteUsers;
 use crate::clock::{ArbiterClock, PlanClock};
 
 /// Shared by the users of one arbiter and the stats collector that drains the recorder. Single-threaded: no locks.
@@ -38,6 +39,8 @@ pub struct ArbiterContext {
     pub live: Vec<Cell<u64>>,
     /// Where users wait for arrivals; `None` in the closed model.
     pub dispatcher: Option<ArrivalDispatcher>,
+    /// Who runs the users of an open model, if other processes do.
+    pub remote_users: Option<Arc<dyn RemoteUsers>>,
     /// Who watches the users; `None` but for a user that is debugged.
     pub observer: Option<Rc<dyn Observer>>,
     /// Where users draw rows from; shared with the other arbiters.
@@ -62,6 +65,7 @@ impl ArbiterContext {
             http,
             live,
             dispatcher: None,
+            remote_users: None,
             observer: None,
             feeders,
             seed,

@@ -76,6 +76,11 @@ impl ArrivalDispatcher {
         self.classes[class].borrow_mut().is_out_of_rows = true;
     }
 
+    /// Whether a user of a class has found no row of data.
+    pub(super) fn is_out_of_rows(&self, class: usize) -> bool {
+        self.classes[class].borrow().is_out_of_rows
+    }
+
     /// Gives an arrival to an idle user; false if there is none.
     pub fn offer(&self, class: usize, arrival: Arrival) -> bool {
         let Some(seat) = self.next_idle(class) else { return false };

@@ -10,6 +10,7 @@
 //! - [`permit`]: until when requests may be sent
 //! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
 //! - [`native`]: users that are code of the program; `recording` is what their requests share with those of steps
+//! - [`remote`]: users of an open model whose code runs in another process
 //! - `tasks`, `wait`: which task is next and when, as pure functions
 //! - [`functions`]: what templates may call
 //! - [`watched`]: the life of a user that is debugged
@@ -24,6 +25,7 @@ pub mod native;
 pub mod permit;
 pub mod program;
 mod recording;
+pub mod remote;
 mod request;
 mod request_body;
 mod request_program;

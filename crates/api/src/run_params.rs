@@ -37,6 +37,13 @@ pub struct RunParams {
     /// What the run is held to, beside the thresholds of its scenario: texts such as `p95 < 300ms`.
     #[serde(default)]
     pub thresholds: Vec<String>,
+    /// Tasks started per second, whatever the target does: the open model. It replaces the rate of the scenario.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub arrival_rate_per_s: Option<f64>,
+    /// With an arrival rate: the most users that serve arrivals. Without it that is `users` if more than 1, or else the
+    /// scenario's `max_users`, or 1000.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_users: Option<u64>,
 }
 
 impl Default for RunParams {
@@ -50,6 +57,8 @@ impl Default for RunParams {
             reset_stats: false,
             profile: None,
             thresholds: Vec::new(),
+            arrival_rate_per_s: None,
+            max_users: None,
         }
     }
 }

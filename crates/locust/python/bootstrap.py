@@ -20,6 +20,9 @@ import types
 from typing import Optional
 
 PACKAGE = "akrida_runtime"
+# The package that locustfiles may import, and what marks its source.
+PUBLIC = "akrida"
+PUBLIC_MARK = b"_PROVIDED_BY_AKRIDA"
 
 
 class Importer:
@@ -42,6 +45,39 @@ class Importer:
 
     def exec_module(self, module: types.ModuleType) -> None:
         exec(compile(self.sources[module.__name__], f"<{module.__name__}>", "exec"), vars(module))
+
+
+class PublicImporter(Importer):
+    """Imports `akrida` from memory, unless the user has a module of that name. An installed copy may be outdated."""
+
+    def __init__(self, source: str) -> None:
+        self.sources = {PUBLIC: source}
+
+    def find_spec(
+        self, name: str, path: object = None, target: object = None
+    ) -> Optional[importlib.machinery.ModuleSpec]:
+        if name != PUBLIC:
+            return None
+        others = (finder for finder in sys.meta_path if finder is not self and hasattr(finder, "find_spec"))
+        found = next(filter(None, (finder.find_spec(name, None) for finder in others)), None)
+        if found is not None and found.origin is not None and not is_marked(found.origin):
+            return found
+        spec = importlib.machinery.ModuleSpec(name, self)  # type: ignore[arg-type]
+        if found is not None and found.origin is None:
+            # A directory without __init__.py, which may or may not hold modules.
+            directories = list(found.submodule_search_locations or ())
+            if any(os.path.isfile(os.path.join(directory, "data.py")) for directory in directories):
+                return found
+            spec.submodule_search_locations = directories
+        return spec
+
+
+def is_marked(file: str) -> bool:
+    try:
+        with open(file, "rb") as source:
+            return PUBLIC_MARK in source.read()
+    except OSError:
+        return False
 
 
 def read_exactly(descriptor: int, length: int) -> bytes:
@@ -70,6 +106,7 @@ def main() -> None:
     length, _ = struct.unpack(">II", read_exactly(parent, 8))
     received = json.loads(read_exactly(parent, length))
     sys.meta_path.append(Importer(received["sources"]))
+    sys.meta_path.insert(0, PublicImporter(received["public"]))
     importlib.import_module(f"{PACKAGE}.main").main(parent, received["configuration"])
 
 

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, MailboxError, Message};
 use akrida_actors::clock::PlanClock;
-use akrida_actors::engine::RunLinks;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::limits::STOP_GRACE;
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::exhausted::ExhaustedNotice;
@@ -23,13 +23,14 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::bridge::messages::{
     Begin, Dismiss, Drain, EndRun, Leaving, Listen, SetClock, Spawned, StartProcesses, StartUsers, StopUsers,
 };
 use crate::bridge::{Bridge, BridgeMode};
 use crate::chosen_classes::ChosenClasses;
+use crate::extensions::{self, Extensions};
 use crate::message::to_worker::File;
 use crate::python::load_shape::Shape;
 use crate::python::worker::Launch;
@@ -38,6 +39,9 @@ use crate::session::class_settings::{ClassSettings, common_host};
 
 const UNHOSTED: &str = "no process runs the master-side code of the locustfile during this run, so its listeners fire only \
     on workers; start the run with 'akrida run', or start all masters with -f";
+
+/// Tells a process how to connect to the socket of its run. `worker.py` reads it.
+const LINK_VARIABLE: &str = "AKRIDA_RUN_LINK";
 
 /// Runs the users of a run in Locust.
 #[derive(Clone, Debug)]
@@ -101,6 +105,7 @@ impl ExternalRunner for LocustRunner {
         scenario: &Scenario,
         assignment: &Assignment,
         links: &RunLinks,
+        services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let Self { processes, mut options, mut settings, shape, has_master_side } = self.clone();
         if let Some(shape) = shape.as_ref().filter(|shape| shape.stages.is_empty() && !links.is_hosted) {
@@ -108,6 +113,11 @@ impl ExternalRunner for LocustRunner {
                 format!("the load shape {} needs master-side code, and not all masters support that", shape.name);
             return Box::pin(std::future::ready(Err(reason.into())));
         }
+        if let (Processes::Connected(_), Some(used)) = (&processes, extensions::used_by(scenario, assignment)) {
+            let reason = format!("Locust workers behind a bridge do not support {used}; use 'akrida --worker -f -'");
+            return Box::pin(std::future::ready(Err(reason.into())));
+        }
+        let extensions = Extensions::open(scenario, assignment, services);
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
         let stop_timeout = Duration::from_millis(assignment.stop_timeout_ms).max(STOP_GRACE);
         let plan = &assignment.plan;
@@ -118,7 +128,7 @@ impl ExternalRunner for LocustRunner {
         let Assignment { position, workers, .. } = *assignment;
         let mut run = Run { classes, host, options, settings, stop_timeout };
         let users = plan.stages().first().map_or(0, |stage| stage.to_users);
-        let spawned = Spawned { at_us: plan.target_reached_us(0), users };
+        let spawned = Spawned { at_us: plan.target_reached_us(0), users, is_open: plan.arrivals().is_some() };
         let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
         let (warnings, is_hosted) = (links.warnings.clone(), links.is_hosted);
         let master_side = is_hosted.then(|| links.master_side.clone());
@@ -127,8 +137,11 @@ impl ExternalRunner for LocustRunner {
         }
         let stop_timeout_s = Duration::from_millis(assignment.stop_timeout_ms).as_secs_f64();
         Box::pin(async move {
+            let extensions = extensions?;
             let (mut users, processes) = match processes {
-                Processes::Own { launch, count } => {
+                Processes::Own { mut launch, count } => {
+                    let link = extensions.as_ref().map(|extensions| json!(extensions.link).to_string());
+                    launch.variables.extend(link.map(|link| (LINK_VARIABLE.into(), link.into())));
                     // Locustfiles share test data out by these numbers. Nobody knows how many processes other workers have:
                     // as many as this one, if they are alike.
                     run.options.insert("expect_workers".to_owned(), Value::from(workers * count));
@@ -146,7 +159,7 @@ impl ExternalRunner for LocustRunner {
                 .send(Begin { run, spawned, processes, exhausted, warnings, master_side })
                 .await
                 .map_err(gone)??;
-            Ok(Box::new(users) as Box<dyn UserPool>)
+            Extensions::extend(extensions, Box::new(users)).await
         })
     }
 }
@@ -285,7 +298,6 @@ impl Drop for LocustUsers {
 #[cfg(test)]
 mod tests {
     use akrida_model::plan::rate::SpawnRate;
-    use serde_json::json;
 
     use super::*;
 

@@ -11,6 +11,7 @@
 //! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
 //! - [`message`]: what both sides say; [`zmtp`] carries it
 //! - [`client`]: the connections of `self.client`
+//! - `extensions`: the open model, and rows of data files
 //! - [`host`]: connects the process that has a `LocalRunner` or a `MasterRunner` with runs
 //! - [`python`]: finds Python, reads locustfiles, starts Locust's processes
 
@@ -18,6 +19,7 @@ pub mod bridge;
 pub mod chosen_classes;
 pub mod client;
 mod client_report;
+mod extensions;
 pub mod external_runner;
 pub mod host;
 pub mod limits;

@@ -102,8 +102,9 @@ pub fn pack(options: &RunOptions) -> anyhow::Result<Packed> {
     if locustfile::is_one(file) {
         let outline = locustfile::read(options)?;
         let bundle = locustfile::bundle(&outline, options)?;
-        let scenario = locustfile::bundled(&bundle)?;
-        let (large, notes) = project::pack(options, &outline.local_modules, &bundle)?;
+        let scenario = Arc::new(locustfile::selected(&outline, options)?.scenario);
+        let (mut large, notes) = project::pack(options, &outline.local_modules, &bundle)?;
+        large.extend(locustfile::data_files(&outline)?);
         let files = Files { inline: bundle.files.clone().into(), large: large.into(), ..Files::default() };
         return Ok(Packed { notes, ..files.packed_with(bundle, scenario) });
     }

@@ -18,6 +18,7 @@ pub mod limits;
 pub mod local_run;
 pub mod locustfile;
 pub mod logging;
+pub mod open_model;
 pub mod option_problem;
 pub mod options;
 pub mod outcome;

@@ -58,6 +58,7 @@ async fn run_scenario(
 ) -> anyhow::Result<Option<Exit>> {
     let Runnable { scenario, natives, outline } = runnable;
     let mut outputs = Outputs::open(options)?;
+    locustfile::check_load(outline.as_ref(), scenario, &options.params)?;
     let mut spec = run_spec::of(scenario, &options.params)?;
     spec.distribution.master_side = hosting.map(|_| HostKind::Client);
     let local = hosting.filter(|hosting| hosting.is_local());

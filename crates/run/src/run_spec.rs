@@ -21,7 +21,8 @@ use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use anyhow::{Context, anyhow, ensure};
 
 use crate::locustfile::own_file::OwnFile;
-use crate::locustfile::{custom_options, shapes};
+use crate::locustfile::{self, custom_options, shapes};
+use crate::open_model;
 use crate::options::{RunOptions, SPAN_MAX};
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
@@ -31,11 +32,11 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let rate = SpawnRate::per_second(params.spawn_rate_per_s).context("--spawn-rate is out of range")?;
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
-    let shares = shares(scenario);
+    let (shares, load) = (shares(scenario), open_model::load(&scenario.load, params)?);
     let users = classes::users_max(&shares).map_or(params.users, |most| most.min(params.users));
     let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
     Ok(RunSpec {
-        plan: scenario.load.plan(users, rate, params.run_time),
+        plan: load.plan(users, rate, params.run_time),
         run_time_ms: run_time.map(|run_time| run_time.as_millis() as u64),
         scenario: Arc::clone(&scenario.name),
         host: one_host(scenario),
@@ -48,7 +49,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         thresholds,
         bundle: None,
         distribution: WorkerPolicy {
-            unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, &scenario.load.model)).collect(),
+            unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, &load.model)).collect(),
             ..WorkerPolicy::default()
         },
         validity: scenario.validity,
@@ -62,6 +63,7 @@ pub fn for_cluster(
     bundle: Arc<Bundle>,
     policy: WorkerPolicy,
 ) -> anyhow::Result<RunSpec> {
+    locustfile::check_load(locustfile::known_outline(&bundle).as_ref(), scenario, params)?;
     let spec = of(scenario, params)?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     Ok(RunSpec { bundle: Some(bundle), distribution, ..spec })
@@ -76,11 +78,13 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> 
     if let Some(most) = most.filter(|most| *most < params.users) {
         warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", params.users));
     }
-    if scenario.load.model != LoadModel::CommandLine && !heeds_load && !options.load_flags.is_empty() {
+    if params.arrival_rate_per_s.is_some() {
+        let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
+        warnings.extend(has_spawn_rate.then(|| "no effect of --spawn-rate: arrivals start the users".to_owned()));
+    } else if scenario.load.model != LoadModel::CommandLine && !heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
         warnings.push(format!("no effect of {flags}: the scenario says itself how much load it makes"));
-    }
-    if scenario.load.model == LoadModel::CommandLine {
+    } else if scenario.load.model == LoadModel::CommandLine {
         let users = most.map_or(params.users, |most| most.min(params.users));
         warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }

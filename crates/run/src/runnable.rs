@@ -96,7 +96,7 @@ pub fn bundled(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Sc
     match bundle.kind {
         BundleKind::Scenario(format) => run_spec::bundled(bundle, format, read_large),
         BundleKind::Program => program_users::bundled(bundle, read_large),
-        BundleKind::Locustfile => locustfile::bundled(bundle),
+        BundleKind::Locustfile => locustfile::bundled_with_data(bundle, read_large),
     }
 }
 

@@ -90,7 +90,11 @@ impl MasterSide {
             }
             HostAction::Launch { users, rate, run_time_ms, has_fallback } if is_running && !self.may_launch => {
                 let live_end_us = run_time_ms.map(|ms| ms.saturating_mul(1_000));
-                let live = Plan::new(capped(run, users), rate, live_end_us);
+                let live = match run.spec.plan.arrivals() {
+                    // Arrivals start the users of an open model, and the host does not.
+                    Some(_) => run.spec.plan.with_end(live_end_us),
+                    None => Plan::new(capped(run, users), rate, live_end_us),
+                };
                 let plan = std::mem::replace(&mut run.spec.plan, live);
                 run.spec.run_time_ms = run_time_ms;
                 self.fallback = has_fallback.then_some(Fallback { plan, live_end_us, is_in_use: false });

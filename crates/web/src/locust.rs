@@ -203,6 +203,8 @@ impl AppState {
                 spawn_rate_per_s: rate.as_per_second(),
                 run_time: form.run_time_ms.map(Duration::from_millis),
                 profile: form.profile.clone(),
+                // The form's users bound an open model, too.
+                max_users: self.setup.load.max_users.filter(|most| *most == users),
                 ..self.setup.load.clone()
             },
             options: self.known_options(&form.others).await?,

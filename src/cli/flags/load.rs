@@ -21,6 +21,9 @@ pub struct LoadFlags {
     /// Users to start per second [default: 1]
     #[arg(short = 'r', long, value_name = "RATE", value_parser = values::spawn_rate, allow_negative_numbers = true)]
     pub spawn_rate: Option<f64>,
+    /// Start this many tasks, whatever the target does, such as 200/s or 90/m; --users then bounds the users that run them
+    #[arg(long, value_name = "RATE", value_parser = values::arrival_rate, allow_hyphen_values = true)]
+    pub arrival_rate: Option<f64>,
     /// How long to run, from the start, such as 300s, 20m, 1h30m [default: until stopped]
     #[arg(short = 't', long, value_name = "SPAN", value_parser = duration::parse_positive, allow_negative_numbers = true)]
     pub run_time: Option<Duration>,
@@ -68,6 +71,8 @@ impl LoadFlags {
             reset_stats: self.reset_stats,
             profile,
             thresholds: self.threshold.iter().map(ToString::to_string).collect(),
+            arrival_rate_per_s: self.arrival_rate,
+            max_users: self.arrival_rate.and(self.users),
         }
     }
 }

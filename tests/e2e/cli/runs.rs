@@ -31,6 +31,8 @@ fn defaults_are_those_of_locust() {
             reset_stats: false,
             profile: None,
             thresholds: Vec::new(),
+            arrival_rate_per_s: None,
+            max_users: None,
         },
         load_flags: Vec::new(),
         mode: StartMode::Headless,

@@ -269,7 +269,7 @@ fn locustfile_in(folder: &Path) -> String {
     file.display().to_string()
 }
 
-fn start_run(cluster: &Cluster, target: &Target, file: &str, arguments: &[&str]) -> Child {
+pub(super) fn start_run(cluster: &Cluster, target: &Target, file: &str, arguments: &[&str]) -> Child {
     start_run_of(cluster, file, &[&["-H", target.url()][..], arguments].concat())
 }
 

@@ -28,6 +28,9 @@ const LEAST: Load = {
   thresholds: [],
 };
 
+/** The default of `max_users`. */
+const ARRIVAL_USERS = 1000;
+
 interface Props {
   last: RunHead | null;
   /** A run whose load is offered in place of that of the last one. */
@@ -51,6 +54,7 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
   // The load of a run that somebody else starts meanwhile does not get into a form that is being filled in.
   const [before] = useState(like ?? last);
   const load = offered(before, scenario);
+  const arrivalRate = load.arrival_rate_per_s;
   const isTaken = last !== null && last.status !== "stopped";
   // Only what somebody typed: the host of the last run may have been that of its scenario, which has another one now.
   const ownHost = `host.${scenario?.name}`;
@@ -60,8 +64,9 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
     const text = (name: string) => String(form.get(name) ?? "").trim();
     await act("api/v1/runs", {
       text: edited?.text ?? null,
-      users: Number(form.get("users")),
-      spawn_rate_per_s: Number(form.get("rate")),
+      ...(arrivalRate === undefined
+        ? { users: Number(form.get("users")), spawn_rate_per_s: Number(form.get("rate")) }
+        : { max_users: Number(form.get("users")), arrival_rate_per_s: Number(form.get("rate")) }),
       run_time_ms: text("time") === "" ? null : spanMs(text("time")),
       stop_timeout_ms: spanMs(text("grace")),
       reset_stats: form.has("reset"),
@@ -81,7 +86,12 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
   });
   const [isTooShort, setIsTooShort] = useState(false);
   const cannot = scenario?.problem ?? ofMasters.problem;
-  const loadFields = <LoadFields least={1} users={load.users} rate={load.spawn_rate_per_s} />;
+  const loadFields =
+    arrivalRate === undefined ? (
+      <LoadFields least={1} users={load.users} rate={load.spawn_rate_per_s} />
+    ) : (
+      <LoadFields least={1} users={load.max_users ?? ARRIVAL_USERS} rate={arrivalRate} model="open" />
+    );
   return (
     <form onSubmit={submit} onInput={(event) => setIsTooShort(endsTooSoon(new FormData(event.currentTarget)))}>
       {scenario !== null && (
@@ -103,7 +113,7 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
           {warning}
         </Notice>
       ))}
-      {scenario?.says_load ? (
+      {scenario?.says_load && arrivalRate === undefined ? (
         <ShapeChoice key={`shapes of ${scenario.name}`} shapes={scenario.shapes}>
           {loadFields}
         </ShapeChoice>
@@ -153,7 +163,7 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
         </label>
       </details>
       {scenario !== null && <OptionFields key={`options of ${scenario.name}`} options={scenario.options} />}
-      {isTooShort && !scenario?.says_load && (
+      {isTooShort && !scenario?.says_load && arrivalRate === undefined && (
         <Notice kind="hint">This run ends before all users have started: ramp up faster, or let it run longer.</Notice>
       )}
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
@@ -180,7 +190,7 @@ const linesOf = (text: string) =>
 /** The load of the last run, or else what the masters offer. How long a run lasts may also be up to its scenario. */
 function offered(last: RunHead | null, scenario: Scenario | null): Load {
   const load = scenario?.load ?? LEAST;
-  // That of an open model is one of arrivals, which no form can ask for.
+  // That of an open model is one of arrivals, which the form asks for only if the masters offer it.
   if (last === null || last.model === "open") {
     return load;
   }

@@ -3,9 +3,10 @@
 //! - [`RunFeeders`]: the feeders of one run; each run has its own and starts afresh
 //! - [`unique`]: rows that only one user may have
 //! - [`source`]: where these come from
-//! - `held`: the rows that one user has, and when it draws others
+//! - `held`: the rows that one user has, and when it draws others; `holder`: the same for a user in another process
 
 mod held;
+mod holder;
 pub mod source;
 pub mod unique;
 
@@ -19,6 +20,7 @@ use fastrand::Rng;
 
 use super::exhausted::ExhaustedNotice;
 pub(super) use held::HeldRows;
+pub use holder::{NoRow, RowHolder};
 use source::RowSource;
 use unique::UniqueRows;
 
@@ -131,6 +133,12 @@ impl RunFeeders {
     pub fn take_users_out_of_rows(&self) -> UsersOutOfRows {
         let take = |of: &RunFeeder| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
         UsersOutOfRows(self.feeders.iter().map(take).filter(|(_, users)| *users > 0).collect())
+    }
+
+    /// Counts a user that is not started because a feeder has run out.
+    pub(super) fn count_user_without_draw(&self) {
+        let exhausted = self.feeders.iter().find(|one| one.unique().is_some_and(|rows| rows.has_run_out()));
+        exhausted.into_iter().for_each(RunFeeder::count_user_out_of_rows);
     }
 
     fn get(&self, feeder: usize) -> &RunFeeder {

@@ -142,6 +142,11 @@ impl UniqueRows {
         self.source.close(&leased.into_unused());
     }
 
+    /// Whether a user has found that no row is left for good.
+    pub(super) fn has_run_out(&self) -> bool {
+        self.on_exhausted != OnExhausted::Recycle && self.told.load(Ordering::Relaxed)
+    }
+
     fn tell_exhausted(&self) {
         if self.told.swap(true, Ordering::Relaxed) {
             return;

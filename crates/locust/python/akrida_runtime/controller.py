@@ -7,6 +7,7 @@ Commands of the parent call the runner's own methods. Calls by the locustfile's 
 from __future__ import annotations
 
 import logging
+import sys
 from abc import ABC, abstractmethod
 from typing import Any, Callable, NoReturn
 
@@ -16,7 +17,7 @@ from locust import log, stats
 
 from . import listeners
 from .channel import CONTROL, Channel, parse_command
-from .patching import wrap
+from .patching import is_users_frame, wrap
 from .recorder import Recorder
 from .routes import Routes
 from .settings import Settings
@@ -26,6 +27,9 @@ logger = logging.getLogger("akrida")
 
 # The rate of a stop. The parent caps it.
 AT_ONCE_PER_S = 1e9
+
+START_CONFLICT = "the locustfile called runner.start(), which conflicts with --arrival-rate; the run is stopped"
+USAGE_EXIT_CODE = 2
 
 
 class Controller(ABC):
@@ -37,6 +41,8 @@ class Controller(ABC):
         self.is_headless = environment.web_ui is None
         self.init_error: str | None = None
         self.has_run = self.is_resetting = False
+        # Whether arrivals start the users of the run, and the runner has none of its own.
+        self.is_open = False
         # Whether the code has logged an exception that the run does not count.
         self.has_unreported_errors = False
         # From test_start on. Locust clears the statistics just before it, which is no reset of the run.
@@ -46,7 +52,8 @@ class Controller(ABC):
         # Stops the run; None before its stop.
         self.stopper: Any = None
         self.starter: Any = None
-        self.stock_stop, self.stock_quit = self.runner.stop, self.runner.quit
+        self.stock_start, self.stock_stop, self.stock_quit = self.runner.start, self.runner.stop, self.runner.quit
+        logging.getLogger("locust.runners").addFilter(self.filter_log)
         wrap(self.runner, "start", self.on_start_call)
         wrap(self.runner, "stop", self.on_stop_call)
         wrap(self.runner, "quit", self.on_quit_call)
@@ -96,6 +103,10 @@ class Controller(ABC):
     def warn(self, text: str) -> None:
         self.channel.emit("warning", text)
 
+    def filter_log(self, record: logging.LogRecord) -> bool:
+        """In an open model the runner ramps to 0 users, which would only confuse."""
+        return not (self.is_open and str(record.msg).startswith(("Ramping to", "Sending spawn", "All users spawned")))
+
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
         if event == "init":
             self.init_error = f"a listener of init raised {listeners.summarize(error)}"
@@ -109,6 +120,7 @@ class Controller(ABC):
     def command_begin(self, run: dict[str, Any]) -> None:
         self.settings.apply_to_run(run["settings"])
         self.has_run = True
+        self.is_open = self.recorder.is_open_model = run["is_open"]
         if self.stopper is not None:
             # The code has quit before the run.
             self.channel.emit("stop", "quit")
@@ -119,7 +131,7 @@ class Controller(ABC):
             self.starter.link_exception(log.greenlet_exception_logger(logger))
 
     def command_edit(self, load: dict[str, Any]) -> None:
-        if self.is_started.is_set() and self.stopper is None:
+        if self.is_started.is_set() and self.stopper is None and not self.is_open:
             self.kill_starter()
             self.starter = gevent.spawn(self.runner.start, load["users"], load["rate_per_s"])
 
@@ -150,7 +162,9 @@ class Controller(ABC):
         options.num_users = 1 if options.num_users is None else options.num_users
         options.spawn_rate = 1 if options.spawn_rate is None else options.spawn_rate
         self.is_started.set()
-        if self.environment.shape_class:
+        if self.is_open:
+            self.start_users(self.stock_start, 0, 1.0)
+        elif self.environment.shape_class:
             self.runner.start_shape()
             # As in Locust, the run ends with its shape, also if that fails or the code stops it.
             self.runner.shape_greenlet.link(lambda _: self.begin_stop("quit"))
@@ -218,11 +232,16 @@ class Controller(ABC):
             # Called by init. In Locust, the start that follows replaces this one, too.
             return
         self.is_started.wait()
-        if self.stopper is None:
+        if self.stopper is None and not self.is_open:
             self.start_users(start, user_count, spawn_rate, wait=wait, **keywords)
+        elif self.stopper is None and is_users_frame(sys._getframe(1).f_back):
+            self.warn(START_CONFLICT)
+            if self.is_headless:
+                self.environment.process_exit_code = USAGE_EXIT_CODE
+            self.begin_stop("quit")
 
     def on_stop_call(self, stop: Callable[..., Any], *arguments: Any, **keywords: Any) -> None:
-        if not self.is_headless:
+        if not self.is_headless or self.is_open:
             self.on_quit_call(stop)
         elif self.stopper is None and self.is_started.is_set():
             # Headless Locust keeps running without users, and the code may start them again.

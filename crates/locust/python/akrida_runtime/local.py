@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from contextlib import suppress
 from typing import Any, Callable, NoReturn
 
 import gevent
@@ -10,14 +11,18 @@ import psutil
 from locust.rpc import Message
 
 from . import listeners
+from .arrivals import ArrivalPool
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
 from .patching import wrap
+from .run_link import RunLink
 from .users import let_requests_finish
 
 # Just before the end of each second of the run, where Akrida seals its statistics.
 FIRST_REPORT_S = 0.9
 REPORT_INTERVAL_S = 1.0
+# How long the last arrivals of an open model are awaited, in addition to the stop timeout.
+LAST_ARRIVALS_WAIT_S = 10.0
 
 
 class LocalController(Controller):
@@ -25,14 +30,25 @@ class LocalController(Controller):
         super().__init__(channel, environment)
         self.process = psutil.Process()
         self.reporter: Any = None
+        # The users of an open model.
+        self.pool: ArrivalPool | None = None
         let_requests_finish()
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
 
+    def command_connect(self, options: dict[str, Any]) -> None:
+        # The run may have been given up.
+        with suppress(ConnectionRefusedError):
+            self.pool = RunLink(options, self.recorder, self.report_exception).pool
+
     def command_start(self, _: None) -> None:
+        if not self.is_open:
+            self.command_launched(None)
+        super().command_start(None)
+
+    def command_launched(self, _: None) -> None:
         if self.stopper is None:
             self.reporter = gevent.spawn(self.report_forever)
-        super().command_start(None)
 
     def command_stop(self, _: None) -> None:
         super().command_stop(None)
@@ -40,10 +56,23 @@ class LocalController(Controller):
             self.stopper.link(lambda _: self.channel.emit("stopped", None))
 
     def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
-        self.channel.emit("load", load_of(users, rate))
+        if not self.is_open:
+            self.channel.emit("load", load_of(users, rate))
         start(users, rate, **keywords)
+        if self.is_open:
+            self.launch_after_test_start(load_of(users, rate))
+
+    def launch_after_test_start(self, load: dict[str, Any]) -> None:
+        self.runner.spawning_greenlet.join()
+        if self.stopper is None and self.pool is not None:
+            self.pool.set_available(True)
+            self.channel.emit("launch", {"load": load, "run_time_s": self.environment.parsed_options.run_time or None})
 
     def stop_test(self) -> None:
+        pool, self.pool = self.pool, None
+        if pool is not None and pool.is_available:
+            pool.is_finished.wait((self.environment.stop_timeout or 0) + LAST_ARRIVALS_WAIT_S)
+            pool.set_available(False)
         try:
             if self.is_started.is_set():
                 self.stock_stop()

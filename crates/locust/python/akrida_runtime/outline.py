@@ -10,6 +10,7 @@ from locust import stats
 from locust.event import EventHook
 from locust.user.task import filter_tasks_by_tags
 
+from . import rows
 from .patching import is_users_code
 from .settings import Snapshot, available_classes
 
@@ -98,6 +99,10 @@ def describe(environment: Any, options: dict[str, Any]) -> dict[str, Any]:
     return {
         "version": locust.__version__,
         "classes": describe_classes(environment, options.get("tags"), options.get("exclude_tags")),
+        "classes_with_own_loop": [
+            name for name, one in available_classes(environment).items() if one.run is not locust.User.run
+        ],
+        "data": rows.declared,
         "has_master_side": listens(*master_events) or bool(environment.available_shape_classes),
         "listens_to_end": listens(*END_EVENTS),
         "used_of_masters": [name for name, default in REPORT_DEFAULTS.items() if list(getattr(stats, name)) != default],

@@ -32,6 +32,11 @@ def is_users_code(code: object) -> bool:
     return module_of(code).split(".")[0] not in RUNTIME_PACKAGES
 
 
+def is_users_frame(frame: FrameType | None) -> bool:
+    """The same for running code. A greenlet that was spawned with one of Locust's methods has no calling frame."""
+    return frame is None or str(frame.f_globals.get("__name__")).split(".")[0] not in RUNTIME_PACKAGES
+
+
 def frames(innermost: FrameType | None) -> Iterator[FrameType]:
     while innermost is not None:
         yield innermost

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import logging
 import math
+import os
 import signal
 import sys
 from collections import deque
@@ -17,8 +19,10 @@ from locust.rpc import Message, zmqrpc
 
 from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
+from .arrivals import ArrivalPool
 from .patching import module_of, wrap
 from .recorder import Recorder
+from .run_link import RunLink
 from .settings import protect_task_lists, set_options
 from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
 
@@ -29,6 +33,9 @@ SECONDS_KEPT = 20
 ERRORS_KEPT = 1_000
 # Messages that arrive during init, before their handlers are registered.
 EARLY_MESSAGES_MAX = 10_000
+
+# Set if the run has rows or arrivals. `external_runner.rs` writes it.
+LINK_VARIABLE = "AKRIDA_RUN_LINK"
 
 STOCK_KINDS = ("ack", "spawn", "stop", "reconnect", "heartbeat", "update_user_class", "spawning_complete")
 # The master's listeners decide the exit code at the end of a run.
@@ -48,6 +55,9 @@ class Worker:
         self.configuration = configuration
         self.runner: Any = None
         self.stopper: Any = None
+        self.link_options = json.loads(os.environ.pop(LINK_VARIABLE, "null"))
+        # The users of an open model.
+        self.pool: ArrivalPool | None = None
         self.is_initialized, self.has_master_stopped = Event(), Event()
         self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
         self.warnings: set[str] = set()
@@ -85,6 +95,8 @@ class Worker:
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
+        if self.link_options:
+            self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
         wrap(runner, "start_worker", self.start_unless_stopping)
         self.stock_quit = runner.quit
         wrap(runner, "quit", self.quit)
@@ -171,8 +183,12 @@ class Worker:
 
     def start_unless_stopping(self, start: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
         """Users that start during the stop would be killed in mid-request."""
-        if self.stopper is None:
+        if self.stopper is None and self.pool is None:
             start(*arguments, **keywords)
+        elif self.stopper is None and self.pool is not None:
+            # The order is one for no users, and would stop those that arrivals have started.
+            start(self.runner.user_classes_count)
+            self.pool.set_available(True)
 
     def end_run(self) -> None:
         def wait_for_master(**_: Any) -> None:
@@ -186,6 +202,8 @@ class Worker:
         self.report_and_quit()
 
     def report_and_quit(self) -> None:
+        if self.pool:
+            self.pool.set_available(False)
         try:
             # Users that have just ended are still in the group.
             gevent.sleep(0)

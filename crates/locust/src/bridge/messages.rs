@@ -70,6 +70,8 @@ pub struct Spawned {
     pub at_us: u64,
     /// How many there are then.
     pub users: u64,
+    /// Whether arrivals start the users, so that the plan has none.
+    pub is_open: bool,
 }
 
 /// The run has this clock.
@@ -178,7 +180,10 @@ impl Handler<SetClock> for Bridge {
     fn handle(&mut self, SetClock(clock): SetClock, context: &mut Context<Self>) {
         self.clock = clock;
         self.session.launched(Duration::from_micros(clock.now_us()) > self.now());
-        let Spawned { at_us, users } = self.spawned;
+        let Spawned { at_us, users, is_open } = self.spawned;
+        if is_open {
+            self.session.start_without_users(self.now());
+        }
         // The last of them are told to the processes a little later.
         let at = clock.instant_of(at_us) + 2 * limits::SPAWN_EVERY;
         let at = at.saturating_duration_since(self.began);

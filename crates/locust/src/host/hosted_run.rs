@@ -24,6 +24,8 @@ pub struct RunSetup {
     pub settings: Settings,
     /// The run time that was asked for.
     pub run_time: Option<Duration>,
+    /// Whether the run has an arrival rate.
+    pub is_open: bool,
     /// Whether the run follows a load shape.
     pub follows_shape: bool,
     /// Whether its plan is that shape, evaluated in advance.
@@ -96,6 +98,12 @@ impl HostedRun {
         &self.setup.settings
     }
 
+    /// Whether `test_start` fires before the run has its clock. A `LocalRunner` fires it when it starts its first users, but
+    /// arrivals would pile up meanwhile.
+    pub(super) fn starts_before_launch(&self) -> bool {
+        self.role == Role::Master || self.setup.is_open
+    }
+
     /// Takes in a message of the leader.
     pub(super) fn receive(&mut self, message: ToHost, now: Duration) -> Vec<Step> {
         let is_status = matches!(message, ToHost::Status(_));
@@ -122,8 +130,7 @@ impl HostedRun {
             HostEvent::Deposed => self.standing = Standing::Deposed,
             HostEvent::NoSuchRun => self.is_unknown = true,
             HostEvent::Message(position, message) => steps.push(Step::Message(position, message)),
-            // The users of a `LocalRunner` start with the run's clock.
-            HostEvent::Applied(HostAction::BeginSetup) if self.role == Role::Master => {
+            HostEvent::Applied(HostAction::BeginSetup) if self.starts_before_launch() => {
                 steps.push(Step::Command(Command::Start));
             }
             HostEvent::Applied(HostAction::Reset) => {
@@ -139,13 +146,13 @@ impl HostedRun {
         self.standing = Standing::Owner;
         self.has_begun_setup = status.has_begun_setup;
         (self.forwarded.operator_edits, self.forwarded.segment) = (status.operator_edits, status.segment);
-        let mut commands = vec![Command::Begin { settings: self.setup.settings.clone() }];
-        if self.role == Role::Local {
+        let mut commands = vec![Command::Begin { settings: self.setup.settings.clone(), is_open: self.setup.is_open }];
+        if !self.starts_before_launch() {
             let users = if self.setup.follows_shape { 0 } else { status.users };
             self.has_begun_setup = true;
             self.session.act(HostAction::BeginSetup);
             self.launch = Some(self.launch_of((users, status.rate), self.setup.run_time));
-        } else if status.has_begun_setup {
+        } else if self.role == Role::Master && status.has_begun_setup {
             let elapsed_s = status.plan_us.unwrap_or(0).max(0) as f64 / 1e6;
             commands.extend(self.follow_workers(&status));
             commands.push(Command::Resume { load: load_of(&status), elapsed_s, figures: None });

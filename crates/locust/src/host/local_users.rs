@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_actors::clock::PlanClock;
-use akrida_actors::engine::RunLinks;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::Sealed;
@@ -20,6 +20,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep_until, timeout};
 
 use super::{Host, Request};
+use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
 use crate::session::LOST;
 use crate::stall_detector::StallDetector;
@@ -103,11 +104,19 @@ impl ExternalRunner for Host {
         scenario: &Scenario,
         assignment: &Assignment,
         _: &RunLinks,
+        services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
         self.reports.send_replace(LocalReports { users: vec![0; classes.len()], classes, ..LocalReports::default() });
         let users = LocalUsers { host: self.clone(), stop_timeout: Duration::from_millis(assignment.stop_timeout_ms) };
-        Box::pin(ready(Ok(Box::new(users) as Box<dyn UserPool>)))
+        let extensions = Extensions::open(scenario, assignment, services);
+        Box::pin(async move {
+            let extensions = extensions?;
+            if let Some(extensions) = &extensions {
+                users.host.send(Request::Connect(extensions.link.clone())).await;
+            }
+            Extensions::extend(extensions, Box::new(users)).await
+        })
     }
 }
 

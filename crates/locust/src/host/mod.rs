@@ -21,6 +21,7 @@ use akrida_state::master_side::HostKind;
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use crate::extensions::LinkOptions;
 use crate::limits;
 use crate::python::controller::Controller;
 pub use hosted_run::RunSetup;
@@ -84,6 +85,7 @@ enum Request {
     Finish(Ending, oneshot::Sender<Option<u8>>),
     Init,
     Quit(oneshot::Sender<Option<u8>>),
+    Connect(LinkOptions),
     StartUsers,
     StopUsers,
     Route(RouteRequest, oneshot::Sender<RouteResponse>),

@@ -8,6 +8,7 @@ use akrida_model::plan::rate::SpawnRate;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::extensions::LinkOptions;
 use crate::python::outline::Outline;
 
 /// The slowest rate that a plan can have.
@@ -20,7 +21,9 @@ pub(crate) enum Command {
     /// Fire `init`. The first command.
     Init(Settings),
     /// This process controls a run from now on.
-    Begin { settings: Settings },
+    Begin { settings: Settings, is_open: bool },
+    /// Connect to the socket of the run, for its rows and arrivals.
+    Connect(LinkOptions),
     /// The workers of the run have changed.
     Workers(Vec<Worker>),
     /// Start the test, which fires `test_start`.

@@ -181,6 +181,10 @@ impl Task {
             Request::Finish(ending, answer) => self.wait_for_run(ending, answer),
             Request::Quit(answer) => self.wait_for_quit(answer),
             Request::Init => self.ensure_initialized(),
+            Request::Connect(link) => self.command(&Command::Connect(link)),
+            Request::StartUsers if self.owned_run().is_some_and(|run| run.starts_before_launch()) => {
+                self.command(&Command::Launched);
+            }
             Request::StartUsers if self.owned_run().is_some() => self.command(&Command::Start),
             Request::StopUsers if self.owned_run().is_some() && !self.reports.borrow().has_stopped() => {
                 self.command(&Command::Stop);

@@ -41,6 +41,12 @@ pub struct Outline {
     /// Whether it has listeners or load shapes that Locust would run on a master.
     #[serde(default)]
     pub has_master_side: bool,
+    /// The user classes that override `run`, and so have no tasks that an arrival could start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub classes_with_own_loop: Vec<String>,
+    /// Its calls of `akrida.data()`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub data: Vec<DataFile>,
     /// The parameters of the request that has started a run. `None` for a run that masters start by themselves.
     #[serde(default)]
     pub run_params: Option<Value>,
@@ -54,6 +60,22 @@ pub struct Outline {
     /// valid on this machine only, so they never go into a bundle.
     #[serde(default, skip_serializing)]
     pub local_modules: Vec<PathBuf>,
+}
+
+/// A call of `akrida.data()`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DataFile {
+    /// The name of the feeder, which is the same wherever the locustfile is.
+    pub name: String,
+    /// The file as messages name it. Different files differ in it.
+    pub file: String,
+    /// The other arguments, which are keys of a feeder in a scenario file.
+    pub options: BTreeMap<String, Value>,
+    /// The file and line of the call.
+    pub place: String,
+    /// The absolute path. It is valid on this machine only, so it never goes into a bundle.
+    #[serde(default, skip_serializing)]
+    pub path: PathBuf,
 }
 
 /// The parameters of a run that listeners of `init` have changed; the others are `None`.

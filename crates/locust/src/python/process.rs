@@ -22,6 +22,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
 
+/// The package `akrida`, which locustfiles may import.
+const PUBLIC: &str = include_str!("../../python/akrida/__init__.py");
+
 /// The modules of the package `akrida_runtime`, by path.
 macro_rules! sources {
     ($($module:literal),*) => {
@@ -123,6 +126,7 @@ impl Process {
         })?;
         let sources = sources!(
             "arguments",
+            "arrivals",
             "channel",
             "client/__init__",
             "client/call",
@@ -152,6 +156,8 @@ impl Process {
             "patching",
             "recorder",
             "routes",
+            "rows",
+            "run_link",
             "server",
             "settings",
             "shapes",
@@ -159,7 +165,7 @@ impl Process {
             "worker"
         );
         let mut first = BytesMut::new();
-        frames::put_control(&mut first, &json!({"sources": sources, "configuration": configuration}));
+        frames::put_control(&mut first, &json!({"sources": sources, "public": PUBLIC, "configuration": configuration}));
         // This fails only if the process has exited, which is reported with its last lines.
         let _ = socket.write_all(&first);
         Ok(Self { socket, output, _kill: kill, _client })

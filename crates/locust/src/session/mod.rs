@@ -156,6 +156,12 @@ impl Session {
         }
     }
 
+    /// The processes begin their test at once: no users are to come that their first order could wait for.
+    pub fn start_without_users(&mut self, now: Duration) {
+        let ready = self.peers.values_mut().filter(|peer| peer.fits(&self.run.classes, false, now));
+        ready.for_each(|peer| peer.order.first_at = Some(now));
+    }
+
     /// So many users of each class are wanted. Those that stop have this long for the task that they are at, or as long
     /// as the run says.
     pub fn want(&mut self, wanted: Counts, stop_timeout: Option<Duration>, now: Duration) {

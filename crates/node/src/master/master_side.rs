@@ -108,6 +108,7 @@ pub(super) async fn start_runs(
 ) {
     while let Some(Load { users, rate_per_s }) = requests.recv().await {
         let started = async {
+            anyhow::ensure!(offered.arrival_rate_per_s.is_none(), "it conflicts with --arrival-rate");
             let bundle = Some(control.scenario().await?.context("the masters have no scenario yet")?);
             let params = RunParams { users, spawn_rate_per_s: rate_per_s, run_time: None, ..offered.clone() };
             let spec =

@@ -48,7 +48,7 @@ impl Hosting {
     ) -> Self {
         let is_local = loaded.is_local();
         let Loaded { controller, settings, .. } = loaded;
-        let own = Arc::new(setup(&controller.outline, settings.clone(), options.params.run_time));
+        let own = Arc::new(setup(&controller.outline, settings.clone(), &options.params));
         let host = Host::start(controller, HostOptions { kind, name: name.into(), settings, start_requests });
         Self { host, kind, is_local, own }
     }
@@ -68,7 +68,7 @@ impl Hosting {
     pub async fn attach_requested(&self, group: &impl RunGroup, run: RunId, bundle: &Bundle) -> anyhow::Result<()> {
         let outline = outline_in(bundle)?;
         let setup = match params_in(&outline) {
-            Some(params) => setup(&outline, settings::of_request(&outline, bundle, &params)?, params.run_time),
+            Some(params) => setup(&outline, settings::of_request(&outline, bundle, &params)?, &params),
             None => RunSetup::clone(&self.own),
         };
         self.attach(group, run, setup).await;
@@ -107,9 +107,16 @@ pub fn params_in(outline: &Outline) -> Option<RunParams> {
     serde_json::from_value(outline.run_params.clone()?).ok()
 }
 
-fn setup(outline: &Outline, settings: Settings, run_time: Option<Duration>) -> RunSetup {
+fn setup(outline: &Outline, settings: Settings, params: &RunParams) -> RunSetup {
+    let (run_time, is_open) = (params.run_time, params.arrival_rate_per_s.is_some());
     let follows_shape = outline.shape().is_some();
-    RunSetup { settings, run_time, follows_shape, has_fallback: follows_shape && shapes::load(outline).is_ok() }
+    RunSetup {
+        settings,
+        run_time,
+        is_open,
+        follows_shape,
+        has_fallback: follows_shape && shapes::load(outline).is_ok(),
+    }
 }
 
 async fn unless_interrupted(verdict: impl Future<Output = Option<u8>>) -> Option<u8> {

@@ -3,6 +3,7 @@
 pub mod advice;
 mod classes;
 pub mod custom_options;
+mod data;
 mod files;
 pub mod hosting;
 pub mod loading;
@@ -29,6 +30,7 @@ use akrida_locust::python::outline::{Class, Outline};
 use akrida_locust::python::worker::Launch;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_os::transient_error::TransientError;
+use akrida_scenario::data::Feeder;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_scenario::select::{Selected, select};
@@ -36,9 +38,10 @@ use anyhow::{Context, anyhow, bail, ensure};
 
 pub use self::loading::read;
 use self::project::Workspace;
-use crate::limits;
+use crate::bundle_file::LargeFile;
 use crate::options::RunOptions;
 use crate::runnable::{ReadLarge, selection};
+use crate::{limits, open_model};
 
 /// What `-f` says on a worker that runs the locustfiles which its masters send.
 pub const SENT_LOCUSTFILE: &str = "-";
@@ -63,6 +66,7 @@ pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
         bail!("{}: {problem}", file.display());
     }
     let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;
+    data::read(&outline)?;
     let names: Vec<_> = selected.scenario.classes.iter().map(|class| &*class.name).collect();
     Ok(format!("good, user classes {}, by Locust {}", names.join(", "), outline.version))
 }
@@ -75,7 +79,26 @@ pub fn all(options: &RunOptions) -> anyhow::Result<Scenario> {
 
 /// What the options ask for of a locustfile, and the classes that their tags left without tasks.
 pub fn selected(outline: &Outline, options: &RunOptions) -> anyhow::Result<Selected> {
-    selected_by(outline, &options.scenario.display().to_string(), &selection_of(outline, options))
+    let selected = selected_by(outline, &options.scenario.display().to_string(), &selection_of(outline, options))?;
+    Ok(Selected { scenario: with_feeders(selected.scenario, data::read(outline)?), ..selected })
+}
+
+fn with_feeders(mut scenario: Scenario, feeders: Vec<Feeder>) -> Scenario {
+    scenario.remarks.extend(data::warnings(&feeders));
+    Scenario { feeders, ..scenario }
+}
+
+/// The data files of a locustfile that was loaded here, by their names in a bundle.
+pub(crate) fn data_files(outline: &Outline) -> anyhow::Result<BTreeMap<Arc<str>, LargeFile>> {
+    data::pack(outline)
+}
+
+/// Rejects parameters that conflict with the code of a locustfile, if the scenario is one.
+pub(crate) fn check_load(outline: Option<&Outline>, scenario: &Scenario, params: &RunParams) -> anyhow::Result<()> {
+    let Some(outline) = outline.filter(|_| params.arrival_rate_per_s.is_some()) else { return Ok(()) };
+    open_model::check_locustfile(&scenario.name, outline, |name| {
+        scenario.classes.iter().any(|class| *class.name == *name)
+    })
 }
 
 /// What the options ask for, and the user classes that only Locust can tell from values of the file's options.
@@ -85,7 +108,13 @@ fn selection_of(outline: &Outline, options: &RunOptions) -> BundleSelection {
     selection
 }
 
-/// The scenario that a bundle holds, as it was selected.
+/// The scenario that a bundle holds, as it was selected, with the rows of its data files.
+pub fn bundled_with_data(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+    let feeders = data::read_sent(&outline_in(bundle)?, bundle, read_large)?;
+    Ok(Arc::new(with_feeders(Arc::unwrap_or_clone(bundled(bundle)?), feeders)))
+}
+
+/// The same without rows.
 pub fn bundled(bundle: &Bundle) -> anyhow::Result<Arc<Scenario>> {
     selected_by(&outline_in(bundle)?, &bundle.name, &bundle.selection).map(|selected| Arc::new(selected.scenario))
 }

@@ -162,7 +162,8 @@ impl<'n> Decoder<'n> {
 }
 
 /// The number of a rate such as `100/s`, `90/m`, `5/h` or `100`, per second.
-pub(super) fn rate_per_s(text: &str) -> Option<f64> {
+#[must_use]
+pub fn rate_per_s(text: &str) -> Option<f64> {
     let (count, unit_s) = match text.trim().split_once('/') {
         None => (text, 1.0),
         Some((count, unit)) => match unit.trim() {

@@ -14,7 +14,7 @@ mod default_steps;
 mod extract;
 mod hints;
 pub(crate) mod keys;
-mod load;
+pub(crate) mod load;
 mod names;
 mod request;
 pub(super) mod scalars;

@@ -1,5 +1,7 @@
 //! Hosted runs: epochs, the order of actions, the fallback plan, and warnings.
 
+use akrida_model::plan::arrivals::{ArrivalPlan, Distribution, LatePolicy, RateStage};
+
 use super::*;
 use crate::command::StopReason;
 use crate::master_side::{Finished, HostAction, HostId, HostKind, MasterSide};
@@ -139,6 +141,15 @@ fn a_hosted_run_is_launched_only_with_the_load_of_its_host() {
     log.apply(Command::LaunchRun { run: RUN }).expect("launches");
     assert_eq!(log.run().plan(), &Plan::new(7, rate(FAST), Some(100 * SECOND_US)));
     assert_eq!(log.run().spec().run_time_ms, Some(100_000));
+}
+
+#[test]
+fn a_launch_keeps_the_arrivals_of_an_open_model_and_sets_their_end() {
+    let stage = RateStage { from: rate(5.0).into(), to: rate(5.0).into(), length_us: None };
+    let arrivals = ArrivalPlan::new(vec![stage], Distribution::Uniform, 9, LatePolicy::Queue).expect("a plan");
+    let mut log = Log::claimed(RunSpec { plan: Plan::open(arrivals.clone(), None), ..hosted_spec() });
+    log.act(1, 1, 0, launch(0, false)).expect("is next");
+    assert_eq!(log.run().plan(), &Plan::open(arrivals, Some(100 * SECOND_US)));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod bad_code;
 mod code_of_files;
 mod end_of_runs;
+mod extensions;
 mod load_shapes;
 mod master_side;
 mod options_of_files;

@@ -35,8 +35,13 @@ impl Fixture {
             segment: 0,
             workers: vec![worker],
         };
-        let setup =
-            RunSetup { settings: Settings::default(), run_time: None, follows_shape: false, has_fallback: false };
+        let setup = RunSetup {
+            settings: Settings::default(),
+            run_time: None,
+            is_open: false,
+            follows_shape: false,
+            has_fallback: false,
+        };
         let run = HostedRun::new(HostSession::new(RUN, host, Duration::ZERO), Role::Master, setup);
         Self { run, status, now: Duration::ZERO }
     }

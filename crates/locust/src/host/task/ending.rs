@@ -128,7 +128,7 @@ impl Task {
         if run.standing == Standing::Owner || is_unhosted {
             let (figures, settings) = ((attached.attachment.figures)(), run.settings().clone());
             if is_unhosted {
-                self.command(&Command::Begin { settings });
+                self.command(&Command::Begin { settings, is_open: false });
             }
             self.command(&Command::End { figures, is_unhosted });
             return Some(Stage::Ending);

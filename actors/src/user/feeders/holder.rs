@@ -1,0 +1,116 @@
+//! The rows of a user whose code runs in another process.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_scenario::data::row::Row;
+
+use super::{Draw, RunFeeders};
+
+/// The current row of each feeder that one user has asked. Dropping it gives them back.
+#[derive(Debug)]
+pub struct RowHolder {
+    feeders: Arc<RunFeeders>,
+    rows: BTreeMap<usize, u64>,
+    random: fastrand::Rng,
+    /// Whether it was counted as a user without a row. Its `on_stop` may ask again.
+    has_run_out: bool,
+}
+
+/// Why a user gets no row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoRow {
+    /// The run has no feeder of that name.
+    UnknownFeeder,
+    /// None is left, and the user is to end.
+    Exhausted,
+}
+
+impl RowHolder {
+    /// A user without rows.
+    #[must_use]
+    pub fn new(feeders: Arc<RunFeeders>) -> Self {
+        Self { feeders, rows: BTreeMap::new(), random: fastrand::Rng::new(), has_run_out: false }
+    }
+
+    /// The next row of a feeder; with `per: user` always the same. While others have all rows of one that recycles, a user
+    /// keeps its row, or waits if it has none.
+    ///
+    /// # Errors
+    /// If there is no such feeder, or no row is left.
+    pub async fn next(&mut self, name: &str) -> Result<Row, NoRow> {
+        let feeders = Arc::clone(&self.feeders);
+        let at = feeders.feeders.iter().position(|one| *one.feeder.name == *name).ok_or(NoRow::UnknownFeeder)?;
+        let (source, held) = (feeders.get(at), self.rows.get(&at).copied());
+        let drawn = match (held, source.unique()) {
+            (Some(_), _) if !source.draws_each_iteration() => Draw::InUse,
+            (_, Some(unique)) => unique.drawn(held.is_none()).await,
+            (_, None) => source.draw(&mut self.random),
+        };
+        match drawn {
+            Draw::Row(number) => {
+                if let Some((before, unique)) = self.rows.insert(at, number).zip(source.unique()) {
+                    unique.done_with(before);
+                }
+            }
+            Draw::Asked | Draw::InUse => {}
+            Draw::Exhausted => {
+                if !std::mem::replace(&mut self.has_run_out, true) {
+                    source.count_user_out_of_rows();
+                }
+                return Err(NoRow::Exhausted);
+            }
+        }
+        self.rows.get(&at).and_then(|number| Row::of(&source.feeder.table, *number)).ok_or(NoRow::Exhausted)
+    }
+}
+
+impl Drop for RowHolder {
+    fn drop(&mut self) {
+        for (at, row) in &self.rows {
+            self.feeders.get(*at).unique().into_iter().for_each(|unique| unique.done_with(*row));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, csv};
+    use futures_util::FutureExt;
+
+    use super::super::DrawPosition;
+    use super::super::source::LocalLeases;
+    use super::*;
+
+    /// Two rows, and three users.
+    fn users(on_exhausted: OnExhausted, per: Per) -> (Arc<RunFeeders>, [RowHolder; 3]) {
+        let table = Arc::new(csv::parse("f", "id\na\nb\n", csv::CsvOptions::default()).expect("a table"));
+        let feeder = Feeder { name: "ids".into(), file: "f".into(), table, pick: Pick::Unique(on_exhausted), per };
+        let source_of = |_: usize, feeder: &Feeder| Box::new(LocalLeases::of(feeder)) as _;
+        let feeders = Arc::new(RunFeeders::new(&[feeder], DrawPosition::ALONE, None, source_of));
+        (Arc::clone(&feeders), [(); 3].map(|()| RowHolder::new(Arc::clone(&feeders))))
+    }
+
+    /// `None` if it has to wait.
+    fn next(user: &mut RowHolder) -> Option<Result<String, NoRow>> {
+        Some(user.next("ids").now_or_never()?.map(|row| row.value("id").expect("a column").to_string()))
+    }
+
+    #[test]
+    fn a_user_without_a_row_is_counted_once_and_the_others_keep_theirs() {
+        let (feeders, [mut a, mut b, mut c]) = users(OnExhausted::StopUser, Per::User);
+        assert_eq!([next(&mut a), next(&mut b), next(&mut a)], ["a", "b", "a"].map(|id| Some(Ok(id.to_owned()))));
+        assert_eq!([next(&mut c), next(&mut c)], [const { Some(Err(NoRow::Exhausted)) }; 2]);
+        assert_eq!(feeders.take_users_out_of_rows().0.into_values().collect::<Vec<_>>(), [1]);
+        assert_eq!(a.next("other").now_or_never().and_then(Result::err), Some(NoRow::UnknownFeeder));
+    }
+
+    #[test]
+    fn a_recycled_row_is_free_only_when_its_user_has_ended() {
+        let (_, [mut a, mut b, mut c]) = users(OnExhausted::Recycle, Per::Iteration);
+        assert_eq!([next(&mut a), next(&mut b), next(&mut a)], ["a", "b", "a"].map(|id| Some(Ok(id.to_owned()))));
+        assert_eq!(next(&mut c), None);
+        drop(b);
+        assert_eq!(next(&mut c), Some(Ok("b".to_owned())));
+    }
+}

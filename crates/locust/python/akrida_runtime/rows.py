@@ -1,0 +1,130 @@
+"""What is behind `akrida.data()`. The parent process reads the files and decides who gets which row."""
+
+from __future__ import annotations
+
+import inspect
+import itertools
+import os
+import weakref
+from collections import Counter
+from types import FrameType
+from typing import Any, Callable, NoReturn
+
+import gevent
+from gevent.event import AsyncResult
+from locust import TaskSet
+
+from .channel import Channel
+from .patching import frames, wrap
+
+# For the outline. `DataFile` in Rust describes the keys.
+declared: list[dict[str, Any]] = []
+
+TASK_LOOP = TaskSet.run.__code__
+
+
+def declare(file: str, options: dict[str, Any], caller: FrameType) -> str:
+    """Returns the name of the feeder. It must not depend on directories, which differ on workers."""
+    module = os.path.abspath(caller.f_code.co_filename)
+    path = os.path.abspath(os.path.join(os.path.dirname(module), file))
+    options = {key: value for key, value in options.items() if value is not None}
+    namesakes = [one for one in declared if os.path.basename(one["path"]) == os.path.basename(path)]
+    # A module may be loaded twice, and two feeders would hand out each row twice.
+    same = next((one for one in namesakes if (one["path"], one["options"]) == (path, options)), None)
+    if same is not None:
+        return str(same["name"])
+    name = os.path.basename(path) + (f" ({len(namesakes) + 1})" if namesakes else "")
+    place = f"{os.path.relpath(module)}:{caller.f_lineno}"
+    declared.append({"name": name, "file": os.path.relpath(path), "path": path, "options": options, "place": place})
+    return name
+
+
+def draw(feeder: str) -> dict[str, Any]:
+    if Rows.current is None:
+        raise unavailable(feeder)
+    return Rows.current.draw(feeder)
+
+
+def unavailable(feeder: str) -> RuntimeError:
+    return RuntimeError(
+        f"no row of {feeder} can be drawn here: call akrida.data() at module level, and next() in on_start or in a task"
+    )
+
+
+class Rows:
+    """The rows of one run. A user holds its row until it draws the next one or ends."""
+
+    current: Rows | None = None
+
+    def __init__(self, link: Channel, runner: Any) -> None:
+        self.link, self.runner = link, runner
+        self.ids = itertools.count()
+        self.answers: dict[int, Any] = {}
+        # By the greenlet of their user.
+        self.holders: dict[Any, int] = {}
+        self.out_of_rows: weakref.WeakSet[Any] = weakref.WeakSet()
+        # Users that have ended for lack of a row, by class.
+        self.ended: Counter[str] = Counter()
+        if not hasattr(runner, "akrida_keeps_places"):
+            runner.akrida_keeps_places = True
+            wrap(runner, "spawn_users", spawn_except_ended)
+        Rows.current = self
+
+    def draw(self, feeder: str) -> dict[str, Any]:
+        owner = gevent.getcurrent()
+        while owner is not None and owner not in self.runner.user_greenlets:
+            parent = getattr(owner, "spawning_greenlet", None)
+            owner = parent and parent()
+        if owner is None:
+            raise unavailable(feeder)
+        if owner not in self.holders:
+            self.holders[owner] = next(self.ids)
+            user_class = type(owner.args[0]).__name__
+            owner.rawlink(lambda ended: self.release(ended, user_class))
+        number = next(self.ids)
+        self.answers[number] = pending = AsyncResult()
+        try:
+            self.link.emit("draw", {"id": number, "holder": self.holders[owner], "feeder": feeder})
+            answer = pending.get()
+        finally:
+            del self.answers[number]
+        if "row" in answer:
+            row: dict[str, Any] = answer["row"]
+            return row
+        if answer["is_exhausted"]:
+            self.end_user(owner)
+        raise unavailable(feeder)
+
+    def end_user(self, owner: Any) -> NoReturn:
+        """Not by StopUser, which `except Exception` catches, and which Locust logs as an error in `on_start`."""
+        self.out_of_rows.add(owner)
+        is_own = owner is gevent.getcurrent()
+        if not owner.dead:
+            stack = frames(inspect.currentframe() if is_own else owner.gr_frame)
+            if not any(frame.f_code is TASK_LOOP for frame in stack):
+                # Its on_stop would miss what on_start has not set.
+                owner.args[0].on_stop = lambda: None
+        if not is_own:
+            owner.kill(block=False)
+        raise gevent.GreenletExit
+
+    def release(self, owner: Any, user_class: str) -> None:
+        self.ended[user_class] += owner in self.out_of_rows
+        self.link.emit("release", self.holders.pop(owner))
+
+    def take_answer(self, answer: dict[str, Any]) -> None:
+        # Its greenlet may have been killed.
+        if answer["id"] in self.answers:
+            self.answers[answer["id"]].set(answer)
+
+    def close(self) -> None:
+        if Rows.current is self:
+            Rows.current = None
+        for pending in self.answers.values():
+            pending.set({"is_exhausted": True})
+
+
+def spawn_except_ended(spawn: Callable[..., Any], counts: dict[str, int], *arguments: Any, **keywords: Any) -> Any:
+    """Each step of a ramp would replace the users that have ended for lack of a row."""
+    ended = Rows.current.ended if Rows.current else Counter()
+    return spawn({name: max(count - ended[name], 0) for name, count in counts.items()}, *arguments, **keywords)

@@ -1,0 +1,90 @@
+//! `--arrival-rate`: the open model for a scenario of any kind.
+
+use akrida_api::RunParams;
+use akrida_locust::python::outline::Outline;
+use akrida_model::limits::{ARRIVAL_RATE_MAX_PER_S, USERS_MAX};
+use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_scenario::limits::ARRIVAL_USERS_MAX_DEFAULT;
+use akrida_scenario::model::{Load, LoadModel};
+use anyhow::{Context, bail, ensure};
+
+/// A rate that a run can have; `None` for any other.
+#[must_use]
+pub fn arrival_rate(per_s: f64) -> Option<ArrivalRate> {
+    ArrivalRate::per_second(per_s).filter(|rate| rate.as_per_second() > 0.0)
+}
+
+/// The load of a run. An arrival rate replaces that of the scenario, whose other keys of `load` stay.
+pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
+    let Some(per_s) = params.arrival_rate_per_s else {
+        ensure!(params.max_users.is_none(), "max_users needs arrival_rate_per_s");
+        return Ok(own.clone());
+    };
+    let rate = arrival_rate(per_s).with_context(|| {
+        format!("the arrival rate {per_s} is out of range; allowed: more than 0, up to {ARRIVAL_RATE_MAX_PER_S}/s")
+    })?;
+    let (distribution, users_max, late) = match &own.model {
+        LoadModel::CommandLine => (Distribution::default(), ARRIVAL_USERS_MAX_DEFAULT, LatePolicy::default()),
+        LoadModel::Arrivals(plan) => (plan.distribution, plan.users_max, plan.late),
+        LoadModel::Users(_) => bail!("--arrival-rate conflicts with the stages of users under `load`; remove one"),
+    };
+    // A request that names no users has 1.
+    let users_max = params.max_users.or(Some(params.users).filter(|users| *users > 1)).unwrap_or(users_max);
+    ensure!((1..=USERS_MAX).contains(&users_max), "max_users is out of range; allowed: 1 to {USERS_MAX}");
+    let length_us = own.length().map(|length| length.as_micros() as u64);
+    let plan = ArrivalPlan::new(vec![RateStage { from: rate, to: rate, length_us }], distribution, users_max, late);
+    Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), warm_up: own.warm_up })
+}
+
+/// Rejects an arrival rate for a locustfile that decides by itself when tasks run.
+pub(crate) fn check_locustfile(name: &str, outline: &Outline, runs: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+    if let Some(shape) = outline.shape() {
+        bail!("{name}: --arrival-rate conflicts with the load shape {shape}; remove one");
+    }
+    if let Some(class) = outline.classes_with_own_loop.iter().find(|class| runs(class)) {
+        bail!("{name}: --arrival-rate needs @task methods, and the user class {class} overrides run()");
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use akrida_model::plan::rate::SpawnRate;
+    use akrida_scenario::model::UserStage;
+
+    use super::*;
+
+    fn params(users: u64, max_users: Option<u64>) -> RunParams {
+        RunParams { arrival_rate_per_s: Some(200.0), users, max_users, ..RunParams::default() }
+    }
+
+    fn plan(own: &Load, params: &RunParams) -> ArrivalPlan {
+        let LoadModel::Arrivals(plan) = load(own, params).unwrap().model else { panic!("an open model") };
+        plan
+    }
+
+    #[test]
+    fn the_rate_replaces_that_of_a_scenario_and_users_bound_the_pool() {
+        let rate = arrival_rate(5.0).unwrap();
+        let stages = vec![RateStage { from: rate, to: rate, length_us: Some(9_000_000) }];
+        let model = LoadModel::Arrivals(ArrivalPlan::new(stages, Distribution::Poisson, 30, LatePolicy::Drop).unwrap());
+        let own = Load { model, ..Load::default() };
+        let open = plan(&own, &params(1, None));
+        assert_eq!((open.peak().as_per_second(), open.length()), (200.0, Some(Duration::from_secs(9))));
+        assert_eq!((open.distribution, open.late, open.users_max), (Distribution::Poisson, LatePolicy::Drop, 30));
+        let bounds = [params(1, None), params(7, None), params(1, Some(1))];
+        assert_eq!(bounds.map(|params| plan(&Load::default(), &params).users_max), [1_000, 7, 1]);
+    }
+
+    #[test]
+    fn conflicts_and_values_out_of_range_are_rejected() {
+        let stage = UserStage { users: 1, spawn_rate: SpawnRate::ONE_PER_SECOND, length: None };
+        assert!(load(&Load { model: LoadModel::Users(vec![stage]), ..Load::default() }, &params(1, None)).is_err());
+        for arrival_rate_per_s in [Some(0.0), Some(1e-9), Some(-1.0), Some(f64::NAN), Some(1e12), None] {
+            assert!(load(&Load::default(), &RunParams { arrival_rate_per_s, ..params(1, Some(5)) }).is_err());
+        }
+        assert!(load(&Load::default(), &params(1, Some(0))).is_err());
+    }
+}
