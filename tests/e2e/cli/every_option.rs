@@ -17,6 +17,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "host" => "http://127.0.0.1:8000",
         "users" => "12",
         "spawn-rate" => "0.5",
+        "arrival-rate" => "200/s",
         "run-time" => "1h30m",
         "stop-timeout" | "autoquit" => "10s",
         "processes" => "7",
