@@ -106,7 +106,7 @@ ACCEPTED = [
     ),
     Accepted(r"listener_raises\.request-workers-.*", r"master: event quit", "the same exit code", [[2]]),
     Accepted(
-        r"(http|fast)\.(stream_\w+|session_(stream|send)|request_sent_again|redirect_of_file|expect_continue"
+        r"(http|fast)\.(stream_\w+|session_(stream|send)|request_sent_again|redirect_of_file|expect_continue|debug_log_\w+"
         r"|data_(buffers|pairs|number|bytes_io|file|generator\w*))-.*",
         CONNECTION,
         "requests on the stock path have connections of their own, beside the native ones of the same session",

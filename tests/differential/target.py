@@ -2,6 +2,7 @@
 
 import json
 import threading
+import time
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -26,7 +27,7 @@ class Journal:
 
 
 class Handler(BaseHTTPRequestHandler):
-    """Answers 500 if the path has `/bad` in it, and otherwise 200."""
+    """Answers 500 if the path has `/bad` in it, and otherwise 200; once the journal has the key in `X-Await`."""
 
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
@@ -35,12 +36,17 @@ class Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         details = [body, *(self.headers.get(name) for name in ("Content-Type", "Cookie", "X-Probe"))]
         self.server.journal.write("request", f"{self.command} {self.path}", " ".join(filter(None, details)))
+        awaited = self.headers.get("X-Await")
+        while awaited and not self.server.journal.count(awaited):
+            time.sleep(0.01)
         self.send_response(500 if "/bad" in self.path else 200)
         if self.path == "/login":
             self.send_header("Set-Cookie", "session=1")
         self.send_header("Content-Length", "2")
         self.end_headers()
         self.wfile.write(b"ok")
+        if awaited:
+            self.server.journal.write("mark", f"{awaited} answered")
 
     do_GET = do_POST = do_DELETE = answer
 

@@ -25,17 +25,21 @@ CAUGHT = re.compile(r"""^CatchResponseError\((['"])(.*)\1\)$""")
 MAX_SHOWN_DIFFERENCES = 12
 # A case has 1.4 names on average, and Akrida reports 500 names.
 MAX_CASES_PER_RUN = 240
-QUICK_WITHOUT_LISTENER = re.compile(
-    r"catch_|first_use_|method_|listener_|user_|stats_|rename_|request_|rest|reply_status_\d|argument_(name|context)"
-)
+# The names of the default tier's cases, by variant: as many as fit into three runs and one.
+QUICK = {
+    "listener": re.compile(
+        r"(?!first_use_|patched_|host_|catch_(close|truncated)|time_includes|redirect_30[138]"
+        r"|reply_(status_(line_|[2359])|length_|text_|json_|reason_|coding_|interim_10[23]|chunks_(close|in)_))"
+    ),
+    "silent": re.compile(r"catch_(?!close|truncated)|first_use_|method_(get|post)|listener_|user_|stats_|re(name|st)"),
+}
 
 
 class ClientCase:
     def __init__(self, case, variant, version):
         self.name, self.run = case.id, (variant, version)
         self.id = f"{case.id}-{variant}-{version}"
-        is_selected = variant == "listener" or QUICK_WITHOUT_LISTENER.match(case.name)
-        self.is_quick = version == "newest" and is_selected and not case.is_slow
+        self.is_quick = version == "newest" and QUICK[variant].match(case.name) and not case.is_slow
 
 
 def parameters():

@@ -54,7 +54,8 @@ def plain(value):
     if isinstance(value, AttributeError):
         return "AttributeError"
     if isinstance(value, BaseException):
-        return plain([f"{type(value).__module__}.{type(value).__name__}", repr(value), str(value)])
+        # In some versions of geventhttpclient `repr` raises.
+        return plain([f"{type(value).__module__}.{type(value).__name__}", attempt(repr, value), str(value)])
     if isinstance(value, RESPONSES):
         return plain({"status_code": value.status_code, "url": value.url, "headers": ATTRIBUTES["headers"](value)})
     if isinstance(value, (requests.PreparedRequest, CompatRequest)):

@@ -1,0 +1,201 @@
+"""What only Akrida's client is asked, for test_native_client.py. The variant names a function of this file.
+
+It runs with a user of each class, and its result is noted under `http` and `fast`.
+"""
+
+import os
+import socket
+import time
+from unittest import mock
+
+import gevent
+import locust
+import probe
+from client_cases.server import Server, redirect, reply
+from gevent.event import Event
+from gevent.monkey import get_original
+
+BUSY_S = 1.5
+routes, log = {}, []
+
+
+def create_user(base, host=probe.TARGET, **attributes):
+    return type("Client", (base,), {"host": host, "abstract": True, **attributes})(probe.environment)
+
+
+def statuses(client, times=5, path="/page", **arguments):
+    return [client.get(path, **arguments).status_code for _ in range(times)]
+
+
+def unusual_arguments(base):
+    """They change nothing, but the fast path does not know them."""
+    return {"hooks": {"response": lambda *_, **__: None}} if base is locust.HttpUser else {"max_retries": 0}
+
+
+def plain(base):
+    client = create_user(base).client
+    client.get("/login")
+    for number in range(20):
+        client.get(f"/page?n={number}", name="/page", headers={"X-Probe": str(number)})
+        with client.post("/items", json={"n": number}, catch_response=True) as response:
+            response.failure("on purpose")
+
+
+def by_name(base):
+    return statuses(create_user(base, probe.TARGET.replace("127.0.0.1", "localhost")).client)
+
+
+def patched_library(base):
+    import geventhttpclient
+    import requests
+
+    client, calls = create_user(base).client, []
+    statuses(client)
+    owner, name = (requests.Session, "send") if base is locust.HttpUser else (geventhttpclient.HTTPClient, "request")
+    original = getattr(owner, name)
+    with mock.patch.object(owner, name, lambda *a, **k: calls.append(1) or original(*a, **k)):
+        return [statuses(client), len(calls)]
+
+
+def patched_lookup(base):
+    def look_up(_, *arguments, original=socket.getaddrinfo, **keywords):
+        return original("127.0.0.1", *arguments, **keywords)
+
+    with mock.patch("socket.getaddrinfo", look_up), mock.patch("gevent.socket.getaddrinfo", look_up):
+        return statuses(create_user(base, probe.TARGET.replace("127.0.0.1", "patched.invalid")).client)
+
+
+def unknown_version(base):
+    return statuses(create_user(base).client)
+
+
+def native_thread(base):
+    client = create_user(base).client
+    before = statuses(client)
+    inside = gevent.get_hub().threadpool.apply(lambda: statuses(create_user(base).client))
+    return [before, inside, statuses(client)]
+
+
+def forked_child(base):
+    client = create_user(base).client
+    before = statuses(client)
+    child = os.fork()
+    if not child:
+        try:
+            os._exit(statuses(create_user(base).client, path="/child").count(200))
+        finally:
+            os._exit(100)
+    return [before, os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), statuses(client)]
+
+
+def interrupted(base):
+    """Counts the answers that belong to their request, while most requests of the session are abandoned."""
+    server, abandoned = Server(routes, log), 0
+    client = create_user(base, server.url).client
+    routes["/echo"] = [lambda request: reply(request["body"])]
+    own = []
+    for number in range(60):
+        gate, has_arrived = Event(), Event()
+        routes["/late"] = [(lambda _, event=has_arrived: event.set() or (), gate, reply(b"abandoned"))]
+        greenlet = gevent.spawn(abandon, client)
+        # Killed before it starts, as soon as it waits, when the server has the request, and when it has answered.
+        if number % 4 == 1:
+            gevent.sleep(0)
+        if number % 4 >= 2:
+            has_arrived.wait()
+        if number % 4 == 3:
+            gate.set()
+            gevent.sleep(0)
+        greenlet.kill(gevent.Timeout() if number % 8 >= 4 and number % 4 else gevent.GreenletExit)
+        abandoned += greenlet.dead
+        gate.set()
+        routes["/late"] = [reply(b"abandoned")]
+        own.append(client.post("/echo", data=f"own {number}").text == f"own {number}")
+    return [abandoned, sum(own)]
+
+
+def abandon(client):
+    try:
+        client.post("/late", data="late")
+    except gevent.Timeout:
+        return
+
+
+def huge_bodies(base):
+    server, body = Server(routes, log), bytes(range(250)) * 400_000
+    client = create_user(base, server.url).client
+    routes["/up"] = [lambda request: reply(b"same" if request.pop("body") == body else b"other")]
+    routes["/down"] = [reply(body)]
+    results = [client.post("/up", data="small").text for _ in range(2)] + statuses(client, 2)
+    return [*results, client.post("/up", data=body).text, client.get("/down").content == body, *statuses(client, 1)]
+
+
+def busy(base):
+    """The target answers at once, but Python is busy from when the target has the request."""
+    client, times = create_user(base).client, []
+    statuses(client, 3, headers={"X-Await": "role"})
+
+    def send(arguments):
+        with client.get("/page", catch_response=True, **arguments) as response:
+            return response.request_meta["response_time"]
+
+    for arguments in ({}, unusual_arguments(base)):
+        # An answer that comes before Python is busy proves nothing, so the target waits for this mark.
+        gate, sent = f"busy {base.__name__} {len(times)}", probe.count("GET /page")
+        began, greenlet = time.monotonic(), gevent.spawn(send, {"headers": {"X-Await": gate}, **arguments})
+        probe.reach("GET /page", sent + 1)
+        probe.mark(gate)
+        # Holds the interpreter as computing would, and spares the machine.
+        block = get_original("time", "sleep")
+        while not probe.count(f"{gate} answered"):
+            block(0.01)
+        block(BUSY_S)
+        times.append([greenlet.get(), (time.monotonic() - began) * 1000])
+    return times
+
+
+def allowed_hosts(base):
+    """The run allows `localhost`. Both names lead to the same server."""
+    server = Server(routes, log)
+    forbidden, allowed = server.url, f"http://localhost:{server.port}"
+    routes["/away"] = [redirect(f"{forbidden}/forbidden")]
+    client = create_user(base, allowed).client
+    is_http = base is locust.HttpUser
+
+    def errors(client, url, **arguments):
+        responses = [client.get(url, name="/page", **arguments) for _ in range(3)]
+        return [str(getattr(r, "error", None)).replace(str(server.port), "PORT") for r in responses]
+
+    def through(proxy_host):
+        user = create_user(base, allowed, proxy_host=proxy_host, proxy_port=server.port)
+        if is_http:
+            user.client.proxies = {"http": f"http://{proxy_host}:{server.port}"}
+        return user.client
+
+    log.clear()
+    results = {}
+    for path, arguments in {"fast": {}, "transport": unusual_arguments(base), "stock": {"stream": True}}.items():
+        results[f"allowed {path}"] = errors(client, "/allowed", **arguments)
+        results[f"forbidden {path}"] = errors(client, f"{forbidden}/forbidden", **arguments)
+        results[f"forbidden redirect {path}"] = errors(client, "/away", **arguments)
+    results["forbidden with credentials"] = errors(client, f"http://localhost:a@127.0.0.1:{server.port}/forbidden")
+    results["allowed through a proxy"] = errors(through("localhost"), "/allowed")
+    results["forbidden through a proxy"] = errors(through("localhost"), f"{forbidden}/forbidden")
+    results["forbidden proxy"] = errors(through("127.0.0.1"), "/forbidden")
+    return {"errors": results, "received": sorted({e["head"].split()[1].decode().rpartition("/")[2] for e in log})}
+
+
+if probe.VARIANT == "unknown_version":
+    locust.__version__ = os.environ["CLIENT_LOCUST_VERSION"]
+
+
+class Driver(locust.User):
+    wait_time = probe.ONCE
+
+    @locust.task
+    def run_variant(self):
+        try:
+            for name, base in {"http": locust.HttpUser, "fast": locust.FastHttpUser}.items():
+                probe.note(name, gevent.spawn(globals()[probe.VARIANT], base).get(timeout=probe.TIMEOUT_S))
+        finally:
+            self.environment.runner.quit()

@@ -1,0 +1,184 @@
+"""What Akrida's client of locustfiles promises beyond Locust's behaviour: its paths, its figures and its limits."""
+
+import json
+import os
+
+import pytest
+from execution import Execution
+from locustfiles.client_cases import CASES
+
+from scenarios import Scenario
+
+pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="Locust has no native client")
+extended = pytest.mark.extended
+
+CLIENTS = ("http", "fast")
+FIVE_OK = [200] * 5
+# As in locustfiles/native_client.py.
+BUSY_MS = 1500
+
+
+class Run:
+    def __init__(self, observed, summary, log):
+        self.observed, self.summary, self.log = observed, summary, log
+        self.totals, self.paths = summary["totals"], summary["locust_client"]
+
+    def result(self, name):
+        assert f"local: {name}" in self.observed, self.log
+        return self.observed[f"local: {name}"][0][0]
+
+    @property
+    def results(self):
+        return [self.result(client) for client in CLIENTS]
+
+    @property
+    def received(self):
+        """The number of requests in the target's log."""
+        return sum(times for key, times in self.observed.items() if key.startswith("target: "))
+
+    def fallbacks(self, text, path=None):
+        reasons = [row for row in self.paths["reasons"] if text in row["reason"] and path in (None, row["path"])]
+        return sum(row["requests"] for row in reasons)
+
+
+@pytest.fixture
+def run(request, runs):
+    def run(name, options="", version="newest", files=None, **variables):
+        directory = runs.directory / request.node.name
+        directory.mkdir()
+        options = f"-u 1 -r 1 --summary-json summary.json {options}"
+        scenario = Scenario(name, options, evidence="", variables=variables, files=files or {})
+        execution = Execution(scenario, "alone", version, runs.akrida, directory, request.config.getoption("wait"))
+        observed, log = execution.observe(), (directory / "main.err").read_text()
+        has_finished = "driver: script failed" not in observed and (directory / "summary.json").exists()
+        assert has_finished, f"{log[-1000:]}\ncommands, logs and journal: {directory}"
+        return Run(observed, json.loads((directory / "summary.json").read_text()), log)
+
+    return run
+
+
+@pytest.mark.parametrize("version", ["newest", pytest.param("oldest", marks=extended)])
+def test_plain_requests_take_the_fast_path(run, version):
+    done = run("native_client.plain", version=version)
+    # Each client sends three forms: GET without cookies, GET with a header, and POST.
+    assert [done.paths[path] for path in ("fast", "transport", "stock")] == [76, 6, 0]
+    assert done.totals["requests"] == done.totals["http_exchanges"] == done.received == 82
+    assert done.totals["failures"] == 40
+    assert [done.totals[phase]["count"] for phase in ("connect_us", "first_byte_us")] == [2, 82]
+
+
+def test_the_native_client_can_be_turned_off(run):
+    done = run("native_client.plain", "--locust-client stock")
+    assert [done.paths[path] for path in ("fast", "transport", "stock")] == [0, 0, 82]
+    assert done.fallbacks("--locust-client stock") == done.received == 82
+
+
+@extended
+@pytest.mark.parametrize("when", ["once", "connection", "ttl"])
+def test_a_host_name_keeps_the_fast_path_with_each_dns_policy(run, when):
+    done = run("native_client.by_name", f"--dns {when}")
+    assert done.results == [FIVE_OK] * 2
+    assert done.paths["fast"] == 8
+
+
+WITH_MORE_EXCHANGES = (
+    *("redirect_chain", "redirect_limit", "redirect_to_refused", "redirect_of_file", "argument_auth_digest"),
+    *("reply_close_at_once", "reply_close_once", "reply_idle_close", "reply_reset_at_once", "reply_interim_100"),
+    *("adapter_with_retries", "adapter_given_retries", "max_retries_status", "max_retries_close", "refused"),
+    *("stream_content", "proxy_plain", "data_generator", "greenlet_killed", "timeout_no_answer", "expect_continue"),
+)
+
+
+@pytest.mark.parametrize(
+    ("client", "version"),
+    [
+        ("native", "newest"),
+        pytest.param("stock", "newest", marks=extended),
+        pytest.param("native", "oldest", marks=extended),
+    ],
+)
+def test_exchanges_equal_the_log_of_the_server(run, client, version):
+    names = [case.id for case in CASES.values() if case.name in WITH_MORE_EXCHANGES and not case.is_slow]
+    files = {"cases": "\n".join(names)}
+    options = "" if client == "native" else "--locust-client stock"
+    done = run("clients.silent", options, version, files, CLIENT_CASES="cases")
+    received = sum(key.endswith("/head") for name in names for key in done.result(name))
+    assert received > done.totals["requests"] > 0
+    assert done.totals["http_exchanges"] == received
+
+
+def test_no_request_gets_the_answer_of_an_abandoned_one(run):
+    done = run("native_client.interrupted")
+    assert done.results == [[60, 60]] * 2
+    assert done.paths["fast"] >= 2 * 59
+
+
+@extended
+def test_bodies_of_100_mb_arrive_whole(run):
+    done = run("native_client.huge_bodies")
+    assert done.results == [["other", "other", 200, 200, "same", True, 200]] * 2
+    assert [done.totals["requests"], done.totals["failures"], done.totals["http_exchanges"]] == [14, 0, 14]
+
+
+@extended
+def test_a_patched_library_sees_each_request(run):
+    done = run("native_client.patched_library")
+    assert done.results == [[FIVE_OK, 5]] * 2
+    assert done.fallbacks("is patched") == 10
+
+
+@extended
+def test_a_patched_lookup_decides_on_the_address(run):
+    done = run("native_client.patched_lookup")
+    assert done.results == [FIVE_OK] * 2
+    assert done.fallbacks("getaddrinfo is patched", "stock") == 10
+
+
+@extended
+@pytest.mark.parametrize(("number", "path"), [("2.999.0", "transport"), ("3.0.0", "stock")])
+def test_an_unknown_locust_gets_no_fast_path(run, number, path):
+    done = run("native_client.unknown_version", CLIENT_LOCUST_VERSION=number)
+    assert done.results == [FIVE_OK] * 2
+    assert done.fallbacks(number, path) == done.totals["requests"] == 10
+
+
+@extended
+def test_a_native_thread_has_its_own_connections(run):
+    done = run("native_client.native_thread")
+    assert done.results == [[FIVE_OK] * 3] * 2
+    assert done.fallbacks("thread", "stock") == 10
+    assert done.totals["requests"] == done.received == 30
+
+
+@extended
+def test_a_forked_child_leaves_the_parent_undisturbed(run):
+    done = run("native_client.forked_child")
+    assert done.results == [[FIVE_OK, 5, FIVE_OK]] * 2
+    assert done.observed["target: GET /child"] == 10
+    assert [done.totals["requests"], done.paths["fast"]] == [20, 18]
+
+
+@extended
+def test_a_busy_interpreter_shows_as_lag_and_not_as_latency(run):
+    done = run("native_client.busy")
+    for requests in done.results:
+        assert len(requests) == 2
+        for reported_ms, lasted_ms in requests:
+            # A clock in Python would read `lasted_ms`, however slow this machine is.
+            assert 0 < reported_ms < lasted_ms - BUSY_MS / 2
+    assert done.summary["schedule_lag_us"]["max"] >= BUSY_MS * 1000 / 2
+    assert any("lag" in reason["reason"] for reason in done.summary["validity"]["reasons"])
+
+
+@pytest.mark.parametrize("client", ["native", pytest.param("stock", marks=extended)])
+def test_only_allowed_hosts_get_requests(run, client):
+    done = run("native_client.allowed_hosts", f"--locust-client {client} --allow-host localhost -H http://localhost")
+    for result in done.results:
+        expected = {
+            name: "host not allowed: 127.0.0.1:PORT" if "forbidden" in name else "None" for name in result["errors"]
+        }
+        assert result["errors"] == {name: [text] * 3 for name, text in expected.items()}
+        assert result["received"] == ["allowed", "away"]
+    assert "--allow-host covers only self.client" in done.log
+    if client == "native":
+        assert all(done.paths[path] for path in ("fast", "transport", "stock"))
