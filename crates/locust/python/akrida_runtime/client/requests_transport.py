@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import http.client
 import logging
 import os
 import ssl
@@ -46,7 +47,7 @@ def install() -> None:
     vars(clients).update(time=time_module())
     type.__setattr__(clients.HttpSession, "send", send)
     wrap(connectionpool.HTTPConnectionPool, "urlopen", urlopen)
-    wrap(connection.HTTPConnection, "getresponse", getresponse)
+    wrap(http.client.HTTPConnection, "getresponse", getresponse)
     wrap(urllib3.PoolManager, "clear", clear)
 
 
