@@ -34,9 +34,15 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
         _ => Purpose::Inspect,
     };
     let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };
-    let (claimed, preloaded) = loading::preload(options, purpose)?;
+    // The process needs its client from the start, before the file can say whether the option is its own.
+    if let Ok(Some(unclaimed)) =
+        cli::parse_with_claims(arguments.clone(), environment, &[]).as_mut().map(Invocation::options_mut)
+    {
+        options.locust_client = unclaimed.locust_client;
+    }
+    let (client, (claimed, preloaded)) = (options.locust_client, loading::preload(options, purpose)?);
     let mut invocation = cli::parse_with_claims(arguments, environment, &claimed)?;
-    if let Some(options) = invocation.options_mut() {
+    if let Some(options) = invocation.options_mut().filter(|options| options.locust_client == client) {
         options.preloaded = preloaded;
     }
     Ok(invocation)

@@ -74,6 +74,7 @@ pub(super) fn check(
         .chain(flags.cluster.enable_rebalancing.then(|| ALWAYS_REBALANCED.to_owned()))
         .chain(of_otel)
         .chain(project_notice(flags, source, role, &scenario, is_python))
+        .chain(client_notice(flags, role, runs_locustfile))
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
         .collect();
     Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel }))
@@ -91,6 +92,16 @@ fn project_notice(flags: &Flags, source: &Source, role: Role, scenario: &Path, i
         Role::Alone | Role::Master => return None,
     };
     flags.scenario.project.as_ref().map(|_| format!("--project has no effect {why}"))
+}
+
+/// Why `--locust-client` has no effect.
+fn client_notice(flags: &Flags, role: Role, runs_locustfile: bool) -> Option<String> {
+    let why = match role {
+        Role::Worker if flags.cluster.listen.is_some() => "on a bridge: its Locust workers use the stock client",
+        _ if !runs_locustfile => "without a locustfile",
+        _ => return None,
+    };
+    flags.connection.locust_client.map(|_| format!("--locust-client has no effect {why}"))
 }
 
 /// The value, or an empty one in its place once the problem is noted.
@@ -157,6 +168,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         tls: tls(connection),
         dns: connection.dns,
         allowed_hosts: connection.allow_host.clone(),
+        locust_client: connection.locust_client.unwrap_or_default(),
         log: log(logging),
     }
 }

@@ -30,6 +30,7 @@ const RUN: Role = Role {
         "on_worker_loss",
         "wait_for_turn",
         "keep_scenario",
+        "locust_client",
         "expect_workers",
         "expect_workers_max_wait",
     ],
@@ -50,7 +51,7 @@ const MASTER: Role = Role {
         "processes",
         "otel",
     ],
-    others: &[],
+    others: &["locust_client"],
 };
 
 const WORKER: Role = Role {

@@ -6,6 +6,7 @@ mod shape;
 mod tcp_balancer;
 
 mod api;
+mod client_options;
 mod extended;
 mod extensions;
 mod from_the_browser;

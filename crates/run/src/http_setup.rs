@@ -53,10 +53,7 @@ fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<(
     if allowed.is_empty() {
         return Ok(());
     }
-    let refused = |server: &dyn fmt::Display| {
-        let list = allowed.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-        anyhow!("host not allowed: {server}; --allow-host names {list}")
-    };
+    let refused = |server: &dyn fmt::Display| host_not_allowed(server, allowed);
     for target in Program::known_targets(scenario) {
         ensure!(allowed.iter().any(|host| host.permits(&target)), refused(target.authority()));
     }
@@ -72,6 +69,11 @@ fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<(
         ensure!(is_allowed, refused(&format_args!("{server}:{port} (connection.proxy)")));
     }
     Ok(())
+}
+
+pub(crate) fn host_not_allowed(server: &dyn fmt::Display, allowed: &[AllowedHost]) -> anyhow::Error {
+    let list = allowed.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    anyhow!("host not allowed: {server}; --allow-host names {list}")
 }
 
 /// Refuses source addresses that are not this machine's.

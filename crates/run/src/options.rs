@@ -83,6 +83,8 @@ pub struct RunOptions {
     pub dns: Option<DnsPolicy>,
     /// The hosts that requests may go to; any if there are none.
     pub allowed_hosts: Vec<AllowedHost>,
+    /// Who sends the requests of a locustfile's `self.client`.
+    pub locust_client: LocustClient,
     /// What is logged.
     pub log: Log,
 }
@@ -105,6 +107,16 @@ pub enum StartMode {
         /// How long to stay; `None` until it is told to quit.
         autoquit: Option<Duration>,
     },
+}
+
+/// Who sends the requests of a locustfile's `self.client`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LocustClient {
+    /// Akrida, wherever it can do the same as Locust.
+    #[default]
+    Native,
+    /// Locust.
+    Stock,
 }
 
 /// The workers that a run waits for, as far as the options say so.

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use akrida_http::allowed_hosts::AllowedHost;
+use akrida_run::options::LocustClient;
 use akrida_scenario::dns::DnsPolicy;
 
 /// How long an answer of the name service is used with `--dns ttl`. The system's resolver does not tell the time to
@@ -30,9 +31,20 @@ pub struct ConnectionFlags {
     #[arg(long, visible_alias = "allow-hosts", value_name = "HOST[:PORT]", num_args = 1.., value_delimiter = ',')]
     pub allow_host: Vec<AllowedHost>,
     /// When to resolve the target's name, instead of what the scenario says: once, connection, or again after a time such
-    /// as 30s [default: once]
+    /// as 30s [default: once; connection for a locustfile]
     #[arg(long, value_name = "WHEN", value_parser = dns)]
     pub dns: Option<DnsPolicy>,
+    /// Who sends the requests of self.client in a locustfile: native (Akrida) or stock (Locust) [default: native]
+    #[arg(long, value_name = "CLIENT", value_parser = locust_client)]
+    pub locust_client: Option<LocustClient>,
+}
+
+fn locust_client(text: &str) -> Result<LocustClient, String> {
+    match text {
+        "native" => Ok(LocustClient::Native),
+        "stock" => Ok(LocustClient::Stock),
+        _ => Err(format!("found {text:?}; allowed: native, stock")),
+    }
 }
 
 fn dns(text: &str) -> Result<DnsPolicy, String> {

@@ -241,7 +241,9 @@ pub(super) fn exit_of(error: &ClientError) -> Exit {
 
 /// Options that are the workers' own.
 fn no_effect(options: &RunOptions) -> Vec<String> {
+    let is_locustfile = locustfile::is_one(&options.scenario);
     let given = [
+        ("--dns", options.dns.is_some() && is_locustfile),
         ("--insecure", options.tls.insecure),
         ("--cacert", options.tls.ca.is_some()),
         ("--client-cert", options.tls.client.is_some()),
@@ -253,7 +255,7 @@ fn no_effect(options: &RunOptions) -> Vec<String> {
     let of_workers =
         given.map(|(flag, _)| format!("no effect of {flag}: it is an option of each worker of the cluster"));
     let dns = "no effect of --dns: give the scenario `connection: { dns: ... }`, or each worker this option";
-    let project = options.project.directory.as_ref().filter(|_| !locustfile::is_one(&options.scenario));
+    let project = options.project.directory.as_ref().filter(|_| !is_locustfile);
     let project = project.map(|_| "no effect of --project: it is for locustfiles".to_owned());
-    of_workers.chain(options.dns.map(|_| dns.to_owned())).chain(project).collect()
+    of_workers.chain(options.dns.filter(|_| !is_locustfile).map(|_| dns.to_owned())).chain(project).collect()
 }

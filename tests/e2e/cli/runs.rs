@@ -53,6 +53,7 @@ fn defaults_are_those_of_locust() {
         tls: Tls { insecure: false, ca: None, client: None },
         dns: None,
         allowed_hosts: Vec::new(),
+        locust_client: akrida_run::options::LocustClient::Native,
         log: Log::default(),
     };
     assert_eq!(Surroundings::with_scenario().run(&["--headless"]), expected);

@@ -60,6 +60,9 @@ pub struct Outline {
     /// valid on this machine only, so they never go into a bundle.
     #[serde(default, skip_serializing)]
     pub local_modules: Vec<PathBuf>,
+    /// Whether the run was started with `--locust-client stock`. Set only in bundles.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uses_stock_client: bool,
 }
 
 /// A call of `akrida.data()`.

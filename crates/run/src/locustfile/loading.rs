@@ -16,7 +16,7 @@ use akrida_report::live::{LiveView, LogLines};
 use anyhow::{anyhow, ensure};
 use serde_json::Value;
 
-use super::{is_one, questions, settings};
+use super::{client, is_one, questions, settings};
 use crate::logging;
 use crate::option_problem::Problem;
 use crate::options::{RunOptions, StartMode};
@@ -126,7 +126,7 @@ fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Controller> {
         is_headless: options.mode == StartMode::Headless,
         otel: options.otel && purpose == Purpose::RunHere,
         console: Console { shares_stdout: console.shares_stdout && purpose != Purpose::Inspect, ..console },
-        client: ClientOptions::default(),
+        client: client::options_of(options),
         inits_at_once: inits_at_once(purpose),
         outline: OutlineRequest {
             arguments: Some(options.of_locustfile.clone()),

@@ -2,6 +2,7 @@
 
 pub mod advice;
 mod classes;
+pub mod client;
 pub mod custom_options;
 mod data;
 mod files;
@@ -39,7 +40,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 pub use self::loading::read;
 use self::project::Workspace;
 use crate::bundle_file::LargeFile;
-use crate::options::RunOptions;
+use crate::options::{LocustClient, RunOptions};
 use crate::runnable::{ReadLarge, selection};
 use crate::{limits, open_model};
 
@@ -135,10 +136,11 @@ pub fn bundle(outline: &Outline, options: &RunOptions) -> anyhow::Result<Bundle>
     let fits = files.iter().map(|file| file.contents.len()).sum::<usize>() <= limits::INLINE_FILES_BYTES_MAX;
     let can_be_sent = fits && files::are_distinct(&files);
     let files = files.into_iter().filter(|_| can_be_sent);
+    let sent = Outline { uses_stock_client: options.locust_client == LocustClient::Stock, ..outline.clone() };
     Ok(Bundle {
         name: options.scenario.display().to_string().into(),
         kind: BundleKind::Locustfile,
-        text: serde_json::to_string(outline)?.into(),
+        text: serde_json::to_string(&sent)?.into(),
         files: files.map(|file| (file.filename.into(), FileContent(file.contents.into_bytes().into()))).collect(),
         selection: selection_of(outline, options),
         large_files: BTreeMap::new(),
@@ -213,6 +215,7 @@ pub fn external_runner(
     arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
     arguments.extend(options.otel.then(|| "--otel".into()));
     let mut launch = Launch {
+        client: client::options_of(options),
         stock_arguments: arguments,
         arguments: outline.arguments.clone(),
         own_arguments: options.of_locustfile.clone(),
@@ -221,6 +224,7 @@ pub fn external_runner(
         contested: options.contested.clone(),
         ..Launch::new(python, options.scenario.clone(), loading::console(options))
     };
+    launch.client.is_stock |= outline.uses_stock_client;
     if let Some(workspace) = workspace {
         workspace.apply(&mut launch)?;
     }
