@@ -31,6 +31,7 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
         Invocation::Run(_) => Purpose::RunHere,
         Invocation::Master(role) => master::purpose(role),
         Invocation::RunOnCluster { cluster, .. } if !cluster.keeps_scenario => Purpose::Host,
+        Invocation::DebugUser { .. } => Purpose::Debug,
         _ => Purpose::Inspect,
     };
     let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };

@@ -1,18 +1,24 @@
 //! `akrida --debug-user`: runs one user alone, and prints everything that it does.
 
 use std::rc::Rc;
+use std::sync::Arc;
+use std::thread;
 use std::time::Instant;
 
 use akrida_actors::clock::PlanClock;
 use akrida_actors::user::context::ArbiterContext;
 use akrida_actors::user::watched;
 use akrida_cluster::verdict::Exit;
+use akrida_locust::python::outline::Outline;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
+use akrida_run::locustfile::loading::{self, Loaded, Purpose};
+use akrida_run::locustfile::{advice, client};
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::{Origin, Runnable};
 use akrida_run::{http_setup, logging};
 use anyhow::bail;
+use tokio::sync::mpsc;
 
 use crate::debug_user::DebugPrinter;
 
@@ -21,10 +27,10 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
     if options.user_classes.len() > 1 {
         bail!("--debug-user watches one user: name one user class, not {}", options.user_classes.join(", "));
     }
-    let (Runnable { scenario, natives, outline }, _) = origin.selected(options)?;
-    if outline.is_some() {
-        bail!("--debug-user does not see what users of a locustfile do; Locust has run_single_user for that");
+    if let (options, Some(loaded)) = loading::open(origin, options, Purpose::Debug, &[])? {
+        return debug_locustfile(origin, options, loaded, &printer);
     }
+    let (Runnable { scenario, natives, .. }, _) = origin.selected(options)?;
     logging::start(&options.log, std::io::stderr())?;
     scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
     print_all(format!("user class {}\n", scenario.classes[0].name))?;
@@ -39,12 +45,49 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
             () = watched::live(&context, 0, options.params.run_time) => {}
             () = signals.next() => print_all("\ninterrupted\n")?,
         }
-        let failures = printer.failures();
-        print_all(match failures {
-            0 => "\nnothing failed\n".to_owned(),
-            1 => "\n1 failure\n".to_owned(),
-            more => format!("\n{more} failures\n"),
-        })?;
-        Ok(if failures == 0 { Exit::Passed } else { Exit::Failed { code: 1 } })
+        conclude(&printer)
     })
+}
+
+fn debug_locustfile(
+    origin: &Origin,
+    mut options: RunOptions,
+    loaded: Loaded,
+    printer: &DebugPrinter,
+) -> anyhow::Result<Exit> {
+    let class = Arc::clone(&origin.selected(&options)?.0.scenario.classes[0].name);
+    options.user_classes = vec![class.to_string()];
+    let (Runnable { scenario, outline, .. }, _) = origin.selected(&options)?;
+    // Refuses a class without a host. The warnings are about runs, and so is a load shape.
+    advice::of(outline.map(|outline| Outline { shapes: Vec::new(), ..outline }).as_ref(), &scenario)?;
+    client::check_hosts(&scenario, &options.allowed_hosts)?;
+    print_all(format!("user class {class}\n"))?;
+    actix_rt::System::new().block_on(async {
+        let mut signals = Signals::listen()?;
+        let ((sender, mut events), run_time) = (mpsc::channel(1), options.params.run_time);
+        // Not joined: after an interrupt, Python exits with this process.
+        thread::Builder::new().spawn(move || {
+            loaded.debug(&class, &scenario.feeders, run_time, |event| drop(sender.blocking_send(event)))
+        })?;
+        let show_all = async {
+            while let Some(event) = events.recv().await {
+                printer.show(event);
+            }
+        };
+        tokio::select! {
+            () = show_all => {}
+            () = signals.next() => print_all("\ninterrupted\n")?,
+        }
+        conclude(printer)
+    })
+}
+
+fn conclude(printer: &DebugPrinter) -> anyhow::Result<Exit> {
+    let failures = printer.failures();
+    print_all(match failures {
+        0 => "\nnothing failed\n".to_owned(),
+        1 => "\n1 failure\n".to_owned(),
+        more => format!("\n{more} failures\n"),
+    })?;
+    Ok(if failures == 0 { Exit::Passed } else { Exit::Failed { code: 1 } })
 }

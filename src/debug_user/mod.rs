@@ -1,8 +1,10 @@
 //! Prints what a single user does, in full, so that one sees why a scenario does not do what it should.
 //!
 //! - [`DebugPrinter`]: an observer that writes each event to standard output as it happens
+//! - `locust`: the events of a locustfile's user
 //! - `secrets`: which headers are masked
 
+mod locust;
 mod secrets;
 mod text;
 
@@ -11,6 +13,7 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 
 use akrida_http::observe::{Event, Observer};
+use akrida_locust::python::debug::DebugEvent;
 
 use text::Shown;
 
@@ -38,6 +41,20 @@ impl DebugPrinter {
         self.failures.get()
     }
 
+    /// Writes what the user of a locustfile has done.
+    pub(crate) fn show(&self, event: DebugEvent) {
+        let failed = matches!(event, DebugEvent::Sample { failure: Some(_), .. } | DebugEvent::Exception(_));
+        self.write(&locust::output(event, self.shown), failed);
+    }
+
+    fn write(&self, output: &[u8], failed: bool) {
+        self.failures.set(self.failures.get() + u64::from(failed));
+        let mut stdout = std::io::stdout().lock();
+        if let Err(error) = stdout.write_all(output).and_then(|()| stdout.flush()) {
+            tracing::debug!(%error, "standard output is closed");
+        }
+    }
+
     /// The lines of an event; none for one that has nothing new to say.
     fn lines(&self, event: &Event<'_>) -> String {
         match event {
@@ -54,11 +71,6 @@ impl Observer for DebugPrinter {
             Event::Raises(_) | Event::Limited(_) => true,
             _ => false,
         };
-        self.failures.set(self.failures.get() + u64::from(failed));
-        let lines = self.lines(event);
-        let mut stdout = std::io::stdout().lock();
-        if let Err(error) = stdout.write_all(lines.as_bytes()).and_then(|()| stdout.flush()) {
-            tracing::debug!(%error, "standard output is closed");
-        }
+        self.write(self.lines(event).as_bytes(), failed);
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
     match event {
         Event::Begins(name) => format!("\n== {name}\n"),
         Event::Sends(sent) => request(sent, shown),
-        Event::Receives(reply, took) => response(reply, *took, shown),
+        Event::Receives(reply, took) => reply_with_times(reply, *took, shown),
         Event::Fails(error, took) => format!("< no response: {error}\n{}", times(*took)),
         Event::Checks { check, failure: None } => format!("  ok      {check}\n"),
         Event::Checks { check, failure: Some(failure) } => format!("  FAILED  {check}: {failure}\n"),
@@ -101,22 +101,29 @@ fn request(sent: &Sent<'_>, shown: Shown) -> String {
     lines
 }
 
-fn response(response: &Response, took: Took, shown: Shown) -> String {
-    let mut lines = format!("< {}\n", response.status);
-    for (name, value) in response.headers.all() {
-        let _ = writeln!(lines, "< {name}: {}", masked(&name, &value, shown.secrets));
-    }
+fn reply_with_times(reply: &Response, took: Took, shown: Shown) -> String {
     let view = ResponseView {
-        status: response.status,
-        headers: &response.headers,
-        body: &response.body,
-        body_cut: response.body_cut,
+        status: reply.status,
+        headers: &reply.headers,
+        body: &reply.body,
+        body_cut: reply.body_cut,
         elapsed: took.total,
     };
+    response(&view, reply.headers.all(), shown) + &times(took)
+}
+
+pub(super) fn response(
+    view: &ResponseView<'_>,
+    headers: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<str>)>,
+    shown: Shown,
+) -> String {
+    let mut lines = format!("< {}\n", view.status);
+    for (name, value) in headers {
+        let (name, value) = (name.as_ref(), value.as_ref());
+        let _ = writeln!(lines, "< {name}: {}", masked(name, value, shown.secrets));
+    }
     // As checks see it, whatever its charset.
-    lines.push_str(&body(ParsedBody::of(&view).text_bytes(), response.body_cut, '<', shown));
-    lines.push_str(&times(took));
-    lines
+    lines + &body(ParsedBody::of(view).text_bytes(), view.body_cut, '<', shown)
 }
 
 /// A body with a mark before each line, cut where it is long, and its size alone where it is no text.
@@ -154,12 +161,14 @@ fn form_before_file(content: &[u8]) -> &str {
 }
 
 fn times(took: Took) -> String {
-    let mut parts = Vec::new();
-    let named = [("connect", took.connect), ("tls", took.tls), ("first byte", took.first_byte)];
-    for (name, span) in named.into_iter().chain([("total", Some(took.total))]) {
-        parts.extend(span.map(|span| format!("{name} {}", milliseconds(span))));
-    }
-    format!("  {}\n", parts.join(", "))
+    phases([took.connect, took.tls, took.first_byte, Some(took.total)])
+}
+
+/// The line with the times to connect, for TLS, to the first byte and in total; none if none is known.
+pub(super) fn phases(times: [Option<Duration>; 4]) -> String {
+    let named = ["connect", "tls", "first byte", "total"].into_iter().zip(times);
+    let parts: Vec<_> = named.filter_map(|(name, time)| Some(format!("{name} {}", milliseconds(time?)))).collect();
+    if parts.is_empty() { String::new() } else { format!("  {}\n", parts.join(", ")) }
 }
 
 fn milliseconds(span: Duration) -> String {

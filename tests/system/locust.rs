@@ -7,6 +7,7 @@ mod tcp_balancer;
 
 mod api;
 mod client_options;
+mod debug_user;
 mod extended;
 mod extensions;
 mod from_the_browser;

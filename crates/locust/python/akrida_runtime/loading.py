@@ -15,6 +15,7 @@ from . import outline, shapes
 from .arguments import CommandLine, UsageError
 from .channel import Channel, parse_command
 from .controller import Controller
+from .debug import Debugger
 from .local import LocalController
 from .local_modules import local_modules
 from .master import MasterController, replace_transport
@@ -74,6 +75,7 @@ class Loader:
         _, settings = parse_command(next(self.channel.receive())[1])
         is_master = self.configuration["role"] == "master"
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
+        Debugger(controller)
 
         def init() -> None:
             controller.configure(settings)

@@ -4,9 +4,11 @@
 //! - [`process`]: starts and watches a process; `frames`: the socket to it; `output`: its log lines
 //! - [`controller`]: the process with a `LocalRunner` or a `MasterRunner`; [`worker`]: one with a `WorkerRunner`
 //! - [`outline`]: what is in a locustfile; [`custom_options`]: the options that it adds; [`load_shape`]: its load shapes
+//! - [`debug`]: runs one user, and reports what it does
 
 pub mod controller;
 pub mod custom_options;
+pub mod debug;
 pub(crate) mod frames;
 pub mod interpreter;
 

@@ -145,6 +145,8 @@ impl Process {
             "client/sockets",
             "client/tally",
             "controller",
+            "debug",
+            "debug_exchanges",
             "listeners",
             "loading",
             "local",

@@ -9,10 +9,12 @@ use akrida_config::logging::LogLevel;
 use akrida_locust::client::ClientOptions;
 use akrida_locust::host::protocol::Settings;
 use akrida_locust::python::controller::{Controller, LoadRequest, Role};
+use akrida_locust::python::debug::DebugEvent;
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::outline::{InitChanges, Outline, OutlineRequest};
 use akrida_locust::python::process::Console;
 use akrida_report::live::{LiveView, LogLines};
+use akrida_scenario::data::Feeder;
 use anyhow::{anyhow, ensure};
 use serde_json::Value;
 
@@ -33,6 +35,8 @@ pub enum Purpose {
     Host,
     /// It is one of several masters, and fires `init` only when it becomes the host.
     Standby,
+    /// It runs one user, for `--debug-user`.
+    Debug,
 }
 
 /// A controller process that was started to parse the command line, until [`open`] takes it.
@@ -52,6 +56,11 @@ impl Loaded {
     #[must_use]
     pub fn is_local(&self) -> bool {
         self.role == Role::Local
+    }
+
+    /// Runs one user of a class, as [`Controller::debug`] does.
+    pub fn debug(self, class: &str, feeders: &[Feeder], run_time: Option<Duration>, show: impl FnMut(DebugEvent)) {
+        self.controller.debug(self.settings, class, feeders, run_time, show);
     }
 }
 
@@ -119,13 +128,14 @@ pub(super) fn inspect(file: &Path, python: Option<&Path>, outline: OutlineReques
 
 fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Controller> {
     let console = console(options);
+    let shares_stdout = purpose == Purpose::Debug || (console.shares_stdout && purpose != Purpose::Inspect);
     let request = LoadRequest {
         python: SearchPaths::of_process(options.python.clone()).python(),
         file: options.scenario.clone(),
         role: role(options, purpose),
-        is_headless: options.mode == StartMode::Headless,
+        is_headless: options.mode == StartMode::Headless || purpose == Purpose::Debug,
         otel: options.otel && purpose == Purpose::RunHere,
-        console: Console { shares_stdout: console.shares_stdout && purpose != Purpose::Inspect, ..console },
+        console: Console { shares_stdout, ..console },
         client: client::options_of(options),
         inits_at_once: inits_at_once(purpose),
         outline: OutlineRequest {
@@ -146,14 +156,14 @@ fn with_classes(request: LoadRequest) -> anyhow::Result<Controller> {
 
 fn role(options: &RunOptions, purpose: Purpose) -> Role {
     match purpose {
-        Purpose::Inspect => Role::Local,
+        Purpose::Inspect | Purpose::Debug => Role::Local,
         Purpose::RunHere if options.locust_processes.get() == 1 => Role::Local,
         Purpose::RunHere | Purpose::Host | Purpose::Standby => Role::Master,
     }
 }
 
 fn inits_at_once(purpose: Purpose) -> bool {
-    matches!(purpose, Purpose::RunHere | Purpose::Host)
+    matches!(purpose, Purpose::RunHere | Purpose::Host | Purpose::Debug)
 }
 
 /// Where the output of Locust's processes goes. `print` would corrupt JSON on standard output, and the live view.

@@ -1,0 +1,61 @@
+//! Formats the events of a locustfile's user like those of any other.
+
+use std::time::Duration;
+
+use akrida_http::observe::{Event, Sent};
+use akrida_locust::python::debug::{DebugEvent, Exchange, Outcome, Times};
+use akrida_scenario::response::{Headers, ResponseView};
+use bytes::Bytes;
+
+use super::text::{self, Shown};
+
+/// What is written for an event.
+pub(super) fn output(event: DebugEvent, shown: Shown) -> Vec<u8> {
+    let of = |event| text::of(&event, shown);
+    let lines = match event {
+        DebugEvent::Print(bytes) => return bytes,
+        DebugEvent::Begin(ref name) => of(Event::Begins(name)),
+        DebugEvent::Exchange(exchange) => lines_of(*exchange, shown),
+        DebugEvent::Call(name) => format!("\n> {name}\n"),
+        DebugEvent::Sample { latency_us: Some(us), ref failure } => {
+            of(Event::Samples { latency: Duration::from_micros(us), failure: failure.as_deref() })
+        }
+        DebugEvent::Sample { latency_us: None, failure: None } => "  passed\n".to_owned(),
+        DebugEvent::Sample { failure: Some(ref text), .. } | DebugEvent::Exception(ref text) => of(Event::Raises(text)),
+        DebugEvent::WaitUs(us) => of(Event::Waits(Duration::from_micros(us))),
+        DebugEvent::StopUser => of(Event::StopsUser),
+        DebugEvent::Interrupt => "  interrupt\n".to_owned(),
+    };
+    lines.into_bytes()
+}
+
+fn lines_of(Exchange { request, outcome, times }: Exchange, shown: Shown) -> String {
+    let body = request.body.map(|body| Bytes::from(body.start));
+    let sent = Sent { url: request.url.into(), head: request.head, body: body.as_ref() };
+    let received = match outcome {
+        Outcome::Error(error) => format!("< no response: {error}\n"),
+        Outcome::Response { status, headers, body } => {
+            let (headers, body) = (HeaderList(headers), body.unwrap_or_default());
+            let (body, body_cut) = (&body.start, body.is_truncated);
+            let view = ResponseView { status, headers: &headers, body, body_cut, elapsed: Duration::ZERO };
+            text::response(&view, headers.0.iter().map(|(name, value)| (name, value)), shown)
+        }
+    };
+    let Times { connect_us, tls_us, first_byte_us, total_us } = times;
+    let phases = [connect_us, tls_us, first_byte_us, total_us].map(|us| us.map(Duration::from_micros));
+    text::of(&Event::Sends(&sent), shown) + &received + &text::phases(phases)
+}
+
+#[derive(Debug)]
+struct HeaderList(Vec<(String, String)>);
+
+impl Headers for HeaderList {
+    fn header(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+    }
+
+    /// Only the charset is looked up here.
+    fn set_cookie(&self, _: &str) -> Option<String> {
+        None
+    }
+}
