@@ -8,7 +8,8 @@ use std::path::PathBuf;
 use super::{pages_in, sources};
 
 /// Files, programs and groups of balancers that are named as metrics are.
-const NO_METRICS: [&str; 6] = [
+const NO_METRICS: [&str; 7] = [
+    "locust_client",
     "locust_exporter",
     "locust_masters",
     "locust_masters_alive",
@@ -71,7 +72,7 @@ fn metrics() -> [BTreeSet<String>; 2] {
             // The importer names Python modules.
             let is_of_importer = path.starts_with(sources().join("crates/import-locust"));
             if !is_of_exporters && !is_of_importer && !path.ends_with("tests.rs") {
-                own.extend(names);
+                own.extend(names.filter(|name| !NO_METRICS.contains(&name.as_str())));
             }
         }
     }
