@@ -126,7 +126,7 @@ fn each_task_runs_once_and_its_requests_are_shown_with_secrets_masked() {
             "3 failures",
         ];
         assert_shows(&ended, &lines);
-        for text in [" ms: no luck\n", ": other=***\n", "b'body of /stream'"] {
+        for text in [" ms: no luck\n", ": other=***\n", "b'body of /stream'", " ms, first byte "] {
             assert!(ended.stdout.contains(text), "{text}\n{}", ended.stdout);
         }
         assert!(!ended.stdout.contains("secret-"), "{}", ended.stdout);
