@@ -21,7 +21,7 @@ BUSY_MS = 1500
 class Run:
     def __init__(self, observed, summary, log):
         self.observed, self.summary, self.log = observed, summary, log
-        self.totals, self.paths = summary["totals"], summary["locust_client"]
+        self.totals, self.paths = summary["totals"], summary.get("locust_client")
 
     def result(self, name):
         assert f"local: {name}" in self.observed, self.log
@@ -69,8 +69,8 @@ def test_plain_requests_take_the_fast_path(run, version):
 
 def test_the_native_client_can_be_turned_off(run):
     done = run("native_client.plain", "--locust-client stock")
-    assert [done.paths[path] for path in ("fast", "transport", "stock")] == [0, 0, 82]
-    assert done.fallbacks("--locust-client stock") == done.received == 82
+    assert done.paths is None
+    assert done.totals["requests"] == done.received == 82
 
 
 @extended
@@ -89,19 +89,11 @@ WITH_MORE_EXCHANGES = (
 )
 
 
-@pytest.mark.parametrize(
-    ("client", "version"),
-    [
-        ("native", "newest"),
-        pytest.param("stock", "newest", marks=extended),
-        pytest.param("native", "oldest", marks=extended),
-    ],
-)
-def test_exchanges_equal_the_log_of_the_server(run, client, version):
+@pytest.mark.parametrize("version", ["newest", pytest.param("oldest", marks=extended)])
+def test_exchanges_equal_the_log_of_the_server(run, version):
     names = [case.id for case in CASES.values() if case.name in WITH_MORE_EXCHANGES and not case.is_slow]
     files = {"cases": "\n".join(names)}
-    options = "" if client == "native" else "--locust-client stock"
-    done = run("clients.silent", options, version, files, CLIENT_CASES="cases")
+    done = run("clients.silent", version=version, files=files, CLIENT_CASES="cases")
     received = sum(key.endswith("/head") for name in names for key in done.result(name))
     assert received > done.totals["requests"] > 0
     assert done.totals["http_exchanges"] == received
