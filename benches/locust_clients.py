@@ -127,7 +127,7 @@ def latency(akrida: Path, program: list[str], client: str, place: Place) -> list
         with Process(command.command, place.log, place.cpu, place.nice, command.env) as generator:
             if generator.wait(BUSY_RUN_S + 30) != 0:
                 raise BenchError(f"the run has failed: {generator.last_words()}")
-    reported, truths_us = json.loads(summary.read_text())["totals"]["service_latency_us"], logged_us(log)
+    reported, truths_us = json.loads(summary.read_text())["totals"]["latency_us"], logged_us(log)
     goals = []
     for name, quantile in (("p50", 0.5), ("p99", 0.99)):
         ours_ms, true_ms = reported[name] / 1000, percentile(truths_us, quantile) / 1000

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import time
 import types
@@ -29,7 +30,7 @@ class Call:
     def __init__(self, reason: str, stock_reason: str | None = None) -> None:
         # Why it is not on the fast path, and why it uses Python's own connections.
         self.reason, self.stock_reason = reason, stock_reason or link.unusable_reason()
-        if locust_version()[:1] != NEWEST_TESTED[:1]:
+        if numbers_of(locust.__version__)[:1] != NEWEST_TESTED[:1]:
             self.stock_reason = untested_reason()
         self.began = time.perf_counter()
         # The object that has the session's connections in stock code, and the host and port of the current hop.
@@ -148,12 +149,14 @@ def time_module() -> Any:
     return module
 
 
-def locust_version() -> tuple[int, ...]:
-    return tuple(int(number) for number in re.findall(r"\d+", locust.__version__)[:2])
+@functools.cache
+def numbers_of(version: str) -> tuple[int, ...]:
+    return tuple(int(number) for number in re.findall(r"\d+", version)[:2])
 
 
 def untested_reason() -> str | None:
-    return None if OLDEST_TESTED <= locust_version() <= NEWEST_TESTED else f"Locust {locust.__version__} is not tested"
+    version = locust.__version__
+    return None if OLDEST_TESTED <= numbers_of(version) <= NEWEST_TESTED else f"Locust {version} is not tested"
 
 
 def count_stock_exchange() -> None:
