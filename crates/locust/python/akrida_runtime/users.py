@@ -6,9 +6,10 @@ import inspect
 from typing import Any, Callable
 
 import gevent
+from gevent.event import AsyncResult
 from locust import User
 from locust.event import EventHook
-from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING
+from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
 from .patching import frames, module_of, wrap
 
@@ -21,6 +22,12 @@ def let_requests_finish() -> None:
 
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
+        if user._state == LOCUST_STATE_WAITING and task is not gevent.getcurrent():
+            if kill_in_wait(user):
+                task.join()
+                return True
+            if not force:
+                return False
         if not force or task is gevent.getcurrent() or user._state not in (LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING):
             return original(user, force=force)
         user._state = LOCUST_STATE_STOPPING
@@ -30,6 +37,21 @@ def let_requests_finish() -> None:
         return True if task.dead else original(user, force=True)
 
     wrap(User, "stop", stop)
+
+
+def kill_in_wait(user: Any) -> bool:
+    """An ordinary kill takes effect later, and may hit the next request. False if the wait has ended first."""
+    is_killed = AsyncResult()
+
+    def kill() -> None:
+        is_killed.set(user._state == LOCUST_STATE_WAITING)
+        if not is_killed.value:
+            user._state = LOCUST_STATE_STOPPING
+        elif not user._greenlet.dead:
+            user._greenlet.throw()
+
+    gevent.get_hub().loop.run_callback(kill)
+    return bool(is_killed.get())
 
 
 def exit_if_user(runner: Any) -> None:

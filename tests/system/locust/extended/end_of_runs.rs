@@ -75,6 +75,24 @@ class Visitor(FastHttpUser):
 }
 
 #[test]
+fn the_stop_hits_no_request_of_a_user_whose_wait_has_just_ended() {
+    let mut nginx = Nginx::start();
+    let akrida = with_locustfile(
+        "
+from locust import FastHttpUser, task
+
+class Visitor(FastHttpUser):
+    @task
+    def home(self):
+        sum(range(20_000))
+        self.client.get('/')
+",
+    );
+    let ended = run(&akrida, &["-H", &nginx.url(), "-u", "30", "-r", "30", "-t", "2s"]);
+    assert_eq!(ended.total("requests"), nginx.log_lines().len() as u64, "{}", ended.stderr);
+}
+
+#[test]
 fn a_file_can_end_its_run_by_all_that_its_process_has_measured() {
     let watch = "
 import gevent
