@@ -124,7 +124,8 @@ class ArrivalPool:
 @functools.cache
 def hold_task_loops() -> None:
     """These run for each task, so they avoid generic wrappers."""
-    stock_wait, stock_execute = TaskSet.wait, TaskSet.execute_next_task
+    stock_wait: Callable[[Any], None] = TaskSet.wait
+    stock_execute: Callable[[Any], None] = TaskSet.execute_next_task
 
     def wait(task_set: Any) -> None:
         member = members.get(gevent.getcurrent())
