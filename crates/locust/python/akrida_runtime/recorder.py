@@ -49,13 +49,25 @@ def as_floats(times: list[Any]) -> list[float]:
 class Samples:
     """The unreported requests of one name."""
 
-    __slots__ = ("content_length", "corrected_us", "failed_times", "failures", "may_fail", "phases", "times")
+    __slots__ = (
+        "connect_us",
+        "content_length",
+        "corrected_us",
+        "failed_times",
+        "failures",
+        "first_byte_us",
+        "may_fail",
+        "times",
+        "tls_us",
+    )
 
     def __init__(self) -> None:
         self.times: list[Any] = []
         self.failed_times: list[Any] = []
-        # Connect, TLS and first byte, of requests on native connections.
-        self.phases: list[tuple[int | None, int | None, int | None]] = []
+        # Of requests on native connections. A tuple for each would keep the garbage collector busy.
+        self.connect_us: list[int] = []
+        self.tls_us: list[int] = []
+        self.first_byte_us: list[int] = []
         # In the open model: from when each request was due.
         self.corrected_us: list[int] = []
         self.failures = 0
@@ -143,7 +155,13 @@ class Recorder:
                 statistics.log_request(method, name, response_time, length)
                 pending = samples.get(statistics.entries.get((name, method)))
             if pending is not None:
-                pending.phases.append(phases)
+                connect_us, tls_us, first_byte_us = phases
+                if first_byte_us:
+                    pending.first_byte_us.append(first_byte_us)
+                if connect_us:
+                    pending.connect_us.append(connect_us)
+                if tls_us:
+                    pending.tls_us.append(tls_us)
 
         @functools.wraps(stock)
         def on_request(
@@ -209,8 +227,8 @@ class Recorder:
             entry = entry_of(scratch, live, pending)
             scratch.total.extend(entry)
             entries.append(entry.serialize())
-            if pending.phases or pending.corrected_us:
-                phases.append([entry.name, entry.method, phases_of(pending)])
+            if of_entry := phases_of(pending):
+                phases.append([entry.name, entry.method, of_entry])
             if pending.failures:
                 failed.append([entry.name, entry.method, count_rounded(as_floats(pending.failed_times))])
         # Older versions would quote the text once more.
@@ -265,9 +283,9 @@ def untruncated(milliseconds: int, attributes: dict[str, Any]) -> float:
 
 
 def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
-    columns = (*(zip(*pending.phases) if pending.phases else ((), (), ())), pending.corrected_us)
     names = ("connect", "tls", "first_byte", "corrected")
-    return {name: count_rounded_us(list(filter(None, column))) for name, column in zip(names, columns) if any(column)}
+    columns = (pending.connect_us, pending.tls_us, pending.first_byte_us, pending.corrected_us)
+    return {name: count_rounded_us(column) for name, column in zip(names, columns) if column}
 
 
 def take_tally() -> dict[str, Any]:

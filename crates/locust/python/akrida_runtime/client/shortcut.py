@@ -57,7 +57,7 @@ def is_open(session: Any) -> bool:
 
 def record(method: Any, name: Any, exchange: Exchange) -> None:
     reply = exchange[4]
-    tally.record(method, name, reply[6] / 1000, len(exchange[5]), (reply[7] or None, reply[8] or None, reply[9]))
+    tally.record(method, name, reply[6] / 1000, len(exchange[5]), reply[7:10])
 
 
 def extend(context_manager: Any) -> None:
