@@ -33,7 +33,7 @@ EXPOSE 8089 5557 9090 8080
 ENTRYPOINT ["/usr/bin/akrida"]
 
 FROM runtime AS locust
-ARG LOCUST_VERSION=2.47.0
+ARG LOCUST_VERSION=2.48.0
 USER root
 RUN apt-get update && apt-get install -y --no-install-recommends python3 python3-venv && rm -rf /var/lib/apt/lists/* \
     && python3 -m venv /opt/locust && /opt/locust/bin/pip install --no-cache-dir "locust==$LOCUST_VERSION"

@@ -11,7 +11,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly OHA_VERSION=1.16.0
 readonly K6_VERSION=1.2.3
-readonly LOCUST_VERSION=2.47.0
+readonly LOCUST_VERSION=2.48.0
 readonly TOOLS="$PWD/target/bench-tools"
 
 # package COMMAND NAME: a command that Debian brings.

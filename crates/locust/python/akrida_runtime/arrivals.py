@@ -121,7 +121,7 @@ class ArrivalPool:
         self.is_finished.set()
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
 def hold_task_loops() -> None:
     """These run for each task, so they avoid generic wrappers."""
     stock_wait: Callable[[Any], None] = TaskSet.wait

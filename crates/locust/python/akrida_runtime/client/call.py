@@ -16,7 +16,7 @@ from .pools import Pool, Route
 from .tally import tally
 
 # The versions whose requests and responses the fast path is known to reproduce.
-OLDEST_TESTED, NEWEST_TESTED = (2, 15), (2, 47)
+OLDEST_TESTED, NEWEST_TESTED = (2, 15), (2, 48)
 
 
 class UseStock(BaseException):
@@ -149,7 +149,7 @@ def time_module() -> Any:
     return module
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
 def numbers_of(version: str) -> tuple[int, ...]:
     return tuple(int(number) for number in re.findall(r"\d+", version)[:2])
 

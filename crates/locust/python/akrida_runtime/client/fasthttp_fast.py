@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 import types
 from time import time
 from typing import Any, Callable
@@ -26,6 +27,7 @@ from .tally import tally
 # The position of `stream` among the arguments of `request` after the name.
 STREAM_POSITION = 2
 SHORTCUT_OPTIONS = frozenset(("catch_response", "data", "headers", "json"))
+ENCODED_BODIES = (type(None), str, bytes)
 LOCUST = vars(fasthttp)
 ACCEPTED_CODINGS = "gzip, deflate, br"
 SUCCESSES = frozenset(status for status in LocustUserAgent.valid_response_codes if status < 300 or status == 304)
@@ -65,7 +67,8 @@ def install() -> None:
             call = Call("", stock_reason="stream=True")
             return carry_out(call, stock_request, session, method, url, name, *arguments, **options)
         is_simple = has_shortcut and not arguments and options.keys() <= SHORTCUT_OPTIONS and type(url) is str
-        if not is_simple or not shortcut.is_open(session):
+        # Versions differ in where they encode a form.
+        if not is_simple or type(options.get("data")) not in ENCODED_BODIES or not shortcut.is_open(session):
             return stock_request(session, method, url, name, *arguments, **options)
         label, start_time = name or session.request_name or url, time()
         full_url = f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url)
@@ -204,7 +207,7 @@ def make_form(method: str, origin: str, kind: str | None, pool: Any, layers: Any
         lines["content-length"] = f"content-length: {fast.LENGTH}\r\n"
     lines.setdefault("cookie", fast.COOKIE_LINE)
     if "host" not in lines:
-        lines["host"] = fast.header_line("Host", origin.partition("://")[2].removesuffix(":80").removesuffix(":443"))
+        lines["host"] = fast.header_line("Host", re.sub(":(80|443)$", "", origin.partition("://")[2]))
         hidden.add("Host")
     if "content-length" not in lines and (kind or method in ("PATCH", "POST", "PUT")):
         lines["content-length"] = f"Content-Length: {fast.LENGTH}\r\n"

@@ -21,7 +21,7 @@ class Watch:
     def __init__(self, *names: str) -> None:
         roots = {name.partition(".")[0] for name in names}
         self.modules = types.SimpleNamespace(**{root: importlib.import_module(root) for root in roots})
-        self.names = [name for name in names if self.exists(name.removesuffix(".*"))]
+        self.names = [name for name in names if self.exists(name.rstrip(".*"))]
         self.read = operator.attrgetter(*(name.replace("*", "__dict__") for name in self.names))
         self.remember()
         self.unchanged_in_batch = -1

@@ -7,6 +7,7 @@ import datetime
 import functools
 import http.client
 import operator
+import re
 import types
 from json import JSONEncoder
 from json import dumps as STOCK_DUMPS
@@ -271,7 +272,7 @@ def make_form(method: str, origin: str, kind: str | None, auth: Any, tls: object
     if auth:
         lines["authorization"] = fast.header_line("Authorization", _basic_auth_str(*auth))
     host = merged.get("host")
-    authority = origin.partition("://")[2].removesuffix(":443" if origin[4] == "s" else ":80")
+    authority = re.sub(":443$" if origin[4] == "s" else ":80$", "", origin.partition("://")[2])
     first = [] if host else [fast.header_line("Host", authority)]
     site = Site(cookie_request, origin, host and host[1], copies_jar=True)
     return Form(method, site, first + list(lines.values()), set() if host else {"Host"}, (kind, tls))
