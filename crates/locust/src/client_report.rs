@@ -88,12 +88,12 @@ mod tests {
     fn the_figures_of_the_client_are_added_to_those_of_locust() {
         let phases = json!({"connect": {"150": 1}, "first_byte": {"1900": 2, "700": 1}, "corrected": {"52000": 3}});
         let data = json!({
-            "http_exchanges": 5,
-            "interrupted": 2,
-            "phases": [["/", "GET", phases], ["/", "GET", {"tls": {"900": 1}}], ["/absent", "GET", phases]],
-            "schedule_lag": {"40": 2, "50000": 1, "-3": 1},
-            "generator_errors": {"no local ports left": 4, "none": 0},
-            "client_paths": [["fast", "", 1], ["transport", "redirect", 2]],
+            "akrida_http_exchanges": 5,
+            "akrida_interrupted": 2,
+            "akrida_phases": [["/", "GET", phases], ["/", "GET", {"tls": {"900": 1}}], ["/absent", "GET", phases]],
+            "akrida_schedule_lag": {"40": 2, "50000": 1, "-3": 1},
+            "akrida_generator_errors": {"no local ports left": 4, "none": 0},
+            "akrida_client_paths": [["fast", "", 1], ["transport", "redirect", 2]],
         });
         let measured = measurements(&report(data), 0);
         let total = measured.total();
@@ -112,7 +112,14 @@ mod tests {
     fn keys_of_the_same_names_that_a_locustfile_adds_do_not_spoil_a_report() {
         let plain = measurements(&report(json!({})), 0);
         assert_eq!((plain.http_exchanges, &plain.schedule_lag), (3, &None));
-        let keys = ["http_exchanges", "interrupted", "phases", "schedule_lag", "generator_errors", "client_paths"];
+        let keys = [
+            "akrida_http_exchanges",
+            "akrida_interrupted",
+            "akrida_phases",
+            "akrida_schedule_lag",
+            "akrida_generator_errors",
+            "akrida_client_paths",
+        ];
         for value in [json!("text"), json!(["ramp", "peak"]), json!({"a": {"b": 1.5}}), Value::Null] {
             let data = keys.iter().map(|key| (*key, value.clone())).collect();
             assert_eq!(measurements(&report(data), 0), plain, "{value}");
@@ -122,7 +129,7 @@ mod tests {
     #[test]
     fn kinds_of_generator_errors_are_bounded() {
         let kinds: Value = (0..100).map(|number| (format!("{number} {}", "x".repeat(1_000)), 1)).collect();
-        let errors = measurements(&report(json!({"generator_errors": kinds})), 0).generator_errors;
+        let errors = measurements(&report(json!({"akrida_generator_errors": kinds})), 0).generator_errors;
         assert_eq!((errors.len(), errors.values().sum::<u64>()), (GENERATOR_ERROR_KINDS_MAX + 1, 100));
         assert_eq!(errors.keys().map(|kind| kind.len()).max(), Some(GENERATOR_ERROR_CHARS_MAX));
     }
@@ -131,7 +138,7 @@ mod tests {
     fn a_stall_is_measured_in_requests_and_not_in_exchanges() {
         let mut detector = StallDetector::default();
         let unsent = [1.0, 5.0].map(|seconds| {
-            let report = report(json!({"http_exchanges": 30, "seconds_since_report": seconds}));
+            let report = report(json!({"akrida_http_exchanges": 30, "seconds_since_report": seconds}));
             let mut measured = measurements(&report, 0);
             detector.add_unsent("node", &report, &mut measured);
             measured.generator_errors.values().sum::<u64>()

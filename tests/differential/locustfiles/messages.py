@@ -78,7 +78,7 @@ def add_to_report(client_id, data, **_):
 @events.worker_report.add_listener
 def read_report(client_id, data, **_):
     reported.extend([sender == client_id, item] for sender, item in data["custom"])
-    probe.seen("keys of a report", sorted(set(data) - AKRIDAS_KEYS))
+    probe.seen("keys of a report", sorted(key for key in set(data) - AKRIDAS_KEYS if not key.startswith("akrida_")))
     for entry in data["stats"]:
         probe.seen("keys of an entry", sorted(entry))
 

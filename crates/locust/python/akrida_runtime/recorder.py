@@ -244,7 +244,7 @@ class Recorder:
             "errors": errors,
             "failed_response_times": failed,
             "response_time_digits": 3,
-            "phases": phases,
+            "akrida_phases": phases,
             **take_tally(),
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,
@@ -291,12 +291,12 @@ def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
 def take_tally() -> dict[str, Any]:
     paths = [[path, reason, count] for (path, reason), count in tally.paths.items()]
     taken = {
-        "client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
-        "schedule_lag": count_rounded_us(tally.lags_us),
-        "interrupted": tally.interrupted,
-        "generator_errors": dict(tally.generator_errors),
+        "akrida_client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
+        "akrida_schedule_lag": count_rounded_us(tally.lags_us),
+        "akrida_interrupted": tally.interrupted,
+        "akrida_generator_errors": dict(tally.generator_errors),
         # Of other clients, each request counts as one.
-        **({"http_exchanges": tally.exchanges} if tally.is_used else {}),
+        **({"akrida_http_exchanges": tally.exchanges} if tally.is_used else {}),
     }
     tally.clear()
     return taken

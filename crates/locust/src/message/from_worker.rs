@@ -95,23 +95,23 @@ pub struct Report {
     /// The users that exist, by class; `None` if the worker does not say.
     pub user_classes_count: Option<BTreeMap<String, u64>>,
     /// Requests on the wire, redirects and retries included; `None` for one for each request. This key and the following
-    /// ones come from workers that we start.
-    #[serde(deserialize_with = "or_default")]
+    /// ones come from workers that we start. Their prefix keeps them apart from the keys that a locustfile adds.
+    #[serde(rename = "akrida_http_exchanges", deserialize_with = "or_default")]
     pub http_exchanges: Option<u64>,
     /// Parts of the response times, by name and method.
-    #[serde(deserialize_with = "or_default")]
+    #[serde(rename = "akrida_phases", deserialize_with = "or_default")]
     pub phases: Vec<EndpointPhases>,
     /// How late planned work started.
-    #[serde(deserialize_with = "or_default")]
+    #[serde(rename = "akrida_schedule_lag", deserialize_with = "or_default")]
     pub schedule_lag: TimesUs,
     /// Requests in flight that were cut off.
-    #[serde(deserialize_with = "or_default")]
+    #[serde(rename = "akrida_interrupted", deserialize_with = "or_default")]
     pub interrupted: u64,
     /// Requests that the generator could not send, by cause.
-    #[serde(deserialize_with = "or_default")]
+    #[serde(rename = "akrida_generator_errors", deserialize_with = "or_default")]
     pub generator_errors: BTreeMap<String, u64>,
     /// How the requests of `self.client` were sent.
-    #[serde(deserialize_with = "or_default")]
+    #[serde(rename = "akrida_client_paths", deserialize_with = "or_default")]
     pub client_paths: Vec<PathCount>,
 }
 
