@@ -127,6 +127,11 @@ ACCEPTED = [
         "requests leaves it at zero in the response to the second request",
         "some time",
     ),
+    Accepted(
+        r"fast\.stats_of_an_entry-\w+-oldest",
+        r".*/result",
+        "the oldest FastHttpUser cuts response times to milliseconds; Akrida's statistics keep the fraction",
+    ),
     Accepted(r"http\.many_servers-.*", CONNECTION, "urllib3 keeps the connections of ten hosts; Akrida keeps all"),
 ]
 
