@@ -14,7 +14,8 @@ use crate::command::Command;
 /// - 1: every master has been heard; [`Command::ReadmitWorker`]
 /// - 2: [`MASTER_SIDE`], [`UNTIMED_REQUESTS`]
 /// - 3: [`LOAD_REPORTS`], [`CLIENT_PATHS`]
-pub const NEWEST: u32 = 3;
+/// - 4: [`TEST_PLANS`]
+pub const NEWEST: u32 = 4;
 
 /// The version that has hosted runs and warnings.
 pub const MASTER_SIDE: u32 = 2;
@@ -27,6 +28,9 @@ pub const LOAD_REPORTS: u32 = 3;
 
 /// The version that counts the requests of a locustfile by the path that they took.
 pub const CLIENT_PATHS: u32 = 3;
+
+/// The version that has setup and teardown, iterations, loads by class, custom metrics and capacity searches.
+pub const TEST_PLANS: u32 = 4;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.
