@@ -11,6 +11,7 @@
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
+//! - [`positional`]: how types are written that later versions extend
 //! - [`rows`]: leases of the rows of data files
 //! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`], [`excerpt`]: rules for texts
 
@@ -28,6 +29,7 @@ pub mod limits;
 pub mod line_break;
 pub mod one_line;
 pub mod plan;
+pub mod positional;
 pub mod rows;
 pub mod secret_names;
 pub mod stats;

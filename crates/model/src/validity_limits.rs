@@ -34,13 +34,6 @@ fn usual_lost_ppm() -> u64 {
     LOST_ARRIVALS_INVALID_PPM
 }
 
-impl ValidityLimits {
-    /// Whether they are those of a scenario that says nothing about them.
-    pub fn are_default(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
 impl Default for ValidityLimits {
     fn default() -> Self {
         Self {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
+use akrida_model::serialize_by_position;
 use akrida_model::stats::run::RunStats;
 use akrida_model::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_model::threshold::result::{ThresholdResult, Verdict};
@@ -62,18 +63,20 @@ pub struct Run {
 
 /// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
 /// that uses none of it must keep the bytes of version 1.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(super) struct Extension {
     pub(super) master_side: Option<MasterSide>,
     pub(super) warnings: Vec<Warning>,
     /// From version 3 on.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) delivery: Option<Delivery>,
 }
 
+serialize_by_position!(Extension { master_side, warnings } optional { delivery });
+
 impl Extension {
     fn is_empty(&self) -> bool {
-        self.master_side.is_none() && self.warnings.is_empty() && self.delivery.is_none()
+        *self == Self::default()
     }
 }
 

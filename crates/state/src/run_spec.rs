@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
+use akrida_model::serialize_by_position;
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::master_side::HostKind;
 
 /// The specification of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct RunSpec {
     /// The load.
     pub plan: Plan,
@@ -41,9 +42,14 @@ pub struct RunSpec {
     /// How it uses the workers.
     pub distribution: WorkerPolicy,
     /// How late the generator may be until the figures are doubted.
-    #[serde(default, skip_serializing_if = "ValidityLimits::are_default")]
+    #[serde(default)]
     pub validity: ValidityLimits,
 }
+
+serialize_by_position!(RunSpec {
+    plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
+    thresholds, bundle, distribution
+} optional { validity });
 
 impl RunSpec {
     /// A run of one class of users, of which nothing is asked but its load.

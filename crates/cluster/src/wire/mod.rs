@@ -26,6 +26,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::serialize_by_position;
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
 use akrida_state::worker::{Vitals, WorkerProfile};
@@ -159,7 +160,7 @@ pub enum ToWorker {
 }
 
 /// A worker's part of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Assignment {
     /// The run.
     pub run: RunId,
@@ -182,9 +183,13 @@ pub struct Assignment {
     /// Grace for running tasks at the end.
     pub stop_timeout_ms: u64,
     /// Whether a host runs master-side code for the run.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub is_hosted: bool,
 }
+
+serialize_by_position!(Assignment {
+    run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
+} optional { is_hosted });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

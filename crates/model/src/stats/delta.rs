@@ -28,7 +28,7 @@ pub struct Delta {
 }
 
 /// An interval of plan time and what was measured in it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Interval {
     /// Start, in microseconds of plan time.
     pub from_us: u64,
@@ -46,6 +46,10 @@ pub struct Interval {
     #[serde(default)]
     pub is_held_back: bool,
     /// The load that was delivered. Written only from protocol 3 on.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub load: Option<LoadReport>,
 }
+
+crate::serialize_by_position!(Interval {
+    from_us, to_us, segment, users, cpu_permille, measurements, is_held_back
+} optional { load });

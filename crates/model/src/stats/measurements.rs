@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::ser::SerializeStruct;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 use super::client_paths::ClientPaths;
 use super::endpoint::EndpointKey;
@@ -44,42 +43,9 @@ pub struct Measurements {
     pub client_paths: ClientPaths,
 }
 
-/// Fields are written by position, so an empty one is left out only if all after it are. A derived form cannot do that.
-impl Serialize for Measurements {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self {
-            endpoints,
-            errors,
-            exceptions,
-            generator_errors,
-            http_exchanges,
-            interrupted,
-            schedule_lag,
-            arrivals,
-            rounded_latencies,
-            client_paths,
-        } = self;
-        let has_paths = !client_paths.is_empty();
-        let has_rounded = has_paths || *rounded_latencies > 0;
-        let length = 8 + usize::from(has_rounded) + usize::from(has_paths);
-        let mut fields = serializer.serialize_struct("Measurements", length)?;
-        fields.serialize_field("endpoints", endpoints)?;
-        fields.serialize_field("errors", errors)?;
-        fields.serialize_field("exceptions", exceptions)?;
-        fields.serialize_field("generator_errors", generator_errors)?;
-        fields.serialize_field("http_exchanges", http_exchanges)?;
-        fields.serialize_field("interrupted", interrupted)?;
-        fields.serialize_field("schedule_lag", schedule_lag)?;
-        fields.serialize_field("arrivals", arrivals)?;
-        if has_rounded {
-            fields.serialize_field("rounded_latencies", rounded_latencies)?;
-        }
-        if has_paths {
-            fields.serialize_field("client_paths", client_paths)?;
-        }
-        fields.end()
-    }
-}
+crate::serialize_by_position!(Measurements {
+    endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
+} optional { rounded_latencies, client_paths });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
