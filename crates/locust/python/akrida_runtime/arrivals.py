@@ -52,8 +52,7 @@ class Member:
             raise
         self.has_arrival = True
         delay_s = max(monotonic() - self.arrival["sent_s"], 0.0)
-        self.pool.link.emit("lag", int(delay_s * 1e6))
-        self.pool.recorder.begin_arrival(self.arrival["lag_s"] + delay_s)
+        self.pool.recorder.begin_arrival(self.arrival["lag_s"], delay_s)
 
 
 class ArrivalPool:

@@ -102,14 +102,11 @@ impl UserPool for ExtendedPool {
     fn drain(&self, segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let arrivals = self.arrivals.as_ref().map(|pool| pool.borrow().drain(segment));
         let drained = join(self.locust.borrow().drain(segment), OptionFuture::from(arrivals));
-        let (feeders, processes) = (Arc::clone(&self.feeders), self.processes.clone());
+        let feeders = Arc::clone(&self.feeders);
         Box::pin(async move {
             let (mut sealed, arrivals) = drained.await;
             if let Some(arrivals) = arrivals {
-                // What the recorder calls lag includes the wait for a free user, which is not the generator's doing.
-                sealed.measurements.schedule_lag = None;
                 sealed.measurements.merge(&arrivals.measurements);
-                sealed.measurements.merge(&processes.take_lag());
                 sealed.users = arrivals.users;
             }
             sealed.users_out_of_rows = feeders.take_users_out_of_rows();

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use akrida_actors::clock::monotonic_now;
 use akrida_actors::user::remote::{RemoteStatus, RemoteUser, RemoteUsers};
-use akrida_model::stats::measurements::Measurements;
-use akrida_model::stats::recorder::Recorder;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::{Notify, mpsc};
 
@@ -35,8 +33,6 @@ struct Table {
     processes: BTreeMap<u64, Process>,
     /// For processes and users alike.
     last_id: u64,
-    /// How long tasks have waited for their interpreter.
-    lag: Recorder,
 }
 
 #[derive(Debug)]
@@ -87,15 +83,6 @@ impl Processes {
         if status != RemoteStatus::Idle {
             process.users.remove(&user);
         }
-    }
-
-    pub(super) fn record_lag(&self, lag_us: u64) {
-        self.table().lag.record_schedule_lag(lag_us);
-    }
-
-    /// The schedule lag since the last call.
-    pub(super) fn take_lag(&self) -> Measurements {
-        self.table().lag.drain()
     }
 
     /// Tells all processes that no arrival is left.

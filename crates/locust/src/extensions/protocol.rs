@@ -44,8 +44,6 @@ pub(super) enum FromProcess {
     Available(bool),
     /// This user waits for an arrival.
     Idle(u64),
-    /// A task has started so many microseconds after its `Serve` was sent.
-    Lag(u64),
     /// This user has ended.
     Ended(u64),
     /// This user has ended for lack of a row.

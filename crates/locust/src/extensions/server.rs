@@ -124,7 +124,6 @@ impl Connection {
         match message {
             FromProcess::Available(is_available) => self.processes.set_available(self.id, is_available),
             FromProcess::Idle(user) => report(user, RemoteStatus::Idle),
-            FromProcess::Lag(lag_us) => self.processes.record_lag(lag_us),
             FromProcess::Ended(user) => report(user, RemoteStatus::Ended),
             FromProcess::OutOfRows(user) => report(user, RemoteStatus::OutOfRows),
             FromProcess::Refused(user) => report(user, RemoteStatus::Lost),
