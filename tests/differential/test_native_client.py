@@ -67,6 +67,14 @@ def test_plain_requests_take_the_fast_path(run, version):
     assert [done.totals[phase]["count"] for phase in ("connect_us", "first_byte_us")] == [2, 82]
 
 
+def test_a_plain_redirect_takes_the_fast_path(run):
+    done = run("native_client.redirected")
+    assert done.results == [[200] * 10] * 2
+    # Each client has three forms: the request without and with the cookie, and the one after the redirect.
+    assert [done.paths[path] for path in ("fast", "transport", "stock")] == [14, 6, 0]
+    assert [done.totals["requests"], done.totals["http_exchanges"]] == [20, 40]
+
+
 def test_the_native_client_can_be_turned_off(run):
     done = run("native_client.plain", "--locust-client stock")
     assert done.paths is None

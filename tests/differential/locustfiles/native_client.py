@@ -41,6 +41,12 @@ def plain(base):
             response.failure("on purpose")
 
 
+def redirected(base):
+    server = Server(routes, log)
+    routes["/from"], routes["/to"] = [redirect("/to", "Set-Cookie: a=1; Path=/")], [reply()]
+    return statuses(create_user(base, server.url).client, 10, "/from")
+
+
 def by_name(base):
     return statuses(create_user(base, probe.TARGET.replace("127.0.0.1", "localhost")).client)
 

@@ -278,7 +278,7 @@ def log_within_second(entry: Any, total: Any, response_time: Any, content_length
 
 def untruncated(milliseconds: int, attributes: dict[str, Any]) -> float:
     """Older versions of `FastHttpUser` cut the fraction off."""
-    took_us: int = attributes.get("akrida_took_us") or attributes["akrida_exchange"].reply.took_us
+    took_us: int = attributes.get("akrida_took_us") or attributes["akrida_exchange"].total.took_us
     return took_us / 1000 if took_us // 1000 == milliseconds else milliseconds
 
 

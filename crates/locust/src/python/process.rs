@@ -28,7 +28,7 @@ const PUBLIC: &str = include_str!("../../python/akrida/__init__.py");
 /// The modules of the package `akrida_runtime`, by path.
 macro_rules! sources {
     ($($module:literal),*) => {
-        json!({$($module: include_str!(concat!("../../python/akrida_runtime/", $module, ".py"))),*})
+        serde_json::Value::from_iter([$(($module, include_str!(concat!("../../python/akrida_runtime/", $module, ".py")))),*])
     };
 }
 
@@ -129,16 +129,19 @@ impl Process {
             "arrivals",
             "channel",
             "client/__init__",
+            "client/caches",
             "client/call",
             "client/cookies",
             "client/fast",
             "client/fasthttp_fast",
             "client/fasthttp_transport",
             "client/hosts",
+            "client/json_body",
             "client/lazy",
             "client/link",
             "client/patches",
             "client/pools",
+            "client/redirects",
             "client/requests_fast",
             "client/requests_transport",
             "client/shortcut",

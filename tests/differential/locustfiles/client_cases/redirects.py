@@ -13,6 +13,12 @@ def loop(t):
     return t.client.get(t.route(redirect(t.prefix + "loop"), name="loop"))
 
 
+def after_cookie(t, answer):
+    response = t.get(redirect(t.route(answer, name="second"), "Set-Cookie: a=1"))
+    hops = getattr(response, "history", [])
+    return [[hop.request, hop.headers.get("Set-Cookie"), hop.text] for hop in (*hops, response) if hop.headers]
+
+
 add_all(
     "redirect",
     {
@@ -20,6 +26,12 @@ add_all(
         "named": lambda t: t.get(redirect(t.path), name=t.prefix + "name"),
         "chain": lambda t: t.get(redirect(t.route(redirect(t.path, "Set-Cookie: b=2"), name="b"), "Set-Cookie: a=1")),
         "history": lambda t: [[r.content, r.request, r.history] for r in t.get(redirect(t.path)).history],
+        "absolute": lambda t: t.get(redirect(t.server().url + t.path + "?a=1")),
+        "sets_cookie": lambda t: t.post(redirect(t.path, "Set-Cookie: a=1; Path=/"), data={"a": "b"}, auth=("a", "b")),
+        "drops_cookie_header": lambda t: t.get(redirect(t.path, "Set-Cookie: a=1"), headers={"Cookie": "b=2"}),
+        "cookies_of_both": lambda t: after_cookie(t, reply(b"ok", "Set-Cookie: b=2", "Set-Cookie: a=; Max-Age=0")),
+        "cookie_then_503": lambda t: after_cookie(t, reply(status="503 Busy")),
+        "cookie_then_close": lambda t: after_cookie(t, (reply()[:-1], CLOSE)),
         "relative": lambda t: t.get(redirect("x/../plain?a=b c#d")),
         "non_ascii": lambda t: t.get(redirect(t.prefix + "é".encode().decode("latin-1"))),
         "not_utf8": lambda t: t.get(redirect(t.prefix + "é")),

@@ -6,7 +6,7 @@ import functools
 import re
 import time
 import types
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 import locust
 from gevent import getcurrent
@@ -26,6 +26,16 @@ class UseStock(BaseException):
         self.reason = reason
 
 
+class Replay(NamedTuple):
+    """What the fast path has received and cannot handle. Stock code reads it as if it had sent the request."""
+
+    pool: Pool
+    connection: Connection
+    reply: Reply
+    # What was raised in the greenlet while it waited for the reply, such as a `gevent.Timeout`.
+    interruption: BaseException | None
+
+
 class Call:
     def __init__(self, reason: str, stock_reason: str | None = None) -> None:
         # Why it is not on the fast path, and why it uses Python's own connections.
@@ -36,11 +46,9 @@ class Call:
         # The object that has the session's connections in stock code, and the host and port of the current hop.
         self.owner: Any = None
         self.address: tuple[str, int] | None = None
-        # What the fast path has received and cannot handle. Stock code reads it as if it had sent the request.
-        self.replay: tuple[Pool, Connection, Reply] | None = None
-        # What was raised in the greenlet while it waited for that, such as a `gevent.Timeout`.
-        self.interruption: BaseException | None = None
-        # The first request as stock code wrote it.
+        # One for each request that the fast path has sent.
+        self.replays: list[Replay] = []
+        # The first request that stock code has sent.
         self.first: tuple[Route, bytes] | None = None
         self.has_native_hop = False
         self.waited_us = self.connect_us = self.tls_us = self.first_byte_us = 0
@@ -59,11 +67,11 @@ class Call:
     def elapsed_s(self) -> float:
         return self.waited_us / 1e6 if self.is_native() else time.perf_counter() - self.began
 
-    def drop_replay(self) -> None:
-        if self.replay is not None:
-            (pool, connection, _), self.replay = self.replay, None
-            connection.close()
-            pool.release(connection)
+    def drop_replays(self) -> None:
+        while self.replays:
+            replay = self.replays.pop()
+            replay.connection.close()
+            replay.pool.release(replay.connection)
 
     def run(self, send: Callable[[], Any]) -> Any:
         """Calls stock code, whose hooks find this call by `current_call`."""
@@ -75,7 +83,7 @@ class Call:
             response = send()
         finally:
             clock.call = outer
-            self.drop_replay()
+            self.drop_replays()
         clock.reading, clock.unread = reading, self
         if self.is_native():
             tally.paths["transport", self.reason] += 1
@@ -102,7 +110,7 @@ class Clock:
     def add_fast_call(self, reply: Reply) -> None:
         if self.unread is not None:
             self.fold()
-        self.unread = reply[6] / 1e6
+        self.unread = reply.took_us / 1e6
 
     def fold(self) -> None:
         unread, self.unread = self.unread, None
@@ -139,7 +147,7 @@ def carry_out(call: Call, stock_request: Callable[..., Any], *arguments: Any, **
         return stock_request(*arguments, **options)
     finally:
         clock.upcoming = None
-        call.drop_replay()
+        call.drop_replays()
 
 
 def time_module() -> Any:

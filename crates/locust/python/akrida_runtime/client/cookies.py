@@ -11,7 +11,8 @@ from typing import Any, Callable, NamedTuple
 
 from requests.cookies import RequestsCookieJar
 
-CASES_MAX = 4096
+from .caches import remember
+
 JARS = (CookieJar, RequestsCookieJar)
 SET_COOKIE = re.compile(r"\r\nset-cookie: *([^=;\r]*)(=?[^;\r]*)([^\r]*)", re.IGNORECASE)
 PLAIN_VALUE = re.compile(r"=[\w.~+/=%:|-]*")
@@ -47,6 +48,14 @@ def cookies_in(jar: Any) -> list[Cookie]:
     return [cookie for paths in jar._cookies.values() for names in paths.values() for cookie in names.values()]
 
 
+def copy_of(jar: Any) -> Any:
+    """It shares the policy and the cookie objects."""
+    copy = object.__new__(type(jar))
+    domains = {domain: {path: dict(names) for path, names in paths.items()} for domain, paths in jar._cookies.items()}
+    copy.__dict__ = {**jar.__dict__, "_cookies": domains}
+    return copy
+
+
 def header_of(jar: Any, cookies: list[Cookie], site: Site, target: str) -> str | None:
     """The value of `Cookie`, which may be empty; None if stock code has to make it."""
     if not has_default_policy(jar):
@@ -56,9 +65,7 @@ def header_of(jar: Any, cookies: list[Cookie], site: Site, target: str) -> str |
     if known is None:
         if any(cookie.version or "%" in cookie.path for cookie in cookies):
             return None
-        if len(selections) >= CASES_MAX:
-            selections.clear()
-        known = selections[key] = (list({cookie.path for cookie in cookies} - {"/", ""}), {})
+        known = remember(selections, key, (list({cookie.path for cookie in cookies} - {"/", ""}), {}))
     paths, by_matches = known
     matches = tuple([target[: len(path) + 1] if target.startswith(path) else "" for path in paths]) if paths else ()
     positions = by_matches.get(matches)
@@ -119,8 +126,6 @@ def extract(jar: Any, site: Site, target: str, lines: list[tuple[str, str, str]]
 
 
 def learn(site: Site, lines: list[tuple[str, str, str]], added: list[Cookie]) -> None:
-    if len(prototypes) >= CASES_MAX:
-        prototypes.clear()
     names = [name for name, _, _ in lines]
     for name, value, attributes in lines:
         cookie = next((one for one in added if one.name == name and f"={one.value}" == value), None)
@@ -128,4 +133,4 @@ def learn(site: Site, lines: list[tuple[str, str, str]], added: list[Cookie]) ->
         is_age_known = attributes.lower().count("max-age") == bool(max_age)
         # Without a Path attribute, the path is that of the request.
         if cookie and cookie.path_specified and is_age_known and names.count(name) == 1:
-            prototypes[site, name, attributes] = (dict(vars(cookie)), int(max_age[1]) if max_age else None)
+            remember(prototypes, (site, name, attributes), (dict(vars(cookie)), int(max_age[1]) if max_age else None))

@@ -15,13 +15,14 @@ from typing import Any, Callable, NamedTuple
 from gevent import GreenletExit, get_hub
 
 from . import cookies, sockets
-from .call import Call, untested_reason
+from .caches import remember
+from .call import Call, Replay, untested_reason
 from .cookies import Site
 from .link import EXCHANGE, IS_ENCODED, PAYLOAD_BYTES_MAX, SETS_COOKIES, Reply, aborted_since, link
 from .pools import Route, pool_of
 from .tally import tally
 
-CACHED_MAX = 4096
+REDIRECTS = (301, 302, 303, 307, 308)
 # Characters that no library quotes or unquotes. Of escapes, those of unreserved characters are unquoted.
 TEXT = r"(?:[\w.~!$&'()*+,=:@/%s-]+|%%(?!2[DE]|3\d|[46][1-9A-F]|[57][\dA]|5F|7E)[\dA-F]{2})"
 ORIGIN = re.compile(r"https?://(?:[a-z\d][a-z\d_.-]*(?<!\.)|\[[\da-f:]+\])(?::[1-9]\d{0,4})?(?=/|\?|$)", re.ASCII)
@@ -49,11 +50,24 @@ class NotFast(Exception):
 class Form:
     """Requests that differ only in their target, their cookies and the content of their body."""
 
-    __slots__ = ("hidden", "is_length_first", "method", "parts", "routes", "site", "uses_jar")
+    __slots__ = (
+        "hidden",
+        "is_length_first",
+        "lines",
+        "method",
+        "parts",
+        "redirected",
+        "routes",
+        "shape",
+        "site",
+        "uses_jar",
+    )
 
     def __init__(self, method: str, site: Site, lines: list[str], hidden: set[str], shape: tuple[object, ...]) -> None:
         """`hidden` are the headers that the client's request object lacks. `shape` is what decides on the route."""
-        self.method, self.site, self.hidden = method, site, hidden
+        self.method, self.site, self.lines, self.hidden, self.shape = method, site, lines, hidden, shape
+        # By status: the form of the request after a redirect.
+        self.redirected: dict[int, Form] = {}
         self.uses_jar = COOKIE_LINE in lines
         text = "".join([" HTTP/1.1\r\n", *([] if self.uses_jar else [COOKIE_LINE]), *lines, "\r\n"])
         self.is_length_first = -1 < text.find(LENGTH) < text.find(COOKIE_LINE)
@@ -67,13 +81,6 @@ class Form:
 
 verified: dict[tuple[object, ...], list[Route | None]] = {}
 split_urls: dict[str, tuple[str, str]] = {}
-
-
-def remember(cache: dict[Any, Any], key: object, value: Any) -> Any:
-    if len(cache) >= CACHED_MAX:
-        cache.clear()
-    cache[key] = value
-    return value
 
 
 def split_url(url: str) -> tuple[str, str]:
@@ -107,17 +114,32 @@ class Exchange(NamedTuple):
     """A request that the fast path has completed. The attributes of its response are made of this."""
 
     form: Form
+    url: str
     target: str
     sent_head: str
+    body: bytes
     cookies: list[Any]
     reply: Reply
     content: bytes
-    # What the client needs besides.
-    more: Any
+    # What the client makes its request object of besides.
+    arguments: Any
+    # `reply`, with the times of the whole call.
+    total: Reply
+    # The redirect that led to it.
+    previous: Exchange | None
 
-    def phases(self) -> tuple[int | None, int | None, int]:
-        reply = self[4]
-        return reply[7] or None, reply[8] or None, reply[9]
+    def phases(self) -> tuple[int, int, int]:
+        """Connect, TLS and first byte in microseconds; 0 where there was no such phase."""
+        total = self.total
+        return total.connect_us, total.tls_us, total.first_byte_us
+
+
+class Redirect(Call):
+    """A regular response with the status of a redirect."""
+
+    def __init__(self, exchange: Exchange) -> None:
+        super().__init__("a redirect")
+        self.exchange = exchange
 
 
 def cookie_line(form: Form, target: str, jar: Any) -> tuple[str, list[Any]]:
@@ -140,7 +162,8 @@ def send(
     owner: Any,
     timeouts_s: tuple[float, float] | None,
     statuses: Container[int],
-    more: object,
+    url: str,
+    arguments: object,
 ) -> Exchange | Call:
     """Returns a call for stock code if that has to send the request, or to read its reply."""
     line, in_jar = "", NO_COOKIES
@@ -161,10 +184,7 @@ def send(
         return Call("a request above 1 MiB")
     if route is None or get_hub() is not link.hub:
         return Verification(form, line != "", request)
-    try:
-        pool = owner.akrida_pools[route]
-    except (AttributeError, KeyError):
-        pool = pool_of(owner, route)
+    pool = pool_of(owner, route)
     if not pool.idle and (sockets.patches.reason() or route.server in sockets.failed_handshakes):
         return Call("")
     connection, (connect_s, transfer_s) = pool.acquire(), timeouts_s or route.timeouts_s
@@ -177,19 +197,22 @@ def send(
     except BaseException as error:
         # Stock code counts some of these as failures.
         call = Call("an exception in the waiting greenlet")
-        call.replay, call.interruption = (pool, connection, aborted_since(began)), error
+        call.replays.append(Replay(pool, connection, aborted_since(began), error))
         return call
-    flags = reply[4]
-    content = None if reply[3] not in statuses else decode(reply) if flags & IS_ENCODED else reply[11]
+    flags = reply.flags
+    content = None if reply.status not in statuses else decode(reply) if flags & IS_ENCODED else reply.body
     if content is None:
-        call = Call(replay_reason(reply, statuses))
-        call.replay = (pool, connection, reply)
+        if reply.status in REDIRECTS:
+            call = Redirect(Exchange(form, url, target, head, body, in_jar, reply, reply.body, arguments, reply, None))
+        else:
+            call = Call(replay_reason(reply, statuses))
+        call.replays.append(Replay(pool, connection, reply, None))
         return call
     pool.release(connection)
     if flags & SETS_COOKIES:
-        cookies.store(jar, form.site, target, reply[10])
+        cookies.store(jar, form.site, target, reply.head)
     tally.fast += 1
-    return new_tuple(Exchange, (form, target, head, in_jar, reply, content, more))
+    return new_tuple(Exchange, (form, url, target, head, body, in_jar, reply, content, arguments, reply, None))
 
 
 class Verification(Call):

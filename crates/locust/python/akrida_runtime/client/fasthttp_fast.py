@@ -16,10 +16,11 @@ from geventhttpclient.response import HTTPSocketPoolResponse
 from locust.contrib import fasthttp
 from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 
-from . import fast, lazy, shortcut
+from . import fast, json_body, lazy, redirects, shortcut
+from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet
 from .cookies import Site
-from .fast import Exchange, Form, NotFast, split_urls
+from .fast import Exchange, Form, NotFast, Redirect, split_urls
 from .link import link
 from .patches import Watch
 from .tally import tally
@@ -32,6 +33,11 @@ LOCUST = vars(fasthttp)
 ACCEPTED_CODINGS = "gzip, deflate, br"
 SUCCESSES = frozenset(status for status in LocustUserAgent.valid_response_codes if status < 300 or status == 304)
 AGENT_ATTRIBUTES = ("urlopen", "_urlopen", "_verify_status", "valid_response_codes", "response_type", "request_type")
+REDIRECT_RULES = redirects.Rules(
+    dict.fromkeys((301, 302, 303), ("HEAD",)), ("content-encoding", "content-length", "content-type")
+)
+# Older versions of geventhttpclient have other rules, and no history.
+HAS_HISTORY = hasattr(FastResponse, "history")
 CONTENT_TYPES = {
     "form": "application/x-www-form-urlencoded; charset=utf-8",
     "text": "text/plain; charset=utf-8",
@@ -57,7 +63,7 @@ def install() -> None:
         if isinstance(sent, Call):
             sent.owner = getattr(session.client, "clientpool", None)
             return with_native_times(sent.run(lambda: stock_send(session, method, url, **options)))
-        clock.add_fast_call(sent[4])
+        clock.add_fast_call(sent.total)
         return response_of(sent, {"akrida_exchange": sent, "akrida_phases": sent.phases()})
 
     @functools.wraps(stock_request)
@@ -87,23 +93,27 @@ def install() -> None:
             return response
         caught: Any = object.__new__(fasthttp.ResponseContextManager)
         caught.__dict__ = {"akrida_exchange": sent, "akrida_call": call_fields, "_catch_response": True}
-        caught._cached_content = sent[5]
+        caught._cached_content = sent.content
         return caught
 
+    reads_charset = hasattr(fasthttp, "get_encoding_from_headers")
     stock_status: Callable[[Any], int] = vars(FastResponse)["status_code"].fget
     stock_text: Callable[[Any], Any] = vars(FastResponse)["text"].fget
 
     def status_code(response: Any) -> Any:
         exchange = response.__dict__.get("akrida_exchange")
-        return stock_status(response) if exchange is None else exchange[4][3]
+        return stock_status(response) if exchange is None else exchange.reply.status
 
     def text(response: Any) -> Any:
         """Spares parsing all headers where `Content-Type` decides on the encoding."""
-        exchange = response.__dict__.get("akrida_exchange")
-        if exchange is not None and response.encoding is None and "headers" not in response.__dict__:
-            content_types = lazy.CONTENT_TYPE.findall(exchange[4][10])
-            if len(content_types) == 1 and hasattr(fasthttp, "get_encoding_from_headers"):
-                response.encoding = lazy.encoding_of(content_types[0]) or None
+        attributes = response.__dict__
+        exchange = attributes.get("akrida_exchange")
+        if exchange is not None and reads_charset and response.encoding is None and "headers" not in attributes:
+            head = exchange.reply.head
+            encoding = lazy.declared_encodings.get(head) or lazy.declared_encoding(head)
+            if encoding:
+                response.encoding = encoding
+                return str(response._cached_content, encoding, "replace")
         return stock_text(response)
 
     lazy.add_attributes(
@@ -123,6 +133,7 @@ def install() -> None:
         "geventhttpclient.HTTPClient.*",
         "geventhttpclient.useragent.UserAgent.*",
         "geventhttpclient.useragent._make_request",
+        "locust.contrib.fasthttp.FastRequest.redirect",
         "locust.contrib.fasthttp.FastResponse.__init__",
         "locust.contrib.fasthttp.LocustUserAgent.*",
     )
@@ -142,13 +153,21 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange
         kind, body = body_of(payload) if payload else (None, b"")
         layers = (tuple(dict.values(agent.default_headers)), tuple(options["headers"].items()))
         key = (method, origin, kind, tuple(pool.client_args.values()), layers)
-        form = forms.get(key) or fast.remember(forms, key, make_form(method.upper(), origin, kind, pool, layers))
+        form = forms.get(key) or remember(forms, key, make_form(method.upper(), origin, kind, pool, layers))
     except NotFast as unfit:
         return Call(str(unfit))
     except Exception:
         # Stock code raises its own error, or knows what to do.
         return Call("an unusual argument")
-    return fast.send(form, target, body, agent.cookiejar, pool, None, SUCCESSES, (url, params, payload, body))
+    jar, arguments = agent.cookiejar, (params, payload)
+    sent = fast.send(form, target, body, jar, pool, None, SUCCESSES, url, arguments)
+    if type(sent) is not Redirect or not HAS_HISTORY or agent.max_redirects < 1:
+        return sent
+    status = sent.exchange.reply.status
+    if status not in agent.redirect_response_codes:
+        return sent
+    arguments = (None, payload if status in redirects.KEEP_BODY else None)
+    return redirects.follow(sent, REDIRECT_RULES, jar, pool, None, SUCCESSES, arguments)
 
 
 def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
@@ -160,7 +179,7 @@ def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
     if "Accept-Encoding" not in headers and "accept-encoding" not in headers:
         headers["Accept-Encoding"] = ACCEPTED_CODINGS
     if not payload and json is not None:
-        payload = LOCUST["unshadowed_json"].dumps(json)
+        payload = json_body.encode(LOCUST["unshadowed_json"].dumps, json)
         if "Content-Type" not in headers and "content-type" not in headers:
             headers["Content-Type"] = "application/json"
         if "Accept" not in headers and "accept" not in headers:
@@ -171,7 +190,12 @@ def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
 def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
     response: Any = object.__new__(FastResponse)
     response.__dict__ = attributes
-    response._cached_content, response._elapsed, response._history = exchange[5], exchange[4][9] / 1e6, []
+    response._cached_content, response._elapsed = exchange.content, exchange.reply.first_byte_us / 1e6
+    response._history = []
+    if exchange.previous is not None:
+        # geventhttpclient changes one request object from hop to hop.
+        response._history.append(response_of(exchange.previous, {"akrida_exchange": exchange.previous}))
+        response._history[0].akrida_last = exchange
     return response
 
 
@@ -232,12 +256,13 @@ def with_native_times(response: Any) -> Any:
 # The attributes that are made on demand.
 
 
-def sent_request(_: object, exchange: Exchange) -> Any:
-    url, params, payload, body = exchange.more
+def sent_request(response: object, exchange: Exchange) -> Any:
+    exchange = vars(response).get("akrida_last", exchange)
+    params, payload = exchange.arguments
     # Where geventhttpclient adds the length itself, it has encoded the payload.
-    payload = body if "\r\ncontent-length: " in exchange.sent_head else payload
+    payload = exchange.body if "\r\ncontent-length: " in exchange.sent_head else payload
     headers = Headers(lazy.headers_in(exchange.sent_head, exchange.form.hidden))
-    return FastRequest(url, method=exchange.form.method, headers=headers, payload=payload, params=params)
+    return FastRequest(exchange.url, method=exchange.form.method, headers=headers, payload=payload, params=params)
 
 
 def parsed(_: object, exchange: Exchange) -> Any:

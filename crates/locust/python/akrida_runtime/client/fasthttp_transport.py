@@ -47,7 +47,8 @@ def request(
         call.stock_reason = "the host is not allowed"
         raise HostNotAllowed(refusal)
     try:
-        pool = NativePool(call, call.replay[0].route if call.replay else route_of(call, http_client, body, headers))
+        route = call.replays[0].pool.route if call.replays else route_of(call, http_client, body, headers)
+        pool = NativePool(call, route)
         native = object.__new__(type(http_client))
         vars(native).update(vars(http_client), _connection_pool=pool)
         answer = stock(native, method, request_uri, body, headers)

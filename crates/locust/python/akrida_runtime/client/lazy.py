@@ -11,6 +11,7 @@ from typing import Any, Callable
 from requests.structures import CaseInsensitiveDict
 from requests.utils import get_encoding_from_headers
 
+from .caches import remember
 from .link import Reply
 
 CONTENT_TYPE = re.compile(rb"\r\n(?i:content-type): *([^\r]*)")
@@ -25,6 +26,19 @@ def headers_in(head: str, hidden: Container[str] = ()) -> list[tuple[str, str]]:
 @functools.lru_cache(maxsize=256)
 def encoding_of(content_type: bytes) -> str | None:
     return get_encoding_from_headers(CaseInsensitiveDict({"content-type": content_type.decode()}))
+
+
+# A server repeats its head within a second.
+declared_encodings: dict[bytes, str] = {}
+
+
+def declared_encoding(head: bytes) -> str:
+    """Empty unless the head has one `Content-Type`, and that decides."""
+    content_types = CONTENT_TYPE.findall(head)
+    encoding: str = remember(
+        declared_encodings, head, (len(content_types) == 1 and encoding_of(content_types[0])) or ""
+    )
+    return encoding
 
 
 class RecordedSocket:

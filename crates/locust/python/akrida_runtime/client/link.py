@@ -56,6 +56,12 @@ class Reply(NamedTuple):
             return self.head + chunk + b"0\r\n\r\n"
         return self.head + self.body
 
+    def followed_by(self, later: Reply) -> Reply:
+        """The later reply, with the times of both."""
+        took_us, first_byte_us = self.took_us + later.took_us, self.took_us + later.first_byte_us
+        times_us = (took_us, self.connect_us + later.connect_us, self.tls_us + later.tls_us, first_byte_us)
+        return Reply(*later[:6], *times_us, later.head, later.body)
+
 
 class Tls(NamedTuple):
     # The file with the roots to trust; None accepts any certificate.
@@ -85,6 +91,12 @@ class Connection:
         if not self.is_closed:
             self.is_closed = True
             link.close(self.number)
+
+    def as_closed(self) -> Connection:
+        """A copy that nothing can be done with."""
+        closed = object.__new__(Connection)
+        closed.number, closed.is_closed = self.number, True
+        return closed
 
     # A user that has ended loses its connections to the garbage collector, as in Locust.
     __del__ = close
@@ -146,7 +158,7 @@ class Link:
         except BaseException as error:
             self.cancel(connection, isinstance(error, GreenletExit))
             raise
-        tally.lags_us.append(int((perf_counter() - began) * 1e6) - reply[6])
+        tally.lags_us.append(int((perf_counter() - began) * 1e6) - reply.took_us)
         return reply
 
     def cancel(self, connection: Connection, is_interrupted: bool) -> None:
@@ -192,8 +204,8 @@ class Link:
         take = self.waiting.pop
         self.batch += 1
         for reply in replies:
-            tally.exchanges += reply[4] & IS_EXCHANGE
-            greenlet = take(reply[0], None)
+            tally.exchanges += reply.flags & IS_EXCHANGE
+            greenlet = take(reply.connection, None)
             if greenlet is not None:
                 greenlet.switch(reply)
                 if self.unsent and perf_counter() - self.flushed_at > HOLD_S:

@@ -57,8 +57,11 @@ class Pool:
 
 def pool_of(owner: Any, route: Route) -> Pool:
     """`owner` is the object that has the connections in stock code."""
-    pools: dict[Route, Pool] = vars(owner).setdefault("akrida_pools", {})
-    return pools.get(route) or pools.setdefault(route, Pool(route))
+    try:
+        pool: Pool = owner.akrida_pools[route]
+    except (AttributeError, KeyError):
+        pool = vars(owner).setdefault("akrida_pools", {})[route] = Pool(route)
+    return pool
 
 
 def close_pools(owner: Any) -> None:

@@ -9,10 +9,8 @@ import http.client
 import operator
 import re
 import types
-from json import JSONEncoder
-from json import dumps as STOCK_DUMPS
 from time import time
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 import requests
 import urllib3
@@ -20,12 +18,14 @@ from locust import clients
 from requests import PreparedRequest, Response, models
 from requests.auth import HTTPBasicAuth, _basic_auth_str
 from requests.cookies import MockRequest, RequestsCookieJar
+from requests.sessions import SessionRedirectMixin
 from requests.structures import CaseInsensitiveDict
 
-from . import cookies, fast, lazy, shortcut
+from . import cookies, fast, json_body, lazy, redirects, shortcut
+from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet
 from .cookies import Site
-from .fast import Exchange, Form, NotFast, split_urls
+from .fast import Exchange, Form, NotFast, Redirect, split_urls
 from .link import NO_TIMEOUT, link
 from .patches import Watch
 from .requests_transport import logging_reason
@@ -34,6 +34,11 @@ from .tally import tally
 PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "headers", "json"))
 FAST_OPTIONS = PLAIN_OPTIONS | {"auth", "cert", "params", "timeout", "verify"}
 SESSION_METHODS = ("send", "prepare_request", "get_adapter", "merge_environment_settings")
+REDIRECT_METHODS = frozenset(name for name in vars(SessionRedirectMixin) if not name.startswith("__")) - {"send"}
+REDIRECT_RULES = redirects.Rules(
+    {301: ("DELETE", "HEAD", "OPTIONS", "PATCH", "PUT"), 302: ("HEAD",), 303: ("HEAD",)},
+    ("content-length", "content-type"),
+)
 WATCHED = (
     "http.client.HTTPConnection.*",
     "locust.clients.HttpSession.*",
@@ -42,6 +47,7 @@ WATCHED = (
     "requests.Session.*",
     "requests.adapters.HTTPAdapter.*",
     "requests.models.requote_uri",
+    "requests.sessions.SessionRedirectMixin.*",
     "requests.sessions.extract_cookies_to_jar",
     "urllib3.HTTPConnectionPool.*",
     "urllib3.connection.HTTPConnection.*",
@@ -53,13 +59,26 @@ FINAL_STATUSES = SUCCESSES | frozenset(range(400, 600))
 NO_BODY = (None, None, b"")
 MODELS = vars(models)
 
-# `dumps` would make this encoder for each call.
-encode_json = JSONEncoder(allow_nan=False).encode
 methods_of = operator.attrgetter(*SESSION_METHODS)
 encode_params: Callable[[Any], Any] = models.RequestEncodingMixin._encode_params
 # What unpatched code has: `adapter_attributes`, `methods`, `patches`, `pool_options`.
 stock = types.SimpleNamespace()
 forms: dict[tuple[object, ...], Form] = {}
+
+
+class Arguments(NamedTuple):
+    # As the request object shows it.
+    body: Any
+    adapter: Any
+    explicit_name: str | None
+
+
+class SentRequest(NamedTuple):
+    """What a request object needs of its exchange, which cannot be pickled."""
+
+    head: str
+    hidden: set[str]
+    cookies: list[Any]
 
 
 def install() -> None:
@@ -72,18 +91,17 @@ def install() -> None:
         sent = clock.upcoming or send(session, method, url, options)
         if isinstance(sent, Call):
             return sent.run(lambda: stock_send(session, method, url, **options))
-        reply = sent[4]
-        clock.add_fast_call(reply)
+        clock.add_fast_call(sent.total)
         response = object.__new__(Response)
         response.__dict__ = {
             "akrida_exchange": sent,
             "akrida_phases": sent.phases(),
-            "status_code": reply[3],
+            "status_code": sent.reply.status,
             "reason": reason(None, sent),
-            "url": sent[6][0],
+            "url": sent.url,
             "request": sent_request(None, sent),
-            "history": [],
-            "_content": sent[5],
+            "history": history(None, sent),
+            "_content": sent.content,
             "_content_consumed": True,
         }
         return response
@@ -97,18 +115,19 @@ def install() -> None:
         sent = send(session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options)
         if isinstance(sent, Call):
             return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
+        first, status = sent.previous or sent, sent.reply.status
         response: Any = object.__new__(clients.ResponseContextManager)
         response.__dict__ = {
             "akrida_exchange": sent,
-            "akrida_call": (method, label or sent[1], sent[6][0], start_time, session.request_event),
-            "status_code": sent[4][3],
+            "akrida_call": (method, label or first.target, first.url, start_time, session.request_event),
+            "status_code": status,
             "_catch_response": is_caught,
-            "_content": sent[5],
+            "_content": sent.content,
             "_content_consumed": True,
         }
         if not is_caught:
-            if sent[4][3] < 400 and session.request_event._handlers == tally.listeners:
-                shortcut.record(method, label or sent[1], sent)
+            if status < 400 and session.request_event._handlers == tally.listeners:
+                shortcut.record(method, label or first.target, sent)
             else:
                 response.__exit__(None, None, None)
         return response
@@ -116,22 +135,22 @@ def install() -> None:
     lazy.add_attributes(
         Response,
         _next=lambda *_: None,
-        connection=lambda _, exchange: exchange.more[2],
+        connection=lambda _, exchange: exchange.arguments.adapter,
         cookies=received_cookies,
         elapsed=elapsed,
         encoding=encoding,
         headers=headers,
-        history=lambda *_: [],
+        history=history,
         raw=raw,
         reason=reason,
         request=sent_request,
-        url=lambda _, exchange: exchange.more[0],
+        url=lambda _, exchange: exchange.url,
     )
     lazy.add_attributes(
         PreparedRequest,
         _body_position=lambda *_: None,
         _cookies=sent_cookies,
-        headers=lambda _, sent: CaseInsensitiveDict(lazy.headers_in(sent[0], sent[1])),
+        headers=lambda _, sent: CaseInsensitiveDict(lazy.headers_in(sent.head, sent.hidden)),
         hooks=lambda *_: requests.hooks.default_hooks(),
     )
     session_type._send_request_safe_mode = send_request
@@ -161,7 +180,7 @@ def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchan
             auth = credentials_of(auth)
         layers = (tuple(session.headers._store.values()), tuple(own.items()) if own else ())
         key = (method, origin, kind, auth, tls, layers)
-        form = forms.get(key) or fast.remember(forms, key, make_form(method.upper(), *key[1:]))
+        form = forms.get(key) or remember(forms, key, make_form(method.upper(), *key[1:]))
         adapter = adapter_of(session, origin)
     except NotFast as unfit:
         return Call(str(unfit))
@@ -170,8 +189,18 @@ def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchan
         return Call("an unusual argument")
     has_retries = adapter.max_retries.total or adapter.max_retries.status_forcelist
     statuses = SUCCESSES if has_retries else FINAL_STATUSES
-    more = (url, shown_body, adapter, session.__dict__.get("explicit_name"))
-    return fast.send(form, target, body, session.cookies, adapter.poolmanager, timeouts_s, statuses, more)
+    arguments = fast.new_tuple(Arguments, (shown_body, adapter, session.__dict__.get("explicit_name")))
+    jar, manager = session.cookies, adapter.poolmanager
+    sent = fast.send(form, target, body, jar, manager, timeouts_s, statuses, url, arguments)
+    if type(sent) is not Redirect or has_retries or not follows_redirects(session, options):
+        return sent
+    arguments = Arguments(shown_body if sent.exchange.reply.status in redirects.KEEP_BODY else None, adapter, None)
+    return redirects.follow(sent, REDIRECT_RULES, jar, manager, timeouts_s, statuses, arguments)
+
+
+def follows_redirects(session: Any, options: dict[str, Any]) -> bool:
+    is_stock = type(session) is clients.HttpSession and session.__dict__.keys().isdisjoint(REDIRECT_METHODS)
+    return bool(is_stock and options.get("allow_redirects", True) and session.max_redirects > 0)
 
 
 def adapter_of(session: Any, origin: str) -> Any:
@@ -241,8 +270,7 @@ def body_of(data: Any, json: Any) -> tuple[str | None, Any, bytes]:
     if not data:
         if json is None:
             return NO_BODY
-        dumps = MODELS["complexjson"].dumps
-        body = (encode_json(json) if dumps is STOCK_DUMPS else dumps(json, allow_nan=False)).encode()
+        body = json_body.encode(MODELS["complexjson"].dumps, json, allow_nan=False).encode()
         return "json", body, body
     if type(data) is bytes:
         return "bytes", data, data
@@ -288,17 +316,31 @@ def cookie_request(url: str, host_header: str | None) -> Any:
 
 
 def reason(_: object, exchange: Exchange) -> str:
-    head = exchange[4][10]
+    head = exchange.reply.head
     return head[len("HTTP/1.1 200 ") : head.index(b"\r")].strip().decode()
 
 
 def sent_request(response: object, exchange: Exchange) -> PreparedRequest:
-    form, _, head, in_jar, _, _, (url, body, _, name) = exchange
-    request = object.__new__(PreparedRequest)
-    request.__dict__ = {"method": form.method, "url": url, "body": body, "akrida_exchange": (head, form.hidden, in_jar)}
+    request, (body, _, name) = object.__new__(PreparedRequest), exchange.arguments
+    sent = fast.new_tuple(SentRequest, (exchange.sent_head, exchange.form.hidden, exchange.cookies))
+    request.__dict__ = {"method": exchange.form.method, "url": exchange.url, "body": body, "akrida_exchange": sent}
     if name:
         request.__dict__["_explicit_name"] = name
     return request
+
+
+def history(_: object, exchange: Exchange) -> list[Response]:
+    first = exchange.previous
+    if first is None:
+        return []
+    response = object.__new__(Response)
+    response.__dict__ = {
+        "akrida_exchange": first,
+        "status_code": first.reply.status,
+        "_content": first.content,
+        "_content_consumed": True,
+    }
+    return [response]
 
 
 def headers(_: object, exchange: Exchange) -> Any:
@@ -320,9 +362,9 @@ def received_cookies(_: object, exchange: Exchange) -> RequestsCookieJar:
     return jar
 
 
-def sent_cookies(_: object, sent: tuple[str, set[str], list[Any]]) -> RequestsCookieJar:
+def sent_cookies(_: object, sent: SentRequest) -> RequestsCookieJar:
     jar = RequestsCookieJar()
-    for cookie in sent[2]:
+    for cookie in sent.cookies:
         jar.set_cookie(copy.copy(cookie))
     return jar
 
@@ -346,7 +388,7 @@ def raw(_: object, exchange: Exchange) -> Any:
         original_response=parsed,
         request_method=exchange.form.method,
         request_url=exchange.target,
-        retries=exchange.more[2].max_retries,
+        retries=exchange.arguments.adapter.max_retries,
     )
     made.version_string = "HTTP/1.1"
     for _ in made.stream(decode_content=True):

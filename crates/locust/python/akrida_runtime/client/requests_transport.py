@@ -103,7 +103,7 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
         return stock(pool, *arguments, **options)
     try:
         body = arguments[2] if len(arguments) > 2 else options.get("body")
-        route = None if call.replay else route_of(call, pool, body)
+        route = None if call.replays else route_of(call, pool, body)
         native: Any = object.__new__(NATIVE_POOLS[type(pool)])
         vars(native).update(vars(pool), call=call, route=route, socket=None)
         response = stock(native, *arguments, **options)

@@ -56,8 +56,7 @@ def is_open(session: Any) -> bool:
 
 
 def record(method: Any, name: Any, exchange: Exchange) -> None:
-    reply = exchange[4]
-    tally.record(method, name, reply[6] / 1000, len(exchange[5]), reply[7:10])
+    tally.record(method, name, exchange.total.took_us / 1000, len(exchange.content), exchange.phases())
 
 
 def extend(context_manager: Any) -> None:
@@ -72,8 +71,9 @@ def extend(context_manager: Any) -> None:
             return stock_exit(response, kind, error, traceback)
         exchange, verdict = attributes["akrida_exchange"], response._manual_result
         is_success = verdict is True or (verdict is None and response.status_code < 400 and "error" not in attributes)
-        if kind is None and is_success and "request_meta" not in attributes and call[4]._handlers == tally.listeners:
-            record(call[0], call[1], exchange)
+        method, name, _, _, event = call
+        if kind is None and is_success and "request_meta" not in attributes and event._handlers == tally.listeners:
+            record(method, name, exchange)
             return True
         response.akrida_phases = exchange.phases()
         return stock_exit(response, kind, error, traceback)
@@ -82,7 +82,7 @@ def extend(context_manager: Any) -> None:
     lazy.add_attributes(
         context_manager,
         _entered=lambda *_: False,
-        _request_event=lambda response, _: response.akrida_call[4],
+        _request_event=lambda response, _: response.akrida_call[-1],
         request_meta=request_meta,
     )
 
@@ -91,7 +91,7 @@ def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
     method, name, url, start_time, _ = response.akrida_call
     return {
         "request_type": method,
-        "response_time": exchange.reply.took_us / 1000,
+        "response_time": exchange.total.took_us / 1000,
         "name": name,
         "context": {},
         "response": response,

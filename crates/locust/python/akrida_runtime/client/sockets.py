@@ -41,7 +41,7 @@ class NativeSocket:
     """Serves one request. What is written is held back until the response is read, and both are one operation."""
 
     def __init__(self, call: Call, route: Route | None, timeout: object) -> None:
-        """`route` is None for the call's replay."""
+        """`route` is None for the call's next replay."""
         self.call, self.timeout_s = call, seconds(timeout)
         self.connect_s = self.timeout_s
         self.unsent, self.received, self.offset = bytearray(), b"", 0
@@ -49,10 +49,11 @@ class NativeSocket:
         self.fault = self.readers = 0
         self.began_us = call.waited_us
         self.replay: Reply | None = None
+        self.interruption: BaseException | None = None
         self.addresses = b""
         self.pool: Pool
-        if call.replay is not None:
-            (self.pool, self.connection, self.replay), call.replay = call.replay, None
+        if call.replays:
+            self.pool, self.connection, self.replay, self.interruption = call.replays.pop(0)
         else:
             assert route is not None
             self.pool = pool_of(call.owner, route)
@@ -142,7 +143,7 @@ class NativeSocket:
             self.call.first = (self.pool.route, request)
         reply, self.replay = self.replay or self.perform(wire.EXCHANGE if request else wire.READ, request), None
         self.call.add(reply, is_first_read=not self.is_written)
-        interruption, self.call.interruption = self.call.interruption, None
+        interruption, self.interruption = self.interruption, None
         if interruption is not None:
             raise interruption
         self.is_written, self.received, self.offset = True, reply.wire_bytes(), 0
