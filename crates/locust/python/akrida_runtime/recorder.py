@@ -90,11 +90,14 @@ class Recorder:
         self.hook_statistics()
         self.hook_request_event()
 
-    def begin_arrival(self, lag_s: float) -> None:
-        """The current greenlet starts the task of an arrival, this late. Its first request takes the lag on."""
-        lag_us = max(round(lag_s * 1e6), 0)
-        self.is_open_model, getcurrent().akrida_lag_us = True, lag_us
-        tally.lags_us.append(lag_us)
+    def begin_arrival(self, late_s: float, delay_s: float) -> None:
+        """The current greenlet starts the task of an arrival. Its first request takes the lateness on.
+
+        The arrival was `late_s` late when it was sent to this process, which the parent accounts for, and has waited
+        `delay_s` for the interpreter.
+        """
+        self.is_open_model, getcurrent().akrida_lag_us = True, max(round((late_s + delay_s) * 1e6), 0)
+        tally.lags_us.append(int(delay_s * 1e6))
 
     def hook_entries(self) -> None:
         """These run for each request, so they avoid generic wrappers."""
