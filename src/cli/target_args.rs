@@ -24,6 +24,9 @@ pub struct TargetArgs {
     /// Share of the requests answered with status 500, from 0 to 1
     #[arg(long, value_name = "SHARE", default_value = "0", value_parser = values::probability, allow_negative_numbers = true)]
     pub error_rate: f64,
+    /// Serve at most this many requests, such as `300/s`; further ones queue, and get status 503 beyond 10s
+    #[arg(long, value_name = "RATE", value_parser = values::arrival_rate, allow_negative_numbers = true)]
+    pub capacity: Option<f64>,
     /// Threads that serve
     #[arg(long, value_name = "N", default_value = "1", value_parser = values::threads, allow_negative_numbers = true)]
     pub workers: NonZeroUsize,

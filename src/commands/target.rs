@@ -34,6 +34,7 @@ fn options(arguments: &TargetArgs) -> anyhow::Result<TargetOptions> {
         latency: latency.unwrap_or_default(),
         stall,
         error_rate: arguments.error_rate,
+        capacity_per_s: arguments.capacity,
         workers: arguments.workers.get(),
         access_log: arguments.access_log.clone(),
     })

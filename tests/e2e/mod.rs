@@ -26,6 +26,7 @@ mod open_model;
 mod raft;
 mod roles;
 mod scenarios;
+mod search;
 mod target;
 mod thresholds;
 mod validity;

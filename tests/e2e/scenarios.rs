@@ -12,6 +12,8 @@ fn examples() -> Vec<PathBuf> {
     let is_scenario =
         |file: &PathBuf| file.extension().is_some_and(|e| ["yml", "json", "toml"].iter().any(|k| e == *k));
     let mut files: Vec<_> = files.filter(is_scenario).collect();
+    // It takes minutes, and has a test of its own.
+    files.retain(|file| !file.ends_with("search.yml"));
     files.sort();
     files
 }

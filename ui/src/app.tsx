@@ -68,6 +68,7 @@ export function App({ feed }: { feed: Feed }) {
   const leave = () => signOut().catch((error: unknown) => setProblem(problemOf(error)));
   const isStopping = run?.status === "stopping" || ordered === "stop";
   const isBusy = isStopping || ordered !== null;
+  const isSearch = state.run?.search !== undefined;
   return (
     <IdentityContext.Provider value={identity}>
       <a class="skip" href={`#${page}`} onClick={focusMain}>
@@ -76,13 +77,13 @@ export function App({ feed }: { feed: Feed }) {
       <StatusBar feed={state} workers={workers?.length ?? null} isQuorumLost={isQuorumLost}>
         {isActive && mayAct && (
           <>
-            <button type="button" onClick={() => setOpen("edit")} disabled={isBusy}>
+            <button type="button" onClick={() => setOpen("edit")} disabled={isBusy || isSearch}>
               Edit
             </button>
             <button type="button" class="danger" onClick={() => order("stop")} disabled={isBusy}>
               {isStopping ? "Stopping…" : "Stop"}
             </button>
-            <button type="button" onClick={() => order("reset")} disabled={isBusy}>
+            <button type="button" onClick={() => order("reset")} disabled={isBusy || isSearch}>
               {ordered === "reset" ? "Resetting…" : "Reset"}
             </button>
           </>

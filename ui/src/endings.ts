@@ -7,6 +7,7 @@ const WORDS: Record<string, string> = {
   data_exhausted: "data exhausted",
   worker_lost: "a worker was lost",
   no_worker_ready: "no worker got ready",
+  search_ended: "search ended",
   quit: "ended by its locustfile",
 };
 

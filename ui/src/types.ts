@@ -118,6 +118,25 @@ export interface Incidents {
   audit: { lost: number; doubled: number };
 }
 
+/** A step of a capacity search. */
+export interface SearchStep {
+  planned_per_s: number;
+  achieved_per_s: number;
+  from_s: number;
+  requests: number;
+  failures: number;
+  p50_us: number | null;
+  p95_us: number | null;
+  p99_us: number | null;
+  verdict: "passed" | "failed" | "generator_limited" | "disturbed";
+  cause: string | null;
+}
+
+export interface Search {
+  conclusion: string;
+  steps: SearchStep[];
+}
+
 /** What became of the arrivals of an open model. */
 export interface Arrivals {
   peak_rate_per_s: number;
@@ -165,6 +184,7 @@ export interface Run {
   validity: Validity;
   incidents: Incidents;
   arrivals: Arrivals | null;
+  search?: Search;
   /** How late the generator started what it had planned. */
   schedule_lag_us: Distribution | null;
 }

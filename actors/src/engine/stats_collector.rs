@@ -44,10 +44,11 @@ impl Handler<Drain> for StatsCollector {
     type Result = MessageResult<Drain>;
 
     fn handle(&mut self, _: Drain, _: &mut Self::Context) -> Self::Result {
-        MessageResult(Drained {
-            users: self.context.live.iter().map(std::cell::Cell::get).collect(),
-            cpu_permille: self.cpu.permille(),
-            measurements: self.context.recorder.borrow_mut().drain(),
-        })
+        let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
+        let mut measurements = self.context.recorder.borrow_mut().drain();
+        if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
+            measurements.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
+        }
+        MessageResult(Drained { users, cpu_permille: self.cpu.permille(), measurements })
     }
 }

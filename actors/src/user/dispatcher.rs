@@ -102,6 +102,17 @@ impl ArrivalDispatcher {
         self.classes.iter().any(|line| !line.borrow().backlog.is_empty())
     }
 
+    /// Arrivals that wait or are being served, given how many users exist.
+    #[must_use]
+    pub fn unfinished(&self, users: u64) -> u64 {
+        let (mut waiting, mut unoccupied) = (0, 0);
+        for line in self.classes.iter().map(RefCell::borrow) {
+            waiting += line.backlog.len();
+            unoccupied += line.coming.len() + line.idle.iter().filter(|seat| seat.taken.get()).count();
+        }
+        waiting as u64 + users.saturating_sub(unoccupied as u64)
+    }
+
     /// Drops the arrivals that have waited too long; returns how many.
     pub fn expire(&self, now_us: u64) -> u64 {
         self.classes.iter().map(|line| line.borrow_mut().backlog.expire(now_us)).sum()

@@ -10,6 +10,7 @@
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
+//! - [`search`]: the search for the highest rate at which the thresholds hold
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`positional`]: how types are written that later versions extend
 //! - [`rows`]: leases of the rows of data files
@@ -31,6 +32,7 @@ pub mod one_line;
 pub mod plan;
 pub mod positional;
 pub mod rows;
+pub mod search;
 pub mod secret_names;
 pub mod stats;
 pub mod text_file;

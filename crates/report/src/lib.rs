@@ -41,6 +41,7 @@ pub mod load_text;
 pub mod milliseconds;
 pub mod numbers;
 pub mod percentiles;
+mod search;
 pub mod stats_requests;
 
 pub mod summary;

@@ -39,6 +39,13 @@ pub fn model_in_words(view: &RunView) -> String {
     }
 }
 
+/// The title of the threshold results, which in a search are those of one step.
+#[must_use]
+pub fn thresholds_title(view: &RunView) -> String {
+    let step = view.search.as_ref().and_then(|search| search.bracket().reported());
+    step.map_or_else(|| "Thresholds".to_owned(), |step| format!("Thresholds at {}", step.rate))
+}
+
 /// What a warm-up means for the figures; `None` for a run without one. Failures in it are in no table, and yet they may be
 /// logins of users that did something else afterwards.
 #[must_use]
@@ -74,6 +81,7 @@ pub fn stop_reason(reason: StopReason) -> &'static str {
         StopReason::WorkerLost => "worker_lost",
         StopReason::NoWorkerReady => "no_worker_ready",
         StopReason::Quit => "quit",
+        StopReason::SearchEnded => "search_ended",
     }
 }
 

@@ -65,6 +65,9 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
     if !view.client_paths.is_empty() {
         summary["locust_client"] = client_paths::to_json(&view.client_paths);
     }
+    if let Some(search) = &view.search {
+        summary["search"] = crate::search::to_json(search);
+    }
     match summary {
         Value::Object(summary) => summary,
         _ => Map::new(),

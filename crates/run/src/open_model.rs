@@ -33,7 +33,7 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     ensure!((1..=USERS_MAX).contains(&users_max), "max_users is out of range; allowed: 1 to {USERS_MAX}");
     let length_us = own.length().map(|length| length.as_micros() as u64);
     let plan = ArrivalPlan::new(vec![RateStage { from: rate, to: rate, length_us }], distribution, users_max, late);
-    Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), warm_up: own.warm_up })
+    Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), warm_up: own.warm_up, search: None })
 }
 
 /// Rejects an arrival rate for a locustfile that decides by itself when tasks run.

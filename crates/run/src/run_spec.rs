@@ -10,6 +10,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::threshold::Threshold;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
@@ -32,6 +33,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let rate = SpawnRate::per_second(params.spawn_rate_per_s).context("--spawn-rate is out of range")?;
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
+    check_search(scenario, params, &thresholds)?;
     let (shares, load) = (shares(scenario), open_model::load(&scenario.load, params)?);
     let users = classes::users_max(&shares).map_or(params.users, |most| most.min(params.users));
     let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
@@ -53,7 +55,18 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
             ..WorkerPolicy::default()
         },
         validity: scenario.validity,
+        search: scenario.load.search,
     })
+}
+
+/// Rejects parameters that contradict the scenario's capacity search.
+fn check_search(scenario: &Scenario, params: &RunParams, thresholds: &[Threshold]) -> anyhow::Result<()> {
+    let Some(search) = scenario.load.search else { return Ok(()) };
+    let flags = [("--arrival-rate", params.arrival_rate_per_s.is_some()), ("--reset-stats", params.reset_stats)];
+    for (flag, is_given) in flags {
+        ensure!(!is_given, "{}: {flag} conflicts with `load.search`; remove one", scenario.name);
+    }
+    thresholds.iter().try_for_each(|threshold| search.check_threshold(threshold).map_err(anyhow::Error::msg))
 }
 
 /// The same on a cluster, whose workers get the scenario.

@@ -50,6 +50,8 @@ pub struct Load {
     pub model: LoadModel,
     /// Time at the start that does not count.
     pub warm_up: Duration,
+    /// The capacity search, of which `model` is the first step.
+    pub search: Option<akrida_model::search::spec::SearchSpec>,
 }
 
 /// What the load is made of.

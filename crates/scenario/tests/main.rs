@@ -12,6 +12,7 @@ mod scenario_include;
 mod scenario_invalid;
 mod scenario_markup;
 mod scenario_properties;
+mod scenario_search;
 mod scenario_select;
 mod scenario_validity;
 mod scenario_values;

@@ -309,4 +309,6 @@ pub enum StopReason {
     NoWorkerReady,
     /// The code of its locustfile has ended the users of all workers.
     Quit,
+    /// Its capacity search has ended.
+    SearchEnded,
 }

@@ -36,6 +36,7 @@ pub mod run;
 mod run_course;
 mod run_spec;
 mod runs;
+mod search;
 pub mod slots;
 pub mod snapshot;
 pub mod view;

@@ -98,4 +98,7 @@ pub enum Refusal {
     /// An earlier action of the host is not applied.
     #[error("an earlier action of the host is missing")]
     HostActionOutOfOrder,
+    /// An edit or a reset of a capacity search.
+    #[error("the run is a capacity search, which sets the load and measures each step itself; it can only be stopped")]
+    RunIsSearching,
 }

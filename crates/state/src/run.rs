@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
+use akrida_model::search::Search;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::run::RunStats;
 use akrida_model::threshold::evaluate::{Observations, ThresholdWatch};
@@ -70,9 +71,12 @@ pub(super) struct Extension {
     /// From version 3 on.
     #[serde(default)]
     pub(super) delivery: Option<Delivery>,
+    /// From version 4 on.
+    #[serde(default)]
+    pub(super) search: Option<Search>,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional { delivery });
+serialize_by_position!(Extension { master_side, warnings } optional { delivery, search });
 
 impl Extension {
     fn is_empty(&self) -> bool {
@@ -126,6 +130,7 @@ impl Run {
             early_segment: 0,
             extension: Extension { master_side, ..Extension::default() },
         };
+        run.extension.search = run.spec.search.as_ref().map(Search::new);
         run.deal_afresh();
         run
     }
@@ -229,6 +234,9 @@ impl Run {
     /// What came of the thresholds, or would if the run ended now.
     #[must_use]
     pub fn threshold_results(&self) -> Vec<ThresholdResult> {
+        if let Some(results) = self.search_threshold_results() {
+            return results;
+        }
         let (until_us, missed_arrivals) = (self.measured_until_us(), self.missed_arrivals());
         let figures = Observations { stats: &self.stats, until_us, missed_arrivals };
         let mut results = self.watch.results(&self.spec.thresholds, &figures);

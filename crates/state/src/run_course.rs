@@ -2,6 +2,7 @@
 
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::search::Search;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::threshold::evaluate::ThresholdWatch;
 
@@ -30,6 +31,7 @@ impl Run {
         if self.stop_reason.is_some() {
             return Err(Refusal::RunIsStopping);
         }
+        self.refuse_if_searching()?;
         self.spec.plan = self.spec.plan.edited(at_us, users, rate);
         self.edited_at_us = at_us;
         Ok(self.plan_changed())
@@ -53,6 +55,7 @@ impl Run {
         if self.phase() == RunPhase::Preparing {
             return Err(Refusal::RunIsPreparing);
         }
+        self.refuse_if_searching()?;
         let next = self.stats.segment + 1;
         if self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us < fresh_us) {
             // What is measured from now on is still to be forgotten.
@@ -94,6 +97,9 @@ impl Run {
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
         self.compare_load(complete_s);
         self.judge(complete_s);
+        if self.search().is_some() {
+            return self.advance_search(intervals, complete_s);
+        }
         if self.phase() != RunPhase::Active || self.watch.aborting(&self.spec.thresholds).is_none() {
             return Vec::new();
         }
@@ -123,6 +129,7 @@ impl Run {
         // Nobody is waited for any more.
         self.judge(self.stats.complete_s([]));
         self.watch.close();
+        self.extension.search.iter_mut().for_each(Search::stop);
         self.compare_last_load();
         let mut effects = self.dismiss_joiners();
         let left_over = |participant: &&Participant| participant.is_live();

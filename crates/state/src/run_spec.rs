@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
+use akrida_model::search::spec::SearchSpec;
 use akrida_model::serialize_by_position;
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
@@ -44,12 +45,15 @@ pub struct RunSpec {
     /// How late the generator may be until the figures are doubted.
     #[serde(default)]
     pub validity: ValidityLimits,
+    /// The capacity search that edits the plan. From version 4 on.
+    #[serde(default)]
+    pub search: Option<SearchSpec>,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity });
+} optional { validity, search });
 
 impl RunSpec {
     /// A run of one class of users, of which nothing is asked but its load.
@@ -70,6 +74,7 @@ impl RunSpec {
             bundle: None,
             distribution: WorkerPolicy::default(),
             validity: ValidityLimits::default(),
+            search: None,
         }
     }
 }

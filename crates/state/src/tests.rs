@@ -11,6 +11,7 @@ mod judging;
 mod losses;
 mod merging;
 mod requests;
+mod search;
 mod size;
 mod starting;
 mod validity;

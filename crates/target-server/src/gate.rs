@@ -12,12 +12,14 @@ use actix_web::{Error, HttpResponse, web};
 use crate::access_log::AccessLog;
 use crate::behaviour::Behaviour;
 use crate::counts::Counter;
+use crate::queue::Queue;
 
 /// What the threads of a target share.
 #[derive(Debug)]
 pub(super) struct Gate {
     pub(super) counter: Counter,
     pub(super) behaviour: Behaviour,
+    pub(super) queue: Option<Queue>,
     pub(super) started: Instant,
     /// Requests so far; never reset, so that chance goes on.
     pub(super) number: AtomicU64,
@@ -43,13 +45,16 @@ pub(super) async fn pass(
     }
     let visit = gate.counter.received(request.match_pattern().as_deref());
     let arrival = gate.started.elapsed();
-    let verdict = gate.behaviour.decide(gate.number.fetch_add(1, Ordering::Relaxed), arrival);
+    let served = gate.queue.as_ref().map_or(Some(arrival), |queue| queue.admit(arrival));
+    let verdict = gate.behaviour.decide(gate.number.fetch_add(1, Ordering::Relaxed), served.unwrap_or(arrival));
     let logged = gate.access_log.as_ref().map(|log| (log, request.method().clone(), request.path().to_owned()));
 
     if verdict.answer_at > arrival {
         actix_rt::time::sleep(verdict.answer_at - arrival).await;
     }
-    let answer = if verdict.fails {
+    let answer = if served.is_none() {
+        Ok(request.into_response(HttpResponse::ServiceUnavailable().body("the queue is full\n")))
+    } else if verdict.fails {
         Ok(request.into_response(HttpResponse::InternalServerError().body("error on purpose\n")))
     } else {
         next.call(request).await.map(ServiceResponse::map_into_boxed_body)

@@ -23,6 +23,7 @@ mod gate;
 mod latency;
 mod limits;
 mod options;
+mod queue;
 mod routes;
 mod server;
 mod shop;

@@ -19,6 +19,8 @@ pub struct TargetOptions {
     pub stall: Option<Stall>,
     /// Share of requests answered with 500, from 0 to 1.
     pub error_rate: f64,
+    /// Requests served per second, at most; further ones queue. `None` for no limit.
+    pub capacity_per_s: Option<f64>,
     /// Threads that serve; 0 takes one a core.
     pub workers: usize,
     /// File to which a line is added for each answered request: time (Unix, ms), method, path, status, duration (µs).
@@ -33,6 +35,7 @@ impl Default for TargetOptions {
             latency: Latency::default(),
             stall: None,
             error_rate: 0.0,
+            capacity_per_s: None,
             workers: 0,
             access_log: None,
         }
@@ -45,6 +48,9 @@ impl TargetOptions {
         let invalid = |problem: String| Err(io::Error::new(io::ErrorKind::InvalidInput, problem));
         if !(0.0..=1.0).contains(&self.error_rate) {
             return invalid(format!("error rate {} is not between 0 and 1", self.error_rate));
+        }
+        if let Some(capacity) = self.capacity_per_s.filter(|capacity| !(0.1..=1e7).contains(capacity)) {
+            return invalid(format!("capacity {capacity}/s is not between 0.1/s and 10000000/s"));
         }
         if self.workers > WORKERS_MAX {
             return invalid(format!("{} worker threads are more than {WORKERS_MAX}", self.workers));

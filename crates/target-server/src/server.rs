@@ -17,6 +17,7 @@ use crate::counts::{Counter, Counts};
 use crate::gate::{self, Gate};
 use crate::limits::{BACKLOG, CONNECTIONS_PER_WORKER_MAX, KEEP_ALIVE, REQUEST_HEAD_TIMEOUT, STOP_GRACE};
 use crate::options::TargetOptions;
+use crate::queue::Queue;
 use crate::routes;
 use crate::shop::Shop;
 
@@ -41,6 +42,7 @@ pub fn start(options: TargetOptions) -> io::Result<Target> {
     let gate = web::Data::new(Gate {
         counter: Counter::new(routes::PATHS),
         behaviour: Behaviour { latency, stall, error_rate },
+        queue: options.capacity_per_s.map(Queue::new),
         started: Instant::now(),
         number: AtomicU64::new(0),
         access_log,

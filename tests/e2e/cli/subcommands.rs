@@ -59,6 +59,7 @@ fn the_target_has_defaults() {
         latency: None,
         stall: None,
         error_rate: 0.0,
+        capacity: None,
         workers: 1.try_into().unwrap(),
         access_log: None,
     };

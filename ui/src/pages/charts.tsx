@@ -7,6 +7,7 @@ import { Chart, type Curve, countedFromS, type Limit, settled } from "../parts/c
 import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
 import { Notice } from "../parts/notice";
+import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
 import type { Incidents, Latencies, Line, Point, Run, RunHead, Threshold } from "../types";
 
@@ -49,6 +50,7 @@ export function Charts({ run, points, theme }: Props) {
   return (
     <div class="charts">
       <MarkLegend run={head} incidents={incidents} />
+      {run.search && <SearchChart search={run.search} theme={theme} />}
       <Chart title="Total requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...shared} />
       <Chart title={times} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...shared} />
       <Chart title="Number of users" curves={USERS} {...shared} />

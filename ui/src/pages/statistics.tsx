@@ -2,6 +2,7 @@ import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
 import { LoadView } from "../parts/load";
 import { Path } from "../parts/path";
+import { SearchSteps } from "../parts/search";
 import { type Column, Table } from "../parts/table";
 import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView } from "../parts/verdict";
 import type { Line, Run } from "../types";
@@ -98,6 +99,7 @@ export function Statistics({ run }: { run: Run }) {
   const notFound = "No line has all these words.";
   return (
     <>
+      {run.search && <SearchSteps search={run.search} />}
       <Table
         label="Requests"
         columns={columns}

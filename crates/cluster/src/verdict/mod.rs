@@ -9,6 +9,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::threshold::result::ThresholdResult;
 use akrida_state::command::StopReason;
+use akrida_state::view::search::{Outcome, SearchView};
 use akrida_state::view::silence::Silence;
 use akrida_state::view::{RunView, Status, validity};
 
@@ -114,10 +115,26 @@ pub fn is_of_listener(traceback: &str) -> bool {
 
 /// Why a run does not pass. Code that judges it has seen its requests and exceptions, and decides about them.
 fn flaws(view: &RunView, is_judged_by_code: bool, may_be_stopped: bool) -> Vec<String> {
+    if let Some(search) = &view.search {
+        return search_flaw(view, search, may_be_stopped).into_iter().collect();
+    }
     let of_run = [cut_short(view).filter(|_| !may_be_stopped), thresholds(view)];
     let of_users =
         if is_judged_by_code { [None, None, None] } else { [failures(view), exceptions(view), silence(view)] };
     of_run.into_iter().chain(of_users).flatten().collect()
+}
+
+/// A search overloads the target on purpose, so only its result counts. It may be cut short by whoever started it.
+fn search_flaw(view: &RunView, search: &SearchView, may_be_stopped: bool) -> Option<String> {
+    let is_acceptable = match search.outcome {
+        Outcome::Found | Outcome::AboveRange | Outcome::GeneratorLimited => true,
+        Outcome::Running(_) | Outcome::Stopped => match view.run.stop_reason {
+            Some(StopReason::Requested) => may_be_stopped,
+            reason => reason == Some(StopReason::RunTime),
+        },
+        Outcome::BelowRange | Outcome::NotRecovered | Outcome::Disturbed => false,
+    };
+    (!is_acceptable || search.bracket().held.is_none()).then(|| format!("capacity search: {}", search.conclusion()))
 }
 
 /// A run that somebody stopped before its time has not done what it was to show.

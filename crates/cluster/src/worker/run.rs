@@ -284,7 +284,7 @@ impl ActiveRun {
     fn change_arrivals(&mut self, from_us: u64) -> Option<Output> {
         let has_new = std::mem::take(&mut self.has_new_arrivals);
         let arrivals = self.plan.arrivals().filter(|_| has_new)?;
-        let at_us = arrivals.edited_at_us().max(from_us);
+        let at_us = arrivals.followed_from_us().max(from_us);
         Some(Output::ChangeArrivals { arrivals: Arc::new(arrivals.clone()), at_us })
     }
 

@@ -93,6 +93,21 @@ pub struct Arrival {
 }
 
 impl ArrivalRate {
+    /// No arrivals.
+    pub const ZERO: Self = Self { per_million_s: 0 };
+
+    /// A rate of so many millionths of an arrival per second.
+    #[must_use]
+    pub fn from_millionths(per_million_s: u64) -> Self {
+        Self { per_million_s }
+    }
+
+    /// The rate in millionths of an arrival per second.
+    #[must_use]
+    pub fn millionths(self) -> u64 {
+        self.per_million_s
+    }
+
     /// A rate; `None` unless it is finite, not negative and at most `limits::ARRIVAL_RATE_MAX_PER_S`.
     #[must_use]
     pub fn per_second(rate: f64) -> Option<Self> {
@@ -104,6 +119,13 @@ impl ArrivalRate {
     #[must_use]
     pub fn as_per_second(self) -> f64 {
         self.per_million_s as f64 / 1e6
+    }
+}
+
+/// As scenarios write it: `12.5/s`.
+impl std::fmt::Display for ArrivalRate {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}/s", self.as_per_second())
     }
 }
 
@@ -195,6 +217,13 @@ impl ArrivalPlan {
     #[must_use]
     pub fn edited_at_us(&self) -> u64 {
         self.held.last().map_or(0, |held| held.from_us)
+    }
+
+    /// When a worker has to follow this plan at the latest: at its last edit, not counting one that only ends the
+    /// arrivals. A search plans the start and the end of a step together.
+    #[must_use]
+    pub fn followed_from_us(&self) -> u64 {
+        self.held.iter().rfind(|held| held.rate > ArrivalRate::ZERO).map_or(0, |held| held.from_us)
     }
 
     /// When the last stage ends; `None` if it does not.

@@ -41,11 +41,15 @@ pub struct Measurements {
     /// How the requests of a locustfile's `self.client` were sent. Written only from cluster version and protocol 3 on.
     #[serde(default)]
     pub client_paths: ClientPaths,
+    /// Tasks that were queued or running when the interval ended. Counted only in a capacity search, which needs cluster
+    /// version and protocol 4.
+    #[serde(default)]
+    pub unfinished_tasks: u64,
 }
 
 crate::serialize_by_position!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
-} optional { rounded_latencies, client_paths });
+} optional { rounded_latencies, client_paths, unfinished_tasks });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
@@ -244,6 +248,7 @@ impl Measurements {
         self.arrivals.merge(other.arrivals);
         self.rounded_latencies = self.rounded_latencies.saturating_add(other.rounded_latencies);
         self.client_paths.merge(&other.client_paths);
+        self.unfinished_tasks = self.unfinished_tasks.saturating_add(other.unfinished_tasks);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

@@ -27,7 +27,9 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
         text += &tables::occurrences("Exceptions", "Message", rows, layout);
         text += "\n";
     }
+    text.extend(view.search.as_ref().map(crate::search::to_text));
     text += &thresholds(view);
+    text += &capacity(view);
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
     text += &view.arrivals.map_or_else(String::new, |arrivals| line("Arrivals", &arrivals_text(arrivals)));
     let lag = view.schedule_lag.as_ref().and_then(load_text::schedule_lag);
@@ -46,6 +48,11 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text
 }
 
+/// The result of a search, or how far it has come.
+pub(super) fn capacity(view: &RunView) -> String {
+    view.search.as_ref().map_or_else(String::new, |search| line("Capacity", &printable(&search.conclusion())))
+}
+
 /// A line for each threshold, with a mark in front of those that were not kept.
 fn thresholds(view: &RunView) -> String {
     if view.thresholds.is_empty() {
@@ -55,7 +62,7 @@ fn thresholds(view: &RunView) -> String {
     let results = view.thresholds.iter();
     let lines =
         results.map(|result| format!("{} {}\n", mark(result.verdict.is_kept()), printable(&result.to_string())));
-    format!("Thresholds\n{}\n", lines.collect::<String>())
+    format!("{}\n{}\n", load_text::thresholds_title(view), lines.collect::<String>())
 }
 
 /// What was measured before a reset is in no table, and may be what a threshold would have found.

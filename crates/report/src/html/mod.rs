@@ -5,6 +5,7 @@ mod charts;
 mod even_widths;
 mod page;
 mod phases;
+mod search;
 mod svg_chart;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,8 @@ use akrida_state::view::RunView;
 use minijinja::value::Serde;
 use minijinja::{Environment, context};
 use serde_json::Value;
+
+use crate::load_text;
 
 /// The report could not be rendered.
 #[derive(Debug, thiserror::Error)]
@@ -61,5 +64,6 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let charts: Vec<_> = charts::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
     let (page, ratios) = (Serde(page::content(view)), Serde(ratios));
     let template = TEMPLATES.get_template("report.html")?;
-    Ok(template.render(context! { page, charts, ratios, theme => theme.as_str() })?)
+    let (search, thresholds_title) = (view.search.as_ref().map(search::section), load_text::thresholds_title(view));
+    Ok(template.render(context! { page, charts, search, thresholds_title, ratios, theme => theme.as_str() })?)
 }

@@ -43,6 +43,19 @@ const BOTTOM: f64 = 44.0;
 
 /// The chart as a `<figure>`.
 pub(super) fn figure(chart: &Chart) -> String {
+    figure_with(chart, "")
+}
+
+/// The same with a dot at each point, for lines through a few measurements.
+pub(super) fn dotted_figure(chart: &Chart) -> String {
+    let dots = chart.lines.iter().map(|line| {
+        let dots: String = line.points.chunks(1).map(path).collect();
+        format!("<path class=\"line dots {}\" d=\"{dots}\"/>", escaped(line.class))
+    });
+    figure_with(chart, &dots.collect::<String>())
+}
+
+fn figure_with(chart: &Chart, marks: &str) -> String {
     let mut html = format!("<figure class=\"chart\"><figcaption><h3>{}</h3>", escaped(chart.title));
     html += "<ul class=\"legend\">";
     for line in &chart.lines {
@@ -55,6 +68,7 @@ pub(super) fn figure(chart: &Chart) -> String {
     for line in &chart.lines {
         html += &format!("<path class=\"line {}\" d=\"{}\"/>", escaped(line.class), path(&line.points));
     }
+    html += marks;
     html += &tooltips(&chart.tooltips);
     html + "</svg></figure>"
 }

@@ -34,6 +34,7 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
     let mut lines = vec![header(view, columns), progress(view, moment, columns), users(view)];
     lines.extend(stages_ahead(view, moment));
     lines.extend(arrivals(view, roomy));
+    lines.extend(view.search.as_ref().map(|search| label("search").and(Style::Strong, &search.conclusion())));
     lines.extend(roomy.then(|| requests(view)));
     lines.push(rates(view, columns));
     lines.extend(if roomy { latency_table(view) } else { vec![latency_line(&view.total)] });

@@ -61,6 +61,7 @@ pub(in crate::live) fn view() -> RunView {
         rounded_latencies: 0,
         master_side: None,
         client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
+        search: None,
     }
 }
 

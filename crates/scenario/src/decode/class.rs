@@ -52,6 +52,7 @@ impl<'n> Decoder<'n> {
         self.note_default_steps(&object);
         let load = self.optional(&object, "load", Self::load);
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
+        self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         if let Some(sets) = object.get("task_sets") {
             self.task_sets(&sets);
@@ -82,6 +83,7 @@ impl<'n> Decoder<'n> {
         let load = self.optional(&object, "load", Self::load);
         let data = self.data(&object, &InReach::new());
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
+        self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         data?;
         Some(Settings {

@@ -104,7 +104,9 @@ tables! {
     /// The value of `validity`.
     VALIDITY = "validity" ["degraded_lag" "invalid_lag" "invalid_lost_arrivals" "accept"];
     /// The value of `load`.
-    LOAD = "load" ["arrival_rate" "distribution" "max_users" "late_arrivals" "users" "warm_up"];
+    LOAD = "load" ["arrival_rate" "distribution" "max_users" "late_arrivals" "users" "warm_up" "search"];
+    /// The value of `load.search`.
+    SEARCH = "search" ["arrival_rate" "step_for" "precision" "settle" "recover_within"];
     /// A stage of `load.arrival_rate`.
     RATE_STAGE = "rate_stage" ["rate" "for"];
     /// A stage of `load.users`.

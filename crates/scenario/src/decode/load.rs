@@ -28,6 +28,9 @@ impl<'n> Decoder<'n> {
     /// The value of `load`.
     pub(super) fn load(&mut self, cursor: &Cursor<'n>) -> Option<Load> {
         let object = self.object(cursor, &LOAD)?;
+        if let Some(search) = object.get("search") {
+            return self.search_load(&object, &search);
+        }
         let warm_up = self.optional(&object, "warm_up", |decoder, at| decoder.duration(at, LENGTH, ARRIVAL_PLAN_MAX));
         let model = match (object.get("arrival_rate"), object.get("users")) {
             (Some(rate), None) => self.arrivals(&object, &rate),
@@ -37,7 +40,7 @@ impl<'n> Decoder<'n> {
                 None
             }
         };
-        let load = Load { model: model?, warm_up: warm_up?.unwrap_or_default() };
+        let load = Load { model: model?, warm_up: warm_up?.unwrap_or_default(), search: None };
         if load.length().is_some_and(|length| load.warm_up >= length) {
             self.problem(cursor, "the warm-up is as long as the load or longer, so that nothing would count");
             return None;
@@ -45,13 +48,19 @@ impl<'n> Decoder<'n> {
         Some(load)
     }
 
-    fn arrivals(&mut self, object: &Object<'n>, rate: &Cursor<'n>) -> Option<LoadModel> {
+    /// The keys of an open model beside its rate: `distribution`, `max_users` and `late_arrivals`.
+    pub(super) fn arrival_options(&mut self, object: &Object<'n>) -> Option<(Distribution, u64, LatePolicy)> {
         let distribution = self.optional(object, "distribution", |decoder, at| decoder.word(at, DISTRIBUTIONS));
         let late = self.optional(object, "late_arrivals", |decoder, at| decoder.word(at, LATE_POLICIES));
         let users_max = self.optional(object, "max_users", |decoder, at| decoder.whole(at, 1, USERS_MAX));
-        let stages = self.rate_stages(rate)?;
-        let (distribution, late) = (distribution?.unwrap_or_default(), late?.unwrap_or_default());
         let users_max = users_max?.unwrap_or(ARRIVAL_USERS_MAX_DEFAULT);
+        Some((distribution?.unwrap_or_default(), users_max, late?.unwrap_or_default()))
+    }
+
+    fn arrivals(&mut self, object: &Object<'n>, rate: &Cursor<'n>) -> Option<LoadModel> {
+        let options = self.arrival_options(object);
+        let stages = self.rate_stages(rate)?;
+        let (distribution, users_max, late) = options?;
         let plan = ArrivalPlan::new(stages, distribution, users_max, late);
         if plan.is_none() {
             let message = format!(
@@ -146,7 +155,7 @@ impl<'n> Decoder<'n> {
         rate
     }
 
-    fn rates(&mut self, cursor: &Cursor<'n>) -> Option<(ArrivalRate, ArrivalRate)> {
+    pub(super) fn rates(&mut self, cursor: &Cursor<'n>) -> Option<(ArrivalRate, ArrivalRate)> {
         let text = self.text(cursor, RATES)?;
         let rate = |text| rate_per_s(text).and_then(ArrivalRate::per_second);
         let rates = match text.split_once("..") {

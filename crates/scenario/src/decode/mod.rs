@@ -18,6 +18,7 @@ pub(crate) mod load;
 mod names;
 mod request;
 pub(super) mod scalars;
+mod search;
 mod steps;
 mod tasks;
 mod thresholds;

@@ -56,6 +56,7 @@ impl RunView {
             rounded_latencies: 0,
             master_side: None,
             client_paths: ClientPaths::default(),
+            search: None,
         }
     }
 }

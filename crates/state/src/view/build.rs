@@ -8,6 +8,7 @@ use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
 
 use super::master_side::{self, MasterSideView};
+use super::search::SearchView;
 use super::shortfall::{self, Shortfall};
 use super::silence::Silence;
 use super::validity::Validity;
@@ -59,11 +60,15 @@ impl RunView {
             rounded_latencies: stats.total.rounded_latencies,
             master_side: run.master_side().map(MasterSideView::of),
             client_paths: stats.total.client_paths.clone(),
+            search: SearchView::of(run),
         }
     }
 }
 
 pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
+    if let Some(search) = SearchView::of(run) {
+        return search.validity(run, incidents);
+    }
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));

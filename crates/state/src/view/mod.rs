@@ -10,6 +10,7 @@ pub mod line;
 pub mod master_side;
 mod no_requests;
 mod request_errors;
+pub mod search;
 pub mod series_changes;
 pub mod shortfall;
 pub mod silence;
@@ -88,6 +89,9 @@ pub struct RunView {
     /// How the requests of a locustfile's `self.client` were sent.
     #[serde(default, skip_serializing_if = "ClientPaths::is_empty")]
     pub client_paths: ClientPaths,
+    /// Its capacity search; `None` if its load is given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub search: Option<search::SearchView>,
 }
 
 /// What happened in mid-run to the cluster that generated the load.
