@@ -230,14 +230,28 @@ impl Request {
     /// Adds a header; false if it is none that can be sent.
     #[must_use]
     pub fn add_header(&mut self, name: &str, template: String) -> bool {
-        let is_value = template.chars().all(|character| matches!(character, ' '..='~' | '\t'));
-        let is_header = is_token(name) && is_value;
+        let is_header = is_header(name, &template);
         if is_header {
             self.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
             self.headers.push((name.to_owned(), template));
         }
         is_header
     }
+
+    /// The same, but earlier headers of the name stay, and it takes their spelling.
+    #[must_use]
+    pub fn repeat_header(&mut self, name: &str, template: String) -> bool {
+        let is_header = is_header(name, &template);
+        if is_header {
+            let known = self.headers.iter().map(|(known, _)| &**known).find(|known| known.eq_ignore_ascii_case(name));
+            self.headers.push((known.unwrap_or(name).to_owned(), template));
+        }
+        is_header
+    }
+}
+
+fn is_header(name: &str, template: &str) -> bool {
+    is_token(name) && template.chars().all(|character| matches!(character, ' '..='~' | '\t'))
 }
 
 impl Step {

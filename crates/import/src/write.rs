@@ -50,7 +50,7 @@ fn class_of(mut class: Class) -> Yaml {
     map.put_some("wait_time", class.wait_time);
     map.put_some("order", class.sequential.then_some("sequential"));
     map.put_some("tags", some_list(class.tags));
-    map.put_some("headers", some_headers(&common));
+    map.put_some("headers", some_fields(&common));
     map.put_some("on_start", some_steps(class.on_start));
     map.put_some("on_stop", some_steps(class.on_stop));
     map.put("tasks", tasks(class.tasks));
@@ -123,7 +123,7 @@ fn request(request: Request) -> Yaml {
         map.put("request", json!({ "method": request.method, "url": request.url }));
     }
     map.put_some("name", request.name);
-    map.put_some("headers", some_headers(&request.headers));
+    map.put_some("headers", some_fields(&request.headers));
     map.put_some("query", some_fields(&request.query));
     map.put_some("auth", request.auth.as_ref().map(auth));
     map.put_some("timeout", request.timeout);
@@ -185,13 +185,6 @@ fn some_fields(fields: &[(String, String)]) -> Option<Yaml> {
     (!fields.is_empty()).then(|| Value::Object(grouped(fields)).into())
 }
 
-/// Headers, of which the last one of a name is sent.
-fn some_headers(headers: &[(String, String)]) -> Option<Yaml> {
-    let headers: serde_json::Map<String, Value> =
-        headers.iter().map(|(name, value)| (name.clone(), value.as_str().into())).collect();
-    (!headers.is_empty()).then(|| Value::Object(headers).into())
-}
-
 fn some_list(texts: Vec<String>) -> Option<Yaml> {
     (!texts.is_empty()).then(|| Value::from(texts).into())
 }
@@ -212,7 +205,10 @@ fn take_common_headers(class: &mut Class) -> Vec<(String, String)> {
     if requests.len() < 2 {
         return Vec::new();
     }
-    let is_common = |header: &&(String, String)| requests.iter().all(|request| request.headers.contains(header));
+    // One line in a request replaces all lines of that name in the class.
+    let is_common = |header: &&(String, String)| {
+        requests.iter().all(|request| request.headers.iter().filter(|(name, _)| *name == header.0).eq([*header]))
+    };
     let common: Vec<(String, String)> = requests[0].headers.iter().filter(is_common).cloned().collect();
     for request in requests {
         request.headers.retain(|header| !common.contains(header));

@@ -90,12 +90,15 @@ impl Import<'_> {
         }
     }
 
-    /// Adds a header. Several of one name become one with a list of values.
-    pub(super) fn append_header(&mut self, request: &mut Request, name: &str, mut template: String, node: &Node) {
-        if let Some((_, known)) = request.headers.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) {
-            template = format!("{known}{} {template}", if name.eq_ignore_ascii_case("cookie") { ';' } else { ',' });
-        }
-        if !request.add_header(name, template) {
+    /// Adds a header. Several of one name are several lines, except for `Cookie` and `Host`, of which a request has one.
+    pub(super) fn append_header(&mut self, request: &mut Request, name: &str, template: String, node: &Node) {
+        let known = request.headers.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+        let is_added = match (known, &*name.to_lowercase()) {
+            (Some((_, known)), "cookie") => request.add_header(name, format!("{known}; {template}")),
+            (_, "host") => request.add_header(name, template),
+            _ => request.repeat_header(name, template),
+        };
+        if !is_added {
             let reason = if is_token(name) { "its value is not ASCII" } else { "invalid name" };
             self.notes.add(node.at, format!("the header {:?} is left out: {reason}", on_one_line(name)));
         }

@@ -129,6 +129,27 @@ fn assertions_become_checks_and_comments_do_nothing() {
 }
 
 #[test]
+fn a_comparison_with_a_variable_becomes_a_check() {
+    let made = with_script(&[
+        "pm.expect(pm.response.json().total).to.be.within(1, pm.globals.get('value'))",
+        "pm.globals.set('value', 5)",
+    ]);
+    let json = json!({ "$[?$.total >= 1]": { "exists": true }, "$.total": { "<=": "{{ value }}" } });
+    assert_eq!(first_steps(&made)[0]["check"], json!({ "json": json }), "{}", made.scenario);
+}
+
+#[test]
+fn a_repeated_header_keeps_its_lines() {
+    let request = |values: &[(&str, &str)]| {
+        let header: Vec<_> = values.iter().map(|(key, value)| json!({ "key": key, "value": value })).collect();
+        json!({ "request": { "url": "http://a.test/", "header": header } })
+    };
+    let items = [request(&[("X-Tag", "a"), ("x-tag", "b")]), request(&[("X-Tag", "a")])];
+    let made = imported("a.json", &json!({ "info": {}, "item": items }).to_string(), &ImportOptions::default());
+    assert_eq!(first_steps(&made)[0]["headers"], json!({ "X-Tag": ["a", "b"] }), "{}", made.scenario);
+}
+
+#[test]
 fn a_value_that_is_kept_under_a_condition_stays_otherwise() {
     let made =
         with_script(&["var r = pm.response.json()", "if (r && r.id)", "  pm.environment.set('value', 'v' + r.id)"]);

@@ -120,9 +120,17 @@ impl Translator<'_> {
             }
             (Term::Binary(operator, left, right), _) => self
                 .check_comparison(operator, left, right, holds)
-                .or_else(|| self.expect(&Term::Json(json_filter::path(condition, holds)?), "exists", true.into())),
+                .or_else(|| self.expect(&Term::Json(json_filter::path(condition, holds)?), "exists", true.into()))
+                .or_else(|| self.check_order(operator, left, right, holds)),
             _ => None,
         }
+    }
+
+    /// An order that a JSONPath filter cannot express, since its bound is a variable.
+    fn check_order(&mut self, operator: &str, left: &Term, right: &Term, holds: bool) -> Option<()> {
+        let (Term::Json(path), "<" | "<=" | ">" | ">=", true) = (left, operator, holds) else { return None };
+        let bound = self.expected(right).filter(|bound| bound.is_string() || bound.is_number())?;
+        insert(object(object(&mut self.outcome.checks, "json")?, path)?, operator, bound)
     }
 
     fn check_comparison(&mut self, operator: &str, left: &Term, right: &Term, holds: bool) -> Option<()> {
