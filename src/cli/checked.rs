@@ -46,6 +46,8 @@ pub(super) fn check(
     role: Role,
 ) -> Result<RunOptions, Vec<Problem>> {
     let mut problems = unmet_needs(flags, effective);
+    let conflict = flags.connection.resolve_conflict();
+    problems.extend(conflict.map(|message| Problem::new(effective.origin("resolve"), "resolve", message)));
     let scenario = or_noted(source.scenario(flags, effective, environment, role), &mut problems);
     // A program may bear the name of a folder.
     let is_python = !source.is_program() && is_locustfile(&scenario, &environment.current_dir);
@@ -168,6 +170,8 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         tls: tls(connection),
         dns: connection.dns,
         allowed_hosts: connection.allow_host.clone(),
+        pinned_addresses: connection.resolve.clone(),
+        unix_socket: connection.unix_socket.clone(),
         locust_client: connection.locust_client.unwrap_or_default(),
         log: log(logging),
     }

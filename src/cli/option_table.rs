@@ -64,6 +64,7 @@ impl OptionSpec {
         match self.key.as_str() {
             "threshold" => values::phrases(text),
             "config-users" => values::documents(text),
+            "resolve" => values::resolve_entries(text),
             _ => values::list(text),
         }
     }

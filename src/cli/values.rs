@@ -4,6 +4,7 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use akrida_config::limits::EXPECTED_WORKERS_MAX;
+use akrida_http::pinned_addresses::parse_address;
 use akrida_model::limits;
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
@@ -175,6 +176,18 @@ pub(crate) fn phrases(text: &str) -> Result<Vec<String>, String> {
     items(text, |_| false)
 }
 
+/// The entries of `--resolve`. An item that is only an address belongs to the entry before it.
+pub(crate) fn resolve_entries(text: &str) -> Result<Vec<String>, String> {
+    let mut entries: Vec<String> = Vec::new();
+    for item in list(text)? {
+        match entries.last_mut() {
+            Some(entry) if parse_address(&item).is_some() => entry.extend([",", &item]),
+            _ => entries.push(item),
+        }
+    }
+    Ok(entries)
+}
+
 /// A text in JSON as it is, or else the items of a list of files.
 pub(crate) fn documents(text: &str) -> Result<Vec<String>, String> {
     let is_json = text.trim_start_matches(|c: char| c == '[' || c.is_whitespace()).starts_with('{');
@@ -211,6 +224,12 @@ fn items(text: &str, parts: fn(char) -> bool) -> Result<Vec<String>, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_comma_separates_entries_of_resolve_and_their_addresses() {
+        let entries = resolve_entries("a.test:80:10.0.0.1,[::1],b.test:80:10.0.0.2 *:81:::1").expect("a list");
+        assert_eq!(entries, ["a.test:80:10.0.0.1,[::1]", "b.test:80:10.0.0.2", "*:81:::1"]);
+    }
 
     #[test]
     fn lists_take_every_form() {

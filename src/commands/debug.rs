@@ -60,7 +60,7 @@ fn debug_locustfile(
     let (Runnable { scenario, outline, .. }, _) = origin.selected(&options)?;
     // Refuses a class without a host. The warnings are about runs, and so is a load shape.
     advice::of(outline.map(|outline| Outline { shapes: Vec::new(), ..outline }).as_ref(), &scenario)?;
-    client::check_hosts(&scenario, &options.allowed_hosts)?;
+    client::check_destinations(&scenario, &options)?;
     print_all(format!("user class {class}\n"))?;
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;

@@ -84,7 +84,8 @@ class Execution:
         web = ["--web-host", "127.0.0.1", "--web-port", str(self.web_port)]
         master = ["--master", "--master-bind-host", "127.0.0.1", "--master-bind-port", str(self.master_port)]
         start = web if self.scenario.has_web_ui else ["--headless"]
-        own = shlex.split(self.scenario.options.format(processes=1 if self.mode == "alone" else 2))
+        processes, port = 1 if self.mode == "alone" else 2, self.target.url.rpartition(":")[2]
+        own = shlex.split(self.scenario.options.format(processes=processes, target_port=port))
         if self.mode == "alone":
             self.start("main", [*options, *start, *own])
         elif self.mode == "processes":

@@ -89,6 +89,14 @@ def test_a_host_name_keeps_the_fast_path_with_each_dns_policy(run, when):
     assert done.paths["fast"] == 8
 
 
+@pytest.mark.parametrize("client", ["native", pytest.param("stock", marks=extended)])
+def test_resolve_applies_on_every_path(run, client):
+    done = run("native_client.pinned", f"--locust-client {client} --resolve pinned.invalid:{{target_port}}:127.0.0.1")
+    assert done.results == [[200] * 6] * 2
+    if client == "native":
+        assert [done.paths[path] for path in ("fast", "transport", "stock")] == [8, 2, 2]
+
+
 WITH_MORE_EXCHANGES = (
     *("redirect_chain", "redirect_limit", "redirect_to_refused", "redirect_of_file", "argument_auth_digest"),
     *("reply_close_at_once", "reply_close_once", "reply_idle_close", "reply_reset_at_once", "reply_interim_100"),

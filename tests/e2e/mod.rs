@@ -23,6 +23,7 @@ mod login;
 mod native;
 mod one_machine;
 mod open_model;
+mod parallel;
 mod raft;
 mod roles;
 mod scenarios;

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Writes an authority, `ca.pem`, and a certificate signed by it for `127.0.0.1` and `localhost`, `server.pem` with
-/// `server.key`: clients refuse an authority's certificate as that of a server.
+/// Writes an authority, `ca.pem`, and a certificate signed by it for `127.0.0.1`, `localhost` and `shop.invalid`,
+/// `server.pem` with `server.key`: clients refuse an authority's certificate as that of a server.
 pub fn make_certificates(folder: &Path) {
     let configuration = "\
 [req]
@@ -20,7 +20,7 @@ subjectKeyIdentifier = hash
 [server]
 basicConstraints = critical, CA:FALSE
 extendedKeyUsage = serverAuth
-subjectAltName = DNS:localhost, IP:127.0.0.1
+subjectAltName = DNS:localhost, DNS:shop.invalid, IP:127.0.0.1
 ";
     fs::write(folder.join("openssl.cnf"), configuration).expect("the configuration of openssl");
     let make = |arguments: &str| {

@@ -30,6 +30,7 @@ pub const HTTP2_REQUESTS: usize = 10;
 /// | `/redirect` | 302 to `/` |
 /// | `/redirect2` | 302 to `/redirect` |
 /// | `/reset` | closes without an answer; logged with status 444 |
+/// | `/seen` | 200, the name in the TLS handshake, `Host` and its own address, separated by `/` |
 /// | `/big` | 200, 10 KiB |
 /// | `/slow` | 200, 5 KiB in about 5 seconds |
 #[derive(Debug)]
@@ -55,6 +56,8 @@ impl Nginx {
         make_certificates(folder.path());
         for _ in 0..ATTEMPTS {
             let ports @ [port, tls_port, http2_port] = [0; 3].map(|_| free_ports(1)[0]);
+            // An attempt that failed leaves its sockets behind.
+            let _ = ["http.sock", "https.sock"].map(|name| fs::remove_file(folder.path().join(name)));
             fs::write(folder.path().join("nginx.conf"), configuration(folder.path(), ports)).expect("a file");
             if let Some(master) = launch(&program, folder.path()) {
                 return Self { folder, program, port, tls_port, http2_port, master };
@@ -77,6 +80,11 @@ impl Nginx {
     /// away after [`HTTP2_REQUESTS`] on a connection.
     pub fn http2_url(&self) -> String {
         format!("https://127.0.0.1:{}", self.http2_port)
+    }
+
+    /// The Unix socket with the same pages, for `http` or `https`.
+    pub fn socket_path(&self, scheme: &str) -> String {
+        format!("{}/{scheme}.sock", self.folder.path().display())
     }
 
     /// The certificate (PEM) of the authority that signed the server's.
@@ -174,6 +182,8 @@ http {{
     server {{
         listen 127.0.0.1:{port} backlog=4096;
         listen 127.0.0.1:{tls_port} ssl backlog=4096;
+        listen unix:{root}/http.sock;
+        listen unix:{root}/https.sock ssl;
         ssl_certificate {root}/server.pem;
         ssl_certificate_key {root}/server.key;
         location = / {{ return 200 "Hello, World!"; }}
@@ -182,6 +192,7 @@ http {{
         location = /redirect {{ return 302 /; }}
         location = /redirect2 {{ return 302 /redirect; }}
         location = /reset {{ return 444; }}
+        location = /seen {{ return 200 "$ssl_server_name/$http_host/$server_addr"; }}
         location = /big {{ alias {root}/big; }}
         location = /slow {{ limit_rate 1k; alias {root}/slow; }}
     }}

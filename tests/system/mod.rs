@@ -3,6 +3,7 @@
 mod awc;
 mod clocks;
 pub(crate) mod deployment;
+mod destinations;
 pub(crate) mod documentation;
 mod http2;
 pub(crate) mod load_balancers;

@@ -4,7 +4,7 @@
 //! - [`program`], `request_program`, `request_body` and `websocket_program`: the scenario as the users of one arbiter run
 //!   it, compiled once
 //! - [`actor`]: a user from its start to its end; `stop` tells it to end
-//! - `runner`, `steps`, `request`, `websocket`: what it does in between; `session` is what it remembers,
+//! - `runner`, `steps`, `request`, `parallel`, `websocket`: what it does in between; `session` is what it remembers,
 //!   `variables` what templates see of that
 //! - [`dispatcher`]: where the arrivals of an open model meet the users that serve them
 //! - [`permit`]: until when requests may be sent
@@ -22,6 +22,7 @@ pub mod exhausted;
 pub mod feeders;
 pub mod functions;
 pub mod native;
+mod parallel;
 pub mod permit;
 pub mod program;
 mod recording;

@@ -16,6 +16,7 @@ use akrida_scenario::template::{Condition, Template, Templates};
 
 use super::context::ArbiterContext;
 use super::native::names::NativeNames;
+use super::parallel::ParallelProgram;
 use super::request_program::RequestProgram;
 use super::tasks::WeightTable;
 use super::websocket_program::WebSocketProgram;
@@ -80,6 +81,8 @@ pub(super) enum Action {
     Request(Box<RequestProgram>),
     WebSocket(Box<WebSocketProgram>),
     Wait(WaitTime),
+    TemplatedWait(Template),
+    Parallel(ParallelProgram),
     If { condition: Condition, then: Box<[Action]>, otherwise: Box<[Action]> },
     Repeat { times: Times, until: Option<Condition>, steps: Box<[Action]> },
     Group { endpoint: EndpointId, steps: Box<[Action]> },
@@ -217,6 +220,8 @@ impl Compiler<'_> {
             Step::Request(request) => Action::Request(Box::new(RequestProgram::compile(self, request))),
             Step::WebSocket(conversation) => Action::WebSocket(Box::new(WebSocketProgram::compile(self, conversation))),
             Step::Wait(wait) => Action::Wait(*wait),
+            Step::TemplatedWait(wait) => Action::TemplatedWait(wait.clone()),
+            Step::Parallel(parallel) => Action::Parallel(ParallelProgram::compile(self, parallel)),
             Step::If { condition, then, otherwise } => {
                 Action::If { condition: condition.clone(), then: self.steps(then), otherwise: self.steps(otherwise) }
             }

@@ -88,7 +88,7 @@ impl Runner {
     }
 
     /// Counts the exchanges of a request that is over. What this machine ran out of, if that is why it failed.
-    fn counted<T>(&mut self, outcome: &Outcome<T>) -> Option<GeneratorFault> {
+    pub(super) fn counted<T>(&mut self, outcome: &Outcome<T>) -> Option<GeneratorFault> {
         self.count_exchanges(outcome.exchanges);
         outcome.result.as_ref().err().and_then(HttpError::generator_fault)
     }

@@ -23,9 +23,9 @@ use super::runner::{Flow, Runner};
 const UNAUTHORIZED: u16 = 401;
 
 /// What came back for a request, and where it is counted.
-struct Answer {
-    endpoint: EndpointId,
-    outcome: Outcome,
+pub(super) struct Answer {
+    pub(super) endpoint: EndpointId,
+    pub(super) outcome: Outcome,
 }
 
 /// What a response amounts to.
@@ -74,7 +74,7 @@ impl Runner {
         }
     }
 
-    fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer) -> bool {
+    pub(super) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer) -> bool {
         let refused = matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED);
         refused
             && !self.authorizing
@@ -85,14 +85,7 @@ impl Runner {
     /// Runs `on_unauthorized` and sends the request once more. The sample is the second answer; the first one if the
     /// steps did not come to their end.
     async fn authorize_and_repeat(&mut self, request: &RequestProgram, refused: Answer) -> Flow {
-        let program = Rc::clone(&self.program);
-        self.context.show(&Event::Begins("on_unauthorized"));
-        // The lag is that of this request, not of those that log in.
-        let lag_us = self.take_lag_us();
-        self.authorizing = true;
-        let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
-        self.authorizing = false;
-        self.put_lag_back(lag_us);
+        let flow = self.authorize().await;
         if flow != Flow::Continue {
             self.judge(request, &refused);
             return flow;
@@ -101,6 +94,19 @@ impl Runner {
             Ok(answer) => self.judge(request, &answer),
             Err(flow) => flow,
         }
+    }
+
+    /// Runs `on_unauthorized`.
+    pub(super) async fn authorize(&mut self) -> Flow {
+        let program = Rc::clone(&self.program);
+        self.context.show(&Event::Begins("on_unauthorized"));
+        // The lag is that of the refused request, not of those that log in.
+        let lag_us = self.take_lag_us();
+        self.authorizing = true;
+        let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
+        self.authorizing = false;
+        self.put_lag_back(lag_us);
+        flow
     }
 
     /// The line of the statistics that a name stands for now.
@@ -116,7 +122,7 @@ impl Runner {
         }
     }
 
-    fn judge(&mut self, request: &RequestProgram, Answer { endpoint, outcome }: &Answer) -> Flow {
+    pub(super) fn judge(&mut self, request: &RequestProgram, Answer { endpoint, outcome }: &Answer) -> Flow {
         let verdict = match &outcome.result {
             Ok(response) => self.examine(request, response, outcome),
             Err(error) => {
@@ -173,7 +179,7 @@ impl Runner {
             let value = extracted.as_ref().map_err(String::as_str);
             self.context.show(&Event::Extracts { variable: &extract.variable, value });
             match extracted {
-                Ok(value) => self.session.set(&extract.variable, value),
+                Ok(value) => self.session.set_extracted(&extract.variable, value),
                 Err(reason) => return Some(reason),
             }
         }

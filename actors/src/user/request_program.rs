@@ -68,6 +68,8 @@ pub(super) struct RequestTemplate {
     /// The parsed URL, when neither it nor the query has templates.
     target: Option<Rc<Target>>,
     headers: Box<[(HeaderName, Template)]>,
+    /// Headers that are not added by default either.
+    omitted_headers: Box<[HeaderName]>,
     /// The parsed headers, when they have no templates and the credentials neither.
     fixed_headers: Option<Rc<[(HeaderName, HeaderValue)]>>,
     auth: Option<Auth>,
@@ -129,6 +131,8 @@ impl RequestTemplate {
         if base.is_none() && !absolute && is_literal(&request.url) {
             return Err("the class has no host, and the URL names none".to_owned());
         }
+        let omitted_headers = omitted_headers(defaults, request);
+        let default_auth = defaults.auth.as_ref().filter(|_| !omitted_headers.contains(&AUTHORIZATION));
         let mut template = Self {
             method,
             base,
@@ -136,8 +140,9 @@ impl RequestTemplate {
             query: request.query.clone().into(),
             target: None,
             headers: merged_headers(&inherited_headers(defaults, request), &request.headers)?,
+            omitted_headers,
             fixed_headers: None,
-            auth: request.auth.as_ref().or(defaults.auth.as_ref()).cloned(),
+            auth: request.auth.as_ref().or(default_auth).cloned(),
             body: request.body.clone(),
             fixed_body: None,
             timeout: request.timeout.unwrap_or(defaults.timeout),
@@ -223,14 +228,22 @@ impl RequestTemplate {
             headers.retain(|(name, _)| *name != AUTHORIZATION);
             headers.push((AUTHORIZATION, header_value(&AUTHORIZATION, &credentials)?));
         }
-        Ok(completed(headers, target, content_type(&self.body)))
+        Ok(completed(headers, target, content_type(&self.body), &self.omitted_headers))
     }
+}
+
+/// The headers that the request leaves out, and those that its class does unless the request has them.
+fn omitted_headers(defaults: &RequestDefaults, request: &Request) -> Box<[HeaderName]> {
+    let is_own = |name: &str| request.headers.iter().any(|(own, _)| own.eq_ignore_ascii_case(name));
+    let of_class = defaults.omitted_headers.iter().filter(|name| !is_own(name));
+    of_class.chain(&request.omitted_headers).filter_map(|name| HeaderName::parse(name)).collect()
 }
 
 /// The class's headers, without its credentials if the request has none, and without the type of another kind of body.
 fn inherited_headers(defaults: &RequestDefaults, request: &Request) -> Vec<(Arc<str>, Template)> {
     let is_anonymous = matches!(request.auth, Some(Auth::Absent));
-    let is_kept = |name: &str| !is_anonymous || !name.eq_ignore_ascii_case(AUTHORIZATION.as_str());
+    let is_omitted = |name: &str| request.omitted_headers.iter().any(|omitted| omitted.eq_ignore_ascii_case(name));
+    let is_kept = |name: &str| !(is_omitted(name) || is_anonymous && name.eq_ignore_ascii_case(AUTHORIZATION.as_str()));
     let is_wrong_type = |name: &str, value: &Template| {
         name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()) && contradicts(value.source(), &request.body)
     };
@@ -250,13 +263,16 @@ fn merged_headers(
     inherited.chain(own).map(parse).collect()
 }
 
-/// Headers with those that are sent unless the request names them itself.
+/// Headers with those that are sent unless the request names them itself, or omits them.
 pub(super) fn completed(
     mut headers: Vec<(HeaderName, HeaderValue)>,
     target: &Target,
     content_type: Option<&'static str>,
+    omitted: &[HeaderName],
 ) -> Rc<[(HeaderName, HeaderValue)]> {
-    let has = |headers: &[(HeaderName, HeaderValue)], name: &HeaderName| headers.iter().any(|(n, _)| n == name);
+    let has = |headers: &[(HeaderName, HeaderValue)], name: &HeaderName| {
+        headers.iter().any(|(n, _)| n == name) || omitted.contains(name)
+    };
     if let Some(credentials) = target.credentials().filter(|_| !has(&headers, &AUTHORIZATION)) {
         headers.push((AUTHORIZATION, credentials.clone()));
     }
@@ -368,7 +384,7 @@ fn check_renders(check: &Check) -> bool {
             HeaderExpectation::Present | HeaderExpectation::Absent | HeaderExpectation::Matches(_) => false,
         },
         Check::Json { expected, .. } | Check::XPath { expected, .. } => match expected {
-            JsonExpectation::Equals(value) => !value_is_literal(value),
+            JsonExpectation::Equals(value) | JsonExpectation::Compares(_, value) => !value_is_literal(value),
             JsonExpectation::Contains(template) => !is_literal(template),
             JsonExpectation::Exists | JsonExpectation::Absent | JsonExpectation::Matches(_) => false,
         },

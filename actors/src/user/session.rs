@@ -19,6 +19,10 @@ pub(super) struct Session {
     variables: Arc<Variables>,
     random: Rng,
     pub(super) client: Client,
+    /// Further clients with the same cookies, kept from one `parallel` step to the next.
+    pub(super) siblings: Vec<Client>,
+    /// While it is set, extracted values go here and leave the variables as they are.
+    pub(super) deferred: Option<Vec<(Arc<str>, Value)>>,
 }
 
 impl Session {
@@ -27,6 +31,8 @@ impl Session {
             variables: Arc::new(Variables::of(spec.index, class)),
             random: Rng::with_seed(mixed(seed, spec.index.0)),
             client,
+            siblings: Vec::new(),
+            deferred: None,
         }
     }
 
@@ -38,6 +44,14 @@ impl Session {
     /// Sets a variable.
     pub(super) fn set(&mut self, name: &Arc<str>, value: Value) {
         Arc::make_mut(&mut self.variables).set(name, value);
+    }
+
+    /// Sets a variable to an extracted value, unless that is deferred.
+    pub(super) fn set_extracted(&mut self, name: &Arc<str>, value: Value) {
+        match &mut self.deferred {
+            Some(deferred) => deferred.push((Arc::clone(name), value)),
+            None => self.set(name, value),
+        }
     }
 
     /// Sets a variable to what it was, or removes it.

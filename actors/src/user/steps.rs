@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_http::observe::Event;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::model::ValueTemplate;
+use akrida_scenario::parse_step_wait;
 use akrida_scenario::template::{Condition, Template};
 use minijinja::Value;
 
@@ -28,6 +29,8 @@ impl Runner {
                 Action::Request(request) => self.request(request).await,
                 Action::WebSocket(conversation) => Box::pin(self.websocket(conversation)).await,
                 Action::Wait(wait) => self.pause_within(wait).await,
+                Action::TemplatedWait(wait) => Box::pin(self.templated_wait(wait)).await,
+                Action::Parallel(parallel) => Box::pin(self.parallel_step(parallel)).await,
                 Action::If { condition, then, otherwise } => match self.holds(condition) {
                     Ok(true) => Box::pin(self.run_steps(then)).await,
                     Ok(false) => Box::pin(self.run_steps(otherwise)).await,
@@ -119,6 +122,17 @@ impl Runner {
             renderer.text(template).map_err(|error| error.to_string()).and_then(|text| repetitions(&text))
         });
         times.map_err(|reason| self.exception(&reason))
+    }
+
+    /// Pauses for what a template gives. Anything but a wait time ends the task.
+    async fn templated_wait(&mut self, template: &Template) -> Flow {
+        let wait = self.session.render(&self.program.templates, |renderer| {
+            renderer.text(template).map_err(|error| error.to_string()).and_then(|text| parse_step_wait(&text))
+        });
+        match wait {
+            Ok(wait) => self.pause_within(&wait).await,
+            Err(reason) => self.exception(&format!("wait: {reason}")),
+        }
     }
 
     fn log_step(&mut self, template: &Template) -> Flow {

@@ -33,8 +33,8 @@ pub(super) struct StopSignal {
     timer: RefCell<Option<Pin<Box<Sleep>>>>,
     /// How often the user's future was polled: unchanged over a task, the task never waited for anything.
     polls: Cell<u64>,
-    /// Whether a request is under way, which a cut lets end.
-    under_way: Cell<bool>,
+    /// The requests that are under way, which a cut lets end.
+    under_way: Cell<u32>,
 }
 
 impl StopSignal {
@@ -100,12 +100,12 @@ impl StopSignal {
     }
 
     fn is_cut_off(&self, cx: &mut Context<'_>) -> bool {
-        !self.under_way.get() && self.poll_phase(cx) >= Phase::Cut
+        self.under_way.get() == 0 && self.poll_phase(cx) >= Phase::Cut
     }
 
     /// A request begins or is over.
     pub(super) fn set_under_way(&self, under_way: bool) {
-        self.under_way.set(under_way);
+        self.under_way.set(if under_way { self.under_way.get() + 1 } else { self.under_way.get() - 1 });
     }
 
     /// A count that changes whenever the user's future gave way to others.

@@ -162,7 +162,7 @@ impl Runner {
         action: &Action,
         keeps_messages: bool,
     ) -> Result<(), Ended> {
-        if matches!(action, Action::Request(_)) {
+        if matches!(action, Action::Request(_) | Action::Parallel(_)) {
             // What it brings about may be told here before it is answered itself.
             conversation.asked.get_or_insert_with(Instant::now);
         }
@@ -170,7 +170,11 @@ impl Runner {
         let reading = async {
             let error = if keeps_messages { socket.keep_reading().await } else { socket.keep_discarding().await };
             // A wait ends with the connection, since it may outlast the run. Other steps finish; what follows them fails.
-            if matches!(action, Action::Wait(_)) { error } else { std::future::pending().await }
+            if matches!(action, Action::Wait(_) | Action::TemplatedWait(_)) {
+                error
+            } else {
+                std::future::pending().await
+            }
         };
         let result = tokio::select! {
             biased;

@@ -78,9 +78,9 @@ impl AwcTransport {
             headers.insert(HOST, exchange.target.host_header().clone());
         }
         if let Some(cookie) = &exchange.cookie {
-            let both = headers.get(COOKIE).map(|own| [own.as_bytes(), b"; ", cookie.as_bytes()].concat());
-            let both = both.and_then(|both| HeaderValue::from_bytes(&both).ok());
-            headers.insert(COOKIE, both.unwrap_or_else(|| cookie.clone()));
+            let all: Vec<_> = headers.get_all(COOKIE).chain([cookie]).map(HeaderValue::as_bytes).collect();
+            let all = HeaderValue::from_bytes(&all.join(&b"; "[..]));
+            headers.insert(COOKIE, all.unwrap_or_else(|_| cookie.clone()));
         }
         if close { request.force_close() } else { request }
     }

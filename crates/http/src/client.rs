@@ -60,6 +60,15 @@ impl Client {
         Self { session, watchdog: Watchdog::default() }
     }
 
+    /// Another client of the same user, for a request in parallel. It shares the cookies.
+    #[must_use]
+    pub fn sibling(&mut self) -> Self {
+        let connector = UserConnector { meter: Rc::default(), ..self.session.connector.clone() };
+        let transport = AnyTransport::new(connector.clone());
+        let session = Session { transport, connector, cookies: self.session.cookies.share() };
+        Self { session, watchdog: Watchdog::default() }
+    }
+
     /// What is known of the request under way, also after its future was dropped.
     #[must_use]
     pub fn meter(&self) -> Rc<Meter> {

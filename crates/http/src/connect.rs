@@ -25,13 +25,16 @@ use crate::error::{GeneratorFault, HttpError};
 use crate::lean::Scratch;
 use crate::meter::Meter;
 use crate::observe::Observer;
+use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
 use crate::target::Target;
-use crate::{HttpOptions, counts, proxy};
+use crate::{HttpOptions, counts, proxy, unix_socket};
 
 /// What the connections of an arbiter share.
 pub struct Network {
     resolver: Resolver,
+    pinned: Arc<[PinnedAddresses]>,
+    unix_socket: Option<Arc<str>>,
     tls: Option<TlsConnectorService>,
     /// The same, which also offers HTTP/2.
     tls_http2: Option<TlsConnectorService>,
@@ -55,6 +58,8 @@ impl Network {
         counts::run_begins();
         Self {
             resolver: Resolver::new(options.dns, options.addresses.clone(), options.kept.names),
+            pinned: options.pinned.clone(),
+            unix_socket: options.unix_socket.clone(),
             tls: options.tls.clone().map(TlsConnector::service),
             tls_http2: options.tls.as_deref().map(|tls| {
                 let mut offering: ClientConfig = tls.clone();
@@ -123,7 +128,13 @@ impl UserConnector {
 
     /// Tries the addresses of a name in turn. User `k` begins with the `k`-th, so that users spread over all of them.
     async fn open(&self, host: &str, port: u16) -> Result<TcpStream, HttpError> {
-        let addresses = self.network.resolver.resolve(host, self.rules.dns).await?;
+        if let Some(path) = self.unix_socket()? {
+            return unix_socket::connect(path).await;
+        }
+        let addresses = match pinned_addresses::find(&self.network.pinned, host, port) {
+            Some(addresses) => addresses,
+            None => self.network.resolver.resolve(host, self.rules.dns).await?,
+        };
         let first = (self.user.0 % addresses.len() as u64) as usize;
         let mut failure = None;
         for address in addresses.iter().cycle().skip(first).take(addresses.len()) {
@@ -140,6 +151,14 @@ impl UserConnector {
             }
         }
         Err(failure.unwrap_or_else(|| HttpError::HostNotFound(host.into())))
+    }
+
+    /// The socket to connect to in place of any server. Where hosts are restricted, a scenario cannot choose one.
+    fn unix_socket(&self) -> Result<Option<&str>, HttpError> {
+        match (&self.network.unix_socket, &self.rules.unix_socket) {
+            (None, Some(path)) if self.network.allowed.is_some() => Err(HttpError::NotAllowed((**path).into())),
+            (of_process, of_class) => Ok(of_process.as_deref().or(of_class.as_deref())),
+        }
     }
 
     /// Connects from the user's own source address, if there are any to choose from. User `k` has the `k`-th of those of

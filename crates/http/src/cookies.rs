@@ -1,8 +1,10 @@
 //! A user's cookies. A user that never gets one has no jar.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use cookie_store::{Cookie, CookieExpiration, CookieStore};
 use jiff::Timestamp;
@@ -15,9 +17,14 @@ use crate::{HeaderValue, cookie_date, limits};
 
 /// The cookies of one user.
 #[derive(Debug, Default)]
-pub(super) struct Cookies(Option<Box<CookieStore>>);
+pub(super) struct Cookies(Option<Rc<RefCell<CookieStore>>>);
 
 impl Cookies {
+    /// Another handle to the same jar.
+    pub(super) fn share(&mut self) -> Self {
+        Self(Some(Rc::clone(self.0.get_or_insert_default())))
+    }
+
     /// Keeps what the response to a request sets. A cookie that is not for its server is ignored, as in a browser.
     pub(super) fn keep(&mut self, headers: &ResponseHeaders, exchange: &Exchange<'_>) {
         let mut cookies = headers.cookies().peekable();
@@ -25,7 +32,7 @@ impl Cookies {
             return;
         }
         let Some(url) = place(exchange) else { return };
-        let jar = self.0.get_or_insert_default();
+        let jar = &mut *self.0.get_or_insert_default().borrow_mut();
         for cookie in cookies.take(limits::COOKIES_OF_RESPONSE_MAX).filter_map(|line| parse(line, &url)) {
             let _ = jar.insert(cookie, &url);
         }
@@ -35,7 +42,7 @@ impl Cookies {
 
     /// The value of `Cookie` for a request, if there are cookies for its server.
     pub(super) fn header(&self, exchange: &Exchange<'_>) -> Option<HeaderValue> {
-        let jar = self.0.as_ref()?;
+        let jar = self.0.as_ref()?.borrow();
         let url = place(exchange)?;
         let mut cookies = jar.matches(&url);
         // Of two with the same name, servers take the first. Those of equal paths stay in the order in which they came
@@ -247,7 +254,7 @@ mod tests {
         for cookie in ["nonce.1=x", "nonce.1=; Max-Age=0", "nonce.2=x", "nonce.2=; Max-Age=0", "sid=1"] {
             cookies.keep(&set(cookie), &exchange(&request));
         }
-        assert_eq!(cookies.0.expect("has a jar").iter_any().count(), 1);
+        assert_eq!(cookies.0.expect("has a jar").borrow().iter_any().count(), 1);
     }
 
     #[test]

@@ -15,7 +15,7 @@
 //! - [`raw`]: connections for callers that render and parse HTTP themselves
 //! - [`counts`]: what all clients of the process have done, for monitoring
 //! - [`open_connections`]: how many there are, for monitoring
-//! - [`dns`]: how a name becomes an address
+//! - [`dns`]: how a name becomes an address; [`pinned_addresses`]: names that are not looked up
 //! - [`observe`]: events of a watched user, for people who debug a scenario
 //!
 //! # What counts as an exchange
@@ -55,6 +55,7 @@ pub mod limits;
 pub mod meter;
 pub mod observe;
 pub mod open_connections;
+pub mod pinned_addresses;
 pub mod proxy;
 pub mod raw;
 pub mod redirect;
@@ -63,6 +64,7 @@ pub mod response;
 pub mod stream;
 pub mod target;
 pub mod transport;
+mod unix_socket;
 pub mod watchdog;
 pub mod websocket;
 
@@ -75,6 +77,7 @@ use akrida_scenario::dns::DnsPolicy;
 use allowed_hosts::AllowedHost;
 use dns::KnownAddresses;
 pub use header_name::HeaderName;
+use pinned_addresses::PinnedAddresses;
 
 /// The `User-Agent` of requests that name none.
 pub const USER_AGENT: &str = concat!("akrida/", env!("CARGO_PKG_VERSION"));
@@ -90,6 +93,10 @@ pub struct HttpOptions {
     pub addresses: KnownAddresses,
     /// The hosts that requests may go to; any if there is no list.
     pub allowed: Option<Arc<[AllowedHost]>>,
+    /// Servers whose addresses are given.
+    pub pinned: Arc<[PinnedAddresses]>,
+    /// The Unix socket that every connection goes to, whatever the rules of a user class say.
+    pub unix_socket: Option<Arc<str>>,
     /// How much is kept for later.
     pub kept: KeptMax,
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::net::UdpSocket;
+use std::os::unix::fs::FileTypeExt as _;
 
 use akrida_actors::user::program::Program;
 use akrida_http::allowed_hosts::AllowedHost;
-use akrida_http::{HttpOptions, dns};
+use akrida_http::{HttpOptions, dns, pinned_addresses};
 use akrida_scenario::dns::DnsPolicy;
 use akrida_scenario::hosts;
 use akrida_scenario::model::{Scenario, UserClass};
@@ -30,22 +31,57 @@ pub async fn http_options(scenario: &Scenario, options: &RunOptions) -> anyhow::
     };
     check_sources(scenario)?;
     check_hosts(scenario, &options.allowed_hosts)?;
-    let addresses = dns::look_up_all(&names(scenario, options.dns)).await.context("look-up before the run")?;
+    check_unix_sockets(scenario, options)?;
+    let addresses = dns::look_up_all(&names(scenario, options)).await.context("look-up before the run")?;
     let allowed = &options.allowed_hosts;
     let allowed = (!allowed.is_empty()).then(|| allowed.clone().into());
-    Ok(HttpOptions { tls: Some(client::build(&tls)?), dns: options.dns, addresses, allowed, ..HttpOptions::default() })
+    Ok(HttpOptions {
+        tls: Some(client::build(&tls)?),
+        dns: options.dns,
+        addresses,
+        allowed,
+        pinned: options.pinned_addresses.as_slice().into(),
+        unix_socket: options.unix_socket.clone(),
+        ..HttpOptions::default()
+    })
 }
 
 /// The names to connect to that are known before the run. Where there is a proxy that is its own, for it resolves the
 /// others.
-fn names(scenario: &Scenario, of_all: Option<DnsPolicy>) -> BTreeSet<String> {
-    let name = |class: &UserClass| match &class.connection.proxy {
-        Some(proxy) => Some(proxy.host.to_string()),
-        None => Url::parse(hosts::base_url(scenario, class)?).ok()?.host_str().map(str::to_owned),
+fn names(scenario: &Scenario, options: &RunOptions) -> BTreeSet<String> {
+    let server = |class: &UserClass| match &class.connection.proxy {
+        Some(proxy) => Some((proxy.host.to_string(), Some(proxy.port))),
+        None => {
+            let url = Url::parse(hosts::base_url(scenario, class)?).ok()?;
+            Some((url.host_str()?.to_owned(), url.port_or_known_default()))
+        }
     };
-    let policy = |class: &UserClass| of_all.unwrap_or(class.connection.dns);
-    let early = scenario.classes.iter().filter(|class| policy(class) != DnsPolicy::PerConnection);
-    early.filter_map(name).collect()
+    let is_early = |class: &&UserClass| {
+        let uses_tcp = options.unix_socket.is_none() && class.connection.unix_socket.is_none();
+        uses_tcp && options.dns.unwrap_or(class.connection.dns) != DnsPolicy::PerConnection
+    };
+    let is_pinned = |host: &str, port| pinned_addresses::find(&options.pinned_addresses, host, port).is_some();
+    let servers = scenario.classes.iter().filter(is_early).filter_map(server);
+    servers.filter(|(host, port)| !port.is_some_and(|port| is_pinned(host, port))).map(|(host, _)| host).collect()
+}
+
+/// Refuses Unix sockets that are missing, and those that a scenario names where hosts are restricted.
+fn check_unix_sockets(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+    for rules in scenario.classes.iter().map(|class| &class.connection) {
+        let Some(path) = options.unix_socket.as_deref().or(rules.unix_socket.as_deref()) else { continue };
+        // First, so that a scenario does not learn which files a restricted worker has.
+        ensure!(
+            options.unix_socket.is_some() || options.allowed_hosts.is_empty(),
+            "Unix socket not allowed: {path} (connection.unix_socket); with --allow-host, only --unix-socket may name one"
+        );
+        ensure!(
+            rules.proxy.is_none() && rules.sources.is_empty(),
+            "--unix-socket cannot be combined with connection.proxy or connection.source"
+        );
+        let file = std::fs::metadata(path).with_context(|| format!("cannot use the Unix socket {path}"))?;
+        ensure!(file.file_type().is_socket(), "cannot use the Unix socket {path}: not a socket");
+    }
+    Ok(())
 }
 
 /// Refuses hosts that requests may not go to, as far as they are known now.

@@ -69,7 +69,7 @@ async fn run_scenario(
         (None, Some(outline)) => Some(locustfile::external_runner(options, outline, &selection(options), None)?),
         (None, None) => None,
     };
-    let restrict = |runner| locustfile::client::restrict(runner, scenario, &options.allowed_hosts);
+    let restrict = |runner| locustfile::client::restrict(runner, scenario, options);
     let external_runner = external_runner.map(restrict).transpose()?;
     let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
     run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));

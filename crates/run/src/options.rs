@@ -9,6 +9,7 @@ use akrida_api::RunParams;
 use akrida_cluster::verdict::ExitPolicy;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
+use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
 use akrida_scenario::dns::DnsPolicy;
@@ -83,6 +84,10 @@ pub struct RunOptions {
     pub dns: Option<DnsPolicy>,
     /// The hosts that requests may go to; any if there are none.
     pub allowed_hosts: Vec<AllowedHost>,
+    /// Servers whose addresses are given.
+    pub pinned_addresses: Vec<PinnedAddresses>,
+    /// The Unix socket that every connection goes to, if not as the scenario says.
+    pub unix_socket: Option<Arc<str>>,
     /// Who sends the requests of a locustfile's `self.client`.
     pub locust_client: LocustClient,
     /// What is logged.

@@ -4,6 +4,7 @@
 //! was found; a measured time would make every failure a line of its own.
 
 use std::borrow::Cow;
+use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,8 +23,8 @@ use crate::model::ValueTemplate;
 use crate::render::Renderer;
 use crate::response::{Field, ResponseView};
 use crate::template::Template;
-use crate::value::compare::{equal_loosely, equal_strictly};
-use crate::value::json;
+use crate::value::compare::{equal_loosely, equal_strictly, order};
+use crate::value::{json, number};
 
 /// One check of a response.
 #[derive(Clone, Debug)]
@@ -98,6 +99,35 @@ pub enum JsonExpectation {
     Contains(Template),
     /// The text of the value matches this pattern somewhere.
     Matches(Regex),
+    /// The value is in this relation to a bound, as in templates.
+    Compares(Comparison, ValueTemplate),
+}
+
+/// How a value relates to a bound.
+#[derive(Clone, Copy, Debug)]
+pub struct Comparison {
+    /// The key in the scenario file.
+    pub operator: &'static str,
+    holds: fn(Ordering) -> bool,
+}
+
+impl Comparison {
+    /// The comparison of `<`, `<=`, `>` or `>=`.
+    pub(crate) fn parse(operator: &'static str) -> Option<Self> {
+        let holds = match operator {
+            "<" => Ordering::is_lt,
+            "<=" => Ordering::is_le,
+            ">" => Ordering::is_gt,
+            ">=" => Ordering::is_ge,
+            _ => return None,
+        };
+        Some(Self { operator, holds })
+    }
+}
+
+/// Whether a value is a number or text. Templates order the others by type, which would let `null` pass as small.
+fn has_order(value: &Value) -> bool {
+    value.as_str().is_some() || number::is_number(value)
 }
 
 impl fmt::Display for StatusRange {
@@ -284,6 +314,16 @@ fn check_value(
         JsonExpectation::Matches(pattern) => pattern.is_match(&text_of(&value)).then_some(()).ok_or_else(|| {
             format!("{path} was {}, expected it to match {}", shortened(&value), quoted(pattern.as_str()))
         }),
+        JsonExpectation::Compares(Comparison { operator, holds }, bound) => {
+            let bound = renderer.value(bound).map_err(|error| error.to_string())?;
+            let note = match order(&value, &bound) {
+                _ if !has_order(&value) || !has_order(&bound) => "; only numbers and texts have an order",
+                Ok(ordering) if holds(ordering) => return Ok(()),
+                Ok(_) => "",
+                Err(_) => "; the text is not a number",
+            };
+            Err(format!("{path} was {}, expected {operator} {}{note}", shortened(&value), shortened(&bound)))
+        }
     }
 }
 

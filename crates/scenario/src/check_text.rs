@@ -44,6 +44,10 @@ impl fmt::Display for JsonExpectation {
             Self::Equals(ValueTemplate::Literal(value)) => write!(f, "equals {}", json::to_string(value)),
             Self::Equals(ValueTemplate::Text(text)) => write!(f, "equals {:?}", text.source()),
             Self::Equals(_) => f.write_str("equals a value with templates"),
+            Self::Compares(comparison, ValueTemplate::Literal(bound)) => {
+                write!(f, "{} {}", comparison.operator, json::to_string(bound))
+            }
+            Self::Compares(comparison, _) => write!(f, "{} a value with templates", comparison.operator),
             Self::Contains(text) => write!(f, "contains {:?}", text.source()),
             Self::Matches(pattern) => write!(f, "matches {:?}", pattern.as_str()),
         }

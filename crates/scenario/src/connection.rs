@@ -9,6 +9,7 @@ use akrida_model::url_credentials::basic_authorization;
 use url::Url;
 
 use crate::dns::DnsPolicy;
+use crate::limits::UNIX_SOCKET_PATH_BYTES_MAX;
 
 /// How users connect. The default keeps connections for as long as both sides like.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,6 +28,8 @@ pub struct ConnectionRules {
     pub dns: DnsPolicy,
     /// What speaks HTTP/1.1.
     pub client: HttpClient,
+    /// The Unix socket that every connection goes to, whatever server a URL names.
+    pub unix_socket: Option<Arc<str>>,
 }
 
 /// The implementations of HTTP/1.1.
@@ -45,6 +48,17 @@ impl ConnectionRules {
     pub fn is_worn(&self, age: Duration, requests: u64) -> bool {
         self.max_age.is_some_and(|max| age >= max) || self.max_requests.is_some_and(|max| requests >= max)
     }
+}
+
+/// Checks that a text can be the path of a Unix socket.
+///
+/// # Errors
+/// Why it cannot.
+pub fn check_socket_path(path: &str) -> Result<(), String> {
+    if path.is_empty() || path.contains('\0') || path.len() > UNIX_SOCKET_PATH_BYTES_MAX {
+        return Err(format!("invalid path of a Unix socket: expected 1 to {UNIX_SOCKET_PATH_BYTES_MAX} bytes"));
+    }
+    Ok(())
 }
 
 /// An HTTP proxy.

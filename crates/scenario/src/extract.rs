@@ -10,8 +10,11 @@ use scraper::{ElementRef, Selector};
 
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
+use crate::limits::{MATCHES_BYTES_MAX, MATCHES_MAX};
 use crate::markup::{XPathQuery, find_attribute};
 use crate::response::{Field, ResponseView};
+
+const TOO_MANY_MATCHES: &str = "the matches exceed the limit of 100000, or of 16 MiB of text";
 
 /// One extraction from a response.
 #[derive(Clone, Debug)]
@@ -111,7 +114,9 @@ impl Extract {
             }
             (Ok(value), _) => Ok(value),
             // A default stands for "it is not there", which is not known of a body that was not read in full.
-            (Err(_), Some(default)) if self.has_searched_all(body) => Ok(default.clone()),
+            (Err(reason), Some(default)) if reason != TOO_MANY_MATCHES && self.has_searched_all(body) => {
+                Ok(default.clone())
+            }
             (Err(reason), _) => {
                 Err(cut_text(&format!("cannot extract {}: {reason}", self.variable), ERROR_TEXT_CHARS_MAX))
             }
@@ -140,11 +145,12 @@ impl Extract {
             ExtractFrom::Json(query) => query.find_all(body.json()?),
             ExtractFrom::XPath(query) => query.find(body.markup()?, usize::MAX)?,
             ExtractFrom::Css { selector, attribute, .. } => {
-                body.markup()?.select(selector).filter_map(|element| value_of(element, attribute.as_deref())).collect()
+                let elements = body.markup()?.select(selector);
+                collect_matches(elements.filter_map(|element| value_of(element, attribute.as_deref())).map(Ok))?
             }
             ExtractFrom::Regex { pattern, group } => {
                 let groups = pattern.captures_iter(body.text_bytes()).filter_map(|captures| captures.get(*group));
-                groups.map(|matched| text_of(pattern, matched.as_bytes())).collect::<Result<_, _>>()?
+                collect_matches(groups.map(|matched| text_of(pattern, matched.as_bytes())))?
             }
             ExtractFrom::Header(_) | ExtractFrom::HeaderPart { .. } | ExtractFrom::Cookie(_) | ExtractFrom::Status => {
                 Vec::new()
@@ -152,6 +158,17 @@ impl Extract {
         };
         Ok(self.default.clone().filter(|_| found.is_empty()).unwrap_or_else(|| Value::from(found)))
     }
+}
+
+/// Collects texts, and gives up at the first one beyond the limits.
+pub(crate) fn collect_matches(matches: impl Iterator<Item = Result<Value, String>>) -> Result<Vec<Value>, String> {
+    let mut bytes = 0;
+    let within_limits = |(index, found): (usize, Result<Value, String>)| {
+        let found = found?;
+        bytes += found.as_str().map_or(0, str::len);
+        if index < MATCHES_MAX && bytes <= MATCHES_BYTES_MAX { Ok(found) } else { Err(TOO_MANY_MATCHES.to_owned()) }
+    };
+    matches.enumerate().map(within_limits).collect()
 }
 
 fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<Field<'r>, String> {

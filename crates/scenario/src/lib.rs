@@ -48,6 +48,7 @@ use akrida_model::document::problem::Problems;
 pub use akrida_model::document::problem::{self, Problem};
 pub use akrida_model::document::{Format, Source};
 pub use decode::load::rate_per_s;
+pub use decode::wait_time::parse_step_wait;
 
 /// Reads a file that a scenario names, by its name as written. Whoever reads finds relative names in the folder of the
 /// scenario, and refuses what is longer than `limits::DATA_BYTES_MAX` before reading it. A name such as `${NAME}` asks for

@@ -47,6 +47,21 @@ pub const XML_ENTITIES_MAX: usize = 100;
 /// What the entities of an XML body expand to.
 pub const XML_ENTITY_BYTES_MAX: usize = 4 * 1024 * 1024;
 
+/// Matches of one `css`, `regex` or `xpath` query that are collected in a list.
+pub const MATCHES_MAX: usize = 100_000;
+
+/// Text of all those matches. It can exceed the body, since an element has the text of all elements in it.
+pub const MATCHES_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Requests of a `parallel` step in flight at once by default: the connections that browsers open to a server.
+pub const CONCURRENCY_DEFAULT: usize = 6;
+
+/// Largest `concurrency` of a `parallel` step.
+pub const CONCURRENCY_MAX: usize = 100;
+
+/// Length of the path of a Unix socket: what `sockaddr_un` holds on Linux.
+pub const UNIX_SOCKET_PATH_BYTES_MAX: usize = 107;
+
 /// Warnings about one scenario.
 pub const WARNINGS_MAX: usize = 20;
 

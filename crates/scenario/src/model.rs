@@ -156,6 +156,8 @@ impl UserClass {
 pub struct RequestDefaults {
     /// Headers sent with each request.
     pub headers: Vec<(Arc<str>, Template)>,
+    /// Headers that a request has only if it names them itself.
+    pub omitted_headers: Vec<Arc<str>>,
     /// Credentials sent with each request.
     pub auth: Option<Auth>,
     /// Time allowed from the start of a request to the last byte of its response, redirects included.
@@ -166,7 +168,13 @@ pub struct RequestDefaults {
 
 impl Default for RequestDefaults {
     fn default() -> Self {
-        Self { headers: Vec::new(), auth: None, timeout: limits::REQUEST_TIMEOUT, redirects_max: limits::REDIRECTS_MAX }
+        Self {
+            headers: Vec::new(),
+            omitted_headers: Vec::new(),
+            auth: None,
+            timeout: limits::REQUEST_TIMEOUT,
+            redirects_max: limits::REDIRECTS_MAX,
+        }
     }
 }
 
@@ -259,6 +267,10 @@ pub enum Step {
     WebSocket(Box<WebSocket>),
     /// Pauses.
     Wait(WaitTime),
+    /// Pauses for what a template gives, as [`crate::parse_step_wait`] reads it.
+    TemplatedWait(Template),
+    /// Sends requests at once.
+    Parallel(Parallel),
     /// Takes one of two branches.
     If {
         /// The condition.
@@ -296,6 +308,15 @@ pub enum Step {
     StopUser,
 }
 
+/// Requests that one user sends at once.
+#[derive(Clone, Debug)]
+pub struct Parallel {
+    /// In the order in which they start and their extractions apply. Never empty.
+    pub requests: Vec<Request>,
+    /// How many of them may be in flight.
+    pub concurrency: usize,
+}
+
 /// An HTTP method, upper case.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Method(pub Arc<str>);
@@ -318,6 +339,8 @@ pub struct Request {
     pub name: Template,
     /// Headers in addition to the class's; a header of the same name replaces it.
     pub headers: Vec<(Arc<str>, Template)>,
+    /// Headers of the class, or of every request, that this one leaves out.
+    pub omitted_headers: Vec<Arc<str>>,
     /// Query parameters, encoded and appended to the URL.
     pub query: Vec<(Arc<str>, Template)>,
     /// The body.

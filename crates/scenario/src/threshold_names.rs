@@ -74,7 +74,16 @@ impl Known {
                 }
                 Step::If { then, otherwise, .. } => [then, otherwise].iter().for_each(|steps| self.steps(steps)),
                 Step::Repeat { steps, .. } => self.steps(steps),
-                Step::Wait(_) | Step::Log(_) | Step::Set(_) | Step::Fail(_) | Step::Interrupt | Step::StopUser => {}
+                Step::Parallel(parallel) => {
+                    self.names.extend(parallel.requests.iter().map(|one| (one.method.0.clone(), one.name.clone())));
+                }
+                Step::Wait(_)
+                | Step::TemplatedWait(_)
+                | Step::Log(_)
+                | Step::Set(_)
+                | Step::Fail(_)
+                | Step::Interrupt
+                | Step::StopUser => {}
             }
         }
     }

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod scenario_checks;
+mod scenario_comparisons;
 mod scenario_connection;
 mod scenario_data;
 mod scenario_environment;

@@ -1,10 +1,14 @@
 //! The flags that say how the target is reached.
 
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_http::allowed_hosts::AllowedHost;
+use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_run::options::LocustClient;
+use akrida_scenario::connection::check_socket_path;
 use akrida_scenario::dns::DnsPolicy;
 
 /// How long an answer of the name service is used with `--dns ttl`. The system's resolver does not tell the time to
@@ -34,9 +38,33 @@ pub struct ConnectionFlags {
     /// as 30s [default: once; connection for a locustfile]
     #[arg(long, value_name = "WHEN", value_parser = dns)]
     pub dns: Option<DnsPolicy>,
+    /// Connect to these addresses for a host and port, which stay in Host and TLS; may be repeated
+    #[arg(long, value_name = "HOST:PORT:ADDRESS")]
+    pub resolve: Vec<PinnedAddresses>,
+    /// Connect to this Unix socket, whatever server a URL names
+    #[arg(long, value_name = "PATH", value_parser = unix_socket)]
+    pub unix_socket: Option<Arc<str>>,
     /// Who sends the requests of self.client in a locustfile: native (Akrida) or stock (Locust) [default: native]
     #[arg(long, value_name = "CLIENT", value_parser = locust_client)]
     pub locust_client: Option<LocustClient>,
+}
+
+impl ConnectionFlags {
+    /// Why `--resolve` would lead requests to a server that `--allow-host` leaves out.
+    pub(crate) fn resolve_conflict(&self) -> Option<String> {
+        let mut servers = self.resolve.iter().flat_map(|entry| entry.addresses.iter().map(|ip| (*ip, entry.port)));
+        let is_allowed = |(ip, port): (IpAddr, u16)| {
+            let host = if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() };
+            self.allow_host.is_empty()
+                || self.allow_host.iter().any(|allowed| allowed.permits_server(&host, Some(port)))
+        };
+        let refused = SocketAddr::from(servers.find(|server| !is_allowed(*server))?);
+        Some(format!("host not allowed: {refused}; --allow-host must list the addresses of --resolve, too"))
+    }
+}
+
+fn unix_socket(text: &str) -> Result<Arc<str>, String> {
+    check_socket_path(text).map(|()| text.into())
 }
 
 fn locust_client(text: &str) -> Result<LocustClient, String> {

@@ -248,6 +248,8 @@ fn no_effect(options: &RunOptions) -> Vec<String> {
         ("--cacert", options.tls.ca.is_some()),
         ("--client-cert", options.tls.client.is_some()),
         ("--allow-host", !options.allowed_hosts.is_empty()),
+        ("--resolve", !options.pinned_addresses.is_empty()),
+        ("--unix-socket", options.unix_socket.is_some()),
         ("--otel", options.otel),
         ("--install-requirements", options.project.installs_requirements),
     ];

@@ -51,6 +51,11 @@ def by_name(base):
     return statuses(create_user(base, probe.TARGET.replace("127.0.0.1", "localhost")).client)
 
 
+def pinned(base):
+    client = create_user(base, probe.TARGET.replace("127.0.0.1", "pinned.invalid")).client
+    return statuses(client) + statuses(client, times=1, stream=True)
+
+
 def patched_library(base):
     import geventhttpclient
     import requests

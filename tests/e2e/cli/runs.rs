@@ -53,6 +53,8 @@ fn defaults_are_those_of_locust() {
         tls: Tls { insecure: false, ca: None, client: None },
         dns: None,
         allowed_hosts: Vec::new(),
+        pinned_addresses: Vec::new(),
+        unix_socket: None,
         locust_client: akrida_run::options::LocustClient::Native,
         log: Log::default(),
     };

@@ -67,22 +67,7 @@ impl<'a> Http<'a> {
 
     /// A request with any method.
     pub fn request(self, method: &'a str, url: impl Into<Cow<'a, str>>) -> HttpRequest<'a> {
-        HttpRequest {
-            user: self.user,
-            method,
-            url: url.into(),
-            name: None,
-            query: String::new(),
-            headers: Vec::new(),
-            body: None,
-            content_type: None,
-            timeout: limits::REQUEST_TIMEOUT,
-            redirects_max: limits::REDIRECTS_MAX,
-            keep_body: true,
-            statuses: Vec::new(),
-            checks: Vec::new(),
-            problem: None,
-        }
+        HttpRequest::of_user(self.user, method, url.into())
     }
 }
 
@@ -95,15 +80,17 @@ impl fmt::Debug for Http<'_> {
 /// What is checked in a response.
 type Check<'a> = Box<dyn FnOnce(&Response) -> Result<(), String> + 'a>;
 
-/// A request that is being put together. [`HttpRequest::send`] sends it.
+/// A request that is being put together. [`HttpRequest::send`] sends it. One from [`HttpRequest::new`] belongs to no user
+/// yet (`U` is `()`), and [`UserContext::parallel`] sends it.
 #[must_use = "a request is sent by `send`"]
-pub struct HttpRequest<'a> {
-    user: &'a mut UserContext,
+pub struct HttpRequest<'a, U = &'a mut UserContext> {
+    user: U,
     method: &'a str,
     url: Cow<'a, str>,
     name: Option<Cow<'a, str>>,
     query: String,
     headers: Vec<(HeaderName, HeaderValue)>,
+    omitted_headers: Vec<HeaderName>,
     body: Option<Bytes>,
     content_type: Option<&'static str>,
     timeout: Duration,
@@ -115,7 +102,59 @@ pub struct HttpRequest<'a> {
     problem: Option<String>,
 }
 
-impl<'a> HttpRequest<'a> {
+impl<'a> HttpRequest<'a, ()> {
+    /// A request with any method, for [`UserContext::parallel`].
+    pub fn new(method: &'a str, url: impl Into<Cow<'a, str>>) -> Self {
+        Self::of_user((), method, url.into())
+    }
+
+    /// A GET request, for [`UserContext::parallel`].
+    pub fn get(url: impl Into<Cow<'a, str>>) -> Self {
+        Self::new("GET", url)
+    }
+}
+
+impl<'a, U> HttpRequest<'a, U> {
+    fn of_user(user: U, method: &'a str, url: Cow<'a, str>) -> Self {
+        Self {
+            user,
+            method,
+            url,
+            name: None,
+            query: String::new(),
+            headers: Vec::new(),
+            omitted_headers: Vec::new(),
+            body: None,
+            content_type: None,
+            timeout: limits::REQUEST_TIMEOUT,
+            redirects_max: limits::REDIRECTS_MAX,
+            keep_body: true,
+            statuses: Vec::new(),
+            checks: Vec::new(),
+            problem: None,
+        }
+    }
+
+    pub(super) fn with_user<V>(self, user: V) -> HttpRequest<'a, V> {
+        HttpRequest {
+            user,
+            method: self.method,
+            url: self.url,
+            name: self.name,
+            query: self.query,
+            headers: self.headers,
+            omitted_headers: self.omitted_headers,
+            body: self.body,
+            content_type: self.content_type,
+            timeout: self.timeout,
+            redirects_max: self.redirects_max,
+            keep_body: self.keep_body,
+            statuses: self.statuses,
+            checks: self.checks,
+            problem: self.problem,
+        }
+    }
+
     /// The name in the statistics, instead of the URL as it is given. Give one to URLs that differ each time.
     pub fn name(mut self, name: impl Into<Cow<'a, str>>) -> Self {
         self.name = Some(name.into());
@@ -128,12 +167,24 @@ impl<'a> HttpRequest<'a> {
         self
     }
 
-    /// Adds a header. Its name is sent as it is written.
+    /// Adds a header. Its name is sent as it is written, and may be repeated.
     pub fn header(mut self, name: &str, value: impl AsRef<str>) -> Self {
         let header = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"));
         match header.and_then(|name| Ok((name.clone(), header_value(&name, value.as_ref())?))) {
             Ok(header) => self.headers.push(header),
             Err(problem) => self.problem = Some(problem),
+        }
+        self
+    }
+
+    /// Leaves out a header that was added before or is sent by default, such as `Accept-Encoding`.
+    pub fn without_header(mut self, name: &str) -> Self {
+        match HeaderName::parse(name) {
+            Some(name) => {
+                self.headers.retain(|(added, _)| *added != name);
+                self.omitted_headers.push(name);
+            }
+            None => self.problem = Some(format!("invalid header name {name:?}")),
         }
         self
     }
@@ -211,7 +262,9 @@ impl<'a> HttpRequest<'a> {
         self.checks.push(Box::new(check));
         self
     }
+}
 
+impl HttpRequest<'_, &mut UserContext> {
     /// Sends the request, follows redirects, checks the response and records what came of it.
     ///
     /// # Errors
@@ -219,10 +272,7 @@ impl<'a> HttpRequest<'a> {
     /// limit, which is counted apart.
     pub async fn send(mut self) -> TaskResult<Response> {
         self.user.may_begin().await;
-        let endpoint = {
-            let name = self.name.as_deref().map_or_else(|| url_without_login(&self.url), Cow::Borrowed);
-            self.user.endpoint_named(self.method, &name)
-        };
+        let endpoint = self.endpoint();
         let outgoing = match self.outgoing() {
             Ok(outgoing) => outgoing,
             Err(reason) => {
@@ -245,8 +295,14 @@ impl<'a> HttpRequest<'a> {
         self.judge(endpoint, outcome)
     }
 
+    /// The line of the statistics.
+    pub(super) fn endpoint(&self) -> EndpointId {
+        let name = self.name.as_deref().map_or_else(|| url_without_login(&self.url), Cow::Borrowed);
+        self.user.endpoint_named(self.method, &name)
+    }
+
     /// What is sent.
-    fn outgoing(&mut self) -> Result<Outgoing, String> {
+    pub(super) fn outgoing(&mut self) -> Result<Outgoing, String> {
         if let Some(problem) = self.problem.take() {
             return Err(problem);
         }
@@ -254,7 +310,7 @@ impl<'a> HttpRequest<'a> {
         let target = self.user.target(&with_query(&self.url, &self.query))?;
         Ok(Outgoing {
             method,
-            headers: completed(std::mem::take(&mut self.headers), &target, self.content_type),
+            headers: completed(std::mem::take(&mut self.headers), &target, self.content_type, &self.omitted_headers),
             target,
             body: self.body.take(),
             timeout: self.timeout,
@@ -263,7 +319,7 @@ impl<'a> HttpRequest<'a> {
         })
     }
 
-    fn judge(self, endpoint: EndpointId, outcome: Outcome) -> TaskResult<Response> {
+    pub(super) fn judge(self, endpoint: EndpointId, outcome: Outcome) -> TaskResult<Response> {
         let Self { user, statuses, checks, keep_body, .. } = self;
         let Outcome { result, latency, ended, phases, .. } = outcome;
         let judged = result.map_err(|error| error.to_string()).map(|received| {
@@ -283,7 +339,7 @@ impl<'a> HttpRequest<'a> {
     }
 }
 
-impl fmt::Debug for HttpRequest<'_> {
+impl<U> fmt::Debug for HttpRequest<'_, U> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("HttpRequest").field("method", &self.method).field("url", &self.url).finish_non_exhaustive()
     }

@@ -15,6 +15,7 @@ pub mod description;
 pub mod error;
 pub mod http;
 pub(super) mod names;
+mod parallel;
 pub mod registry;
 pub mod response;
 pub mod rows;

@@ -29,6 +29,7 @@ use crate::lean::wire::has_input;
 use crate::limits;
 use crate::meter::PROBE_AFTER;
 use crate::open_connections::Counted;
+use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
 pub use framer::Regular;
 use framer::{Framer, Progress};
@@ -39,6 +40,7 @@ const READ_BYTES: usize = 64 * 1024;
 #[derive(Debug)]
 pub struct RawNetwork {
     resolver: Resolver,
+    pinned: Arc<[PinnedAddresses]>,
     has_dns_policy: bool,
     input: RefCell<Box<[u8]>>,
 }
@@ -46,9 +48,9 @@ pub struct RawNetwork {
 impl RawNetwork {
     /// Without a policy, each connection looks its name up and tries the addresses in the resolver's order.
     #[must_use]
-    pub fn new(dns: Option<DnsPolicy>) -> Self {
+    pub fn new(dns: Option<DnsPolicy>, pinned: Arc<[PinnedAddresses]>) -> Self {
         let resolver = Resolver::new(dns, KnownAddresses::default(), limits::RESOLVED_NAMES_MAX);
-        Self { resolver, has_dns_policy: dns.is_some(), input: RefCell::new(vec![0; READ_BYTES].into()) }
+        Self { resolver, pinned, has_dns_policy: dns.is_some(), input: RefCell::new(vec![0; READ_BYTES].into()) }
     }
 }
 
@@ -225,8 +227,10 @@ impl RawConnection {
             Security::Unusable => return Err(Fault::Handshake),
         };
         let began = Instant::now();
-        let addresses = network.resolver.resolve(&self.host, DnsPolicy::PerConnection).await;
-        let addresses = addresses.map_err(|_| Fault::Lookup)?;
+        let addresses = match pinned_addresses::find(&network.pinned, &self.host, self.port) {
+            Some(addresses) => addresses,
+            None => network.resolver.resolve(&self.host, DnsPolicy::PerConnection).await.map_err(|_| Fault::Lookup)?,
+        };
         let first = if network.has_dns_policy { (self.number % addresses.len() as u64) as usize } else { 0 };
         let mut connected = Err(Fault::Lookup);
         for address in addresses.iter().cycle().skip(first).take(addresses.len()) {

@@ -1,6 +1,12 @@
 //! A redirect does not lead to a host that is not on the list.
 
+use std::rc::Rc;
+
+use akrida_http::client::Client;
+use akrida_http::connect::Network;
 use akrida_http::{HttpOptions, Method};
+use akrida_model::ids::UserIndex;
+use akrida_scenario::connection::ConnectionRules;
 
 use super::play::{BOTH, OK, client_with, line_of, request};
 use super::server::{Server, answer, hold};
@@ -19,4 +25,14 @@ async fn a_redirect_to_another_host_is_not_followed() {
         assert_eq!(line, format!("host not allowed: {} x1", other.address), "{transport:?}");
         assert!(other.requests.borrow().is_empty(), "there was a connection");
     }
+}
+
+#[actix_rt::test]
+async fn rules_cannot_choose_a_unix_socket_where_hosts_are_restricted() {
+    let options = HttpOptions { allowed: Some(["127.0.0.1".parse().unwrap()].into()), ..HttpOptions::default() };
+    let rules = ConnectionRules { unix_socket: Some("/nonexistent/a.sock".into()), ..ConnectionRules::default() };
+    let mut client = Client::with_rules(Rc::new(Network::new(&options)), UserIndex(0), Rc::new(rules));
+    let server = Server::start(Vec::new()).await;
+    let line = line_of(&client.send(&request(server.address, Method::GET)).await);
+    assert_eq!(line, "host not allowed: /nonexistent/a.sock x0");
 }

@@ -27,11 +27,12 @@ impl ClientThread {
         let (socket, theirs) = UnixStream::pair()?;
         fcntl(&theirs, FcntlArg::F_SETFD(FdFlag::empty()))?;
         socket.set_nonblocking(true)?;
-        let (served, dns) = (socket.try_clone()?, options.dns);
+        let (served, dns, pinned) = (socket.try_clone()?, options.dns, options.pinned.clone());
         thread::Builder::new().name(format!("client-{name}")).spawn(move || {
             let _closer = served.try_clone().map(|socket| Self { socket });
-            let serve =
-                async { connections::serve(tokio::net::UnixStream::from_std(served)?, RawNetwork::new(dns)).await };
+            let serve = async {
+                connections::serve(tokio::net::UnixStream::from_std(served)?, RawNetwork::new(dns, pinned)).await
+            };
             match actix::System::new().block_on(serve) {
                 Err(error) if !matches!(error.kind(), io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset) => {
                     tracing::error!(%error, "the native client of a Locust process has failed");

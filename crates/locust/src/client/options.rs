@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_http::allowed_hosts::AllowedHost;
+use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_scenario::dns::DnsPolicy;
 
 /// How `self.client` of a locustfile sends.
@@ -14,4 +15,6 @@ pub struct ClientOptions {
     pub allowed: Option<Arc<[AllowedHost]>>,
     /// When names are looked up; for each connection if `None`.
     pub dns: Option<DnsPolicy>,
+    /// Servers whose addresses are given.
+    pub pinned: Arc<[PinnedAddresses]>,
 }

@@ -112,6 +112,7 @@ impl Process {
         configuration["client"] = json!({
             "descriptor": inherited.as_ref().map(AsRawFd::as_raw_fd),
             "allowed": client.allowed.as_ref().map(|hosts| Vec::from_iter(hosts.iter().map(ToString::to_string))),
+            "pinned": Vec::from_iter(client.pinned.iter().map(|entry| json!([entry.host, entry.port, entry.addresses]))),
         });
         let mut child = without_settings(&mut python).spawn()?;
         // They hold the child's ends open.
@@ -142,6 +143,7 @@ impl Process {
             "client/patches",
             "client/pools",
             "client/redirects",
+            "client/pinned",
             "client/requests_fast",
             "client/requests_transport",
             "client/shortcut",

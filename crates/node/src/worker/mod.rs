@@ -139,6 +139,9 @@ fn engine(
     if bridge.is_some() && !std::mem::take(&mut compile_options.allowed_hosts).is_empty() {
         tracing::warn!("--allow-host has no effect on a bridge: its Locust workers make their own connections");
     }
+    if bridge.is_some() && !compile_options.pinned_addresses.is_empty() {
+        tracing::warn!("--resolve has no effect on a bridge: its Locust workers make their own connections");
+    }
     // Users cannot take more processors than there are threads for them.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let allowed = Some(role.config.cpu_millis.div_ceil(1_000).max(1) as usize).filter(|allowed| *allowed < cores);
@@ -226,7 +229,7 @@ fn compiled(
 ) -> anyhow::Result<Prepared> {
     let scenario = origin.runnable(bundle, read_large)?;
     if let Some(runner) = external_runner {
-        let external_runner = Some(locustfile::client::restrict(runner, &scenario, &options.allowed_hosts)?);
+        let external_runner = Some(locustfile::client::restrict(runner, &scenario, options)?);
         return Ok(Prepared { scenario, http: HttpOptions::default(), external_runner, warnings: Vec::new() });
     }
     let http = Handle::current().block_on(http_setup::http_options(&scenario, options))?;

@@ -28,14 +28,23 @@ pub fn options_of(options: &RunOptions) -> ClientOptions {
         is_stock: options.locust_client == LocustClient::Stock,
         allowed: (!allowed.is_empty()).then(|| allowed.clone().into()),
         dns: options.dns,
+        pinned: options.pinned_addresses.as_slice().into(),
     }
 }
 
-/// Checks the hosts of a run against `--allow-host`, and logs what that does not cover.
+/// Checks a run against the options that say where requests go, and logs what `--allow-host` does not cover.
 ///
 /// # Errors
-/// If the host of a user class is not allowed.
-pub fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<()> {
+/// If the host of a user class is not allowed, or requests are meant for a Unix socket.
+pub fn check_destinations(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+    ensure!(
+        options.unix_socket.is_none(),
+        "--unix-socket is for scenario files and users in Rust, not for locustfiles"
+    );
+    check_hosts(scenario, &options.allowed_hosts)
+}
+
+fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<()> {
     if allowed.is_empty() {
         return Ok(());
     }
@@ -49,17 +58,17 @@ pub fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Resu
     Ok(())
 }
 
-/// The runner of a run that passes [`check_hosts`]. It adds the warning to the run.
+/// The runner of a run that passes [`check_destinations`]. It adds the warning to the run.
 ///
 /// # Errors
-/// As [`check_hosts`].
+/// As [`check_destinations`].
 pub fn restrict(
     runner: Arc<dyn ExternalRunner>,
     scenario: &Scenario,
-    allowed: &[AllowedHost],
+    options: &RunOptions,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
-    check_hosts(scenario, allowed)?;
-    Ok(if allowed.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
+    check_destinations(scenario, options)?;
+    Ok(if options.allowed_hosts.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
 }
 
 #[derive(Debug)]

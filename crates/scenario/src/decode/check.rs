@@ -7,9 +7,10 @@ use regex::Regex;
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::{BODY_CHECK, CHECK, HEADER_CHECK, JSON_CHECK};
-use crate::check::{Check, HeaderExpectation, JsonExpectation, StatusRange};
+use crate::check::{Check, Comparison, HeaderExpectation, JsonExpectation, StatusRange};
 use crate::json_query::JsonQuery;
 use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
+use crate::model::ValueTemplate;
 use crate::template::Template;
 
 const STATUS: &str = "a status such as `404`, a class such as `2xx` or a range such as `200..299`";
@@ -148,8 +149,17 @@ impl<'n> Decoder<'n> {
             "equals" => decoder.value(&at).map(JsonExpectation::Equals),
             "contains" => decoder.template(&at, "a text").map(JsonExpectation::Contains),
             "regex" => decoder.pattern(&at).map(JsonExpectation::Matches),
-            _ => Some(if decoder.switch(&at)? { JsonExpectation::Exists } else { JsonExpectation::Absent }),
+            "exists" => Some(if decoder.switch(&at)? { JsonExpectation::Exists } else { JsonExpectation::Absent }),
+            operator => Some(JsonExpectation::Compares(Comparison::parse(operator)?, decoder.bound(&at)?)),
         })
+    }
+
+    fn bound(&mut self, cursor: &Cursor<'n>) -> Option<ValueTemplate> {
+        if matches!(cursor.node.value, NodeValue::Number(..) | NodeValue::Text(_)) {
+            return self.value(cursor);
+        }
+        self.wrong_kind(cursor, "a finite number or a text");
+        None
     }
 
     fn time_check(&mut self, cursor: &Cursor<'n>) -> Option<Check> {

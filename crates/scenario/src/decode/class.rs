@@ -192,10 +192,12 @@ impl<'n> Decoder<'n> {
         let connection = self.optional(object, "connection", |decoder, at| decoder.connection(at, &around.connection));
         let requests = &around.requests;
         let given = object.given(&["variables", "headers"]);
+        let headers = headers?.unwrap_or_default().on_top_of(requests);
         Some(Defaults {
             variables: overridden(&around.variables, variables?.unwrap_or_default(), str::to_owned),
             requests: RequestDefaults {
-                headers: overridden(&requests.headers, headers?.unwrap_or_default(), str::to_ascii_lowercase),
+                headers: headers.lines(),
+                omitted_headers: headers.omitted(),
                 auth: auth?.or_else(|| requests.auth.clone()),
                 timeout: timeout?.unwrap_or(requests.timeout),
                 redirects_max: redirects_max?.unwrap_or(requests.redirects_max),

@@ -1,13 +1,14 @@
 //! The value of `connection`.
 
 use core::net::IpAddr;
+use std::sync::Arc;
 
 use akrida_model::document::problem::shown;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::CONNECTION;
-use crate::connection::{ConnectionRules, HttpClient, Proxy};
+use crate::connection::{ConnectionRules, HttpClient, Proxy, check_socket_path};
 use crate::dns::DnsPolicy;
 use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
 
@@ -37,6 +38,7 @@ impl<'n> Decoder<'n> {
         let http2 = self.optional(&object, "http2", Self::http2);
         let dns = self.optional(&object, "dns", Self::dns);
         let client = self.optional(&object, "client", Self::client);
+        let unix_socket = self.optional(&object, "unix_socket", Self::unix_socket);
         let rules = ConnectionRules {
             max_age: max_age?.or(around.max_age),
             max_requests: max_requests?.or(around.max_requests),
@@ -45,13 +47,29 @@ impl<'n> Decoder<'n> {
             http2: http2?.unwrap_or(around.http2),
             dns: dns?.unwrap_or(around.dns),
             client: client?.unwrap_or(around.client),
+            unix_socket: unix_socket?.or_else(|| around.unix_socket.clone()),
         };
+        if rules.unix_socket.is_some() && (rules.proxy.is_some() || !rules.sources.is_empty()) {
+            self.problem(cursor, "`unix_socket` cannot be combined with `proxy` or `source`");
+            return None;
+        }
         if rules.client == HttpClient::Awc && (rules.http2 || rules.proxy.is_some()) {
             let other = if rules.http2 { "`http2: auto`" } else { "`proxy`" };
             self.problem(cursor, format!("`client: awc` cannot be combined with {other}; use `client: builtin`"));
             return None;
         }
         Some(rules)
+    }
+
+    fn unix_socket(&mut self, cursor: &Cursor<'n>) -> Option<Arc<str>> {
+        const PATH: &str = "an absolute path such as `/run/app.sock`";
+        let path = self.text(cursor, PATH)?;
+        // Workers have neither the directory of the scenario nor the same working directory.
+        if !path.starts_with('/') {
+            self.problem(cursor, format!("found {:?}, expected {PATH}", shown(path)));
+            return None;
+        }
+        check_socket_path(path).map(|()| path.into()).map_err(|reason| self.problem(cursor, reason)).ok()
     }
 
     fn client(&mut self, cursor: &Cursor<'n>) -> Option<HttpClient> {

@@ -67,6 +67,8 @@ tables! {
     REPEAT_STEP = "repeat_step" ["repeat" "until" "steps"];
     /// A step that times other steps.
     GROUP_STEP = "group_step" ["group" "steps"];
+    /// A step that sends requests at once.
+    PARALLEL_STEP = "parallel_step" ["parallel" "concurrency"];
     /// A step that logs.
     LOG_STEP = "log_step" ["log"];
     /// A step that sets variables.
@@ -92,13 +94,13 @@ tables! {
     /// The value of `check.body`.
     BODY_CHECK = "body_check" ["contains" "not_contains"];
     /// What `check.json` and `check.xpath` expect at one path.
-    JSON_CHECK = "json_check" ["equals" "contains" "regex" "exists"];
+    JSON_CHECK = "json_check" ["equals" "contains" "regex" "exists" "<" "<=" ">" ">="];
     /// An entry of `extract`.
     EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "xpath" "header" "cookie" "status" "all" "default"];
     /// An entry of `data` that says more than its file.
     FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per"];
     /// The value of `connection`.
-    CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client"];
+    CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client" "unix_socket"];
     /// An entry of `thresholds` that says more than its expression.
     THRESHOLD = "threshold" ["expr" "abort" "after"];
     /// The value of `validity`.
@@ -139,6 +141,7 @@ pub(crate) const STEPS: &StepKeys = &[
     ("if", &IF_STEP),
     ("repeat", &REPEAT_STEP),
     ("group", &GROUP_STEP),
+    ("parallel", &PARALLEL_STEP),
     ("log", &LOG_STEP),
     ("set", &SET_STEP),
     ("fail", &FAIL_STEP),

@@ -54,10 +54,11 @@ impl<'n> Decoder<'n> {
         let redirects_max = self.optional(object, "redirects", Self::redirects);
         let checks = self.optional(object, "check", Self::checks);
         let extracts = self.optional(object, "extract", Self::extracts);
-        let empty = empty_request();
+        let (empty, headers) = (empty_request(), headers?.unwrap_or_default());
         Some(Request {
             name: name?.unwrap_or(empty.name),
-            headers: headers?.unwrap_or_default(),
+            headers: headers.lines(),
+            omitted_headers: headers.omitted(),
             query: query?.unwrap_or_default(),
             body: body?,
             auth: auth?,
@@ -176,6 +177,7 @@ pub(super) fn empty_request() -> Request {
         url: nothing(),
         name: nothing(),
         headers: Vec::new(),
+        omitted_headers: Vec::new(),
         query: Vec::new(),
         body: Body::None,
         auth: None,

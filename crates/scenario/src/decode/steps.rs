@@ -86,7 +86,7 @@ impl<'n> Decoder<'n> {
         let (_, keys) = STEPS.iter().find(|(known, _)| *known == kind)?;
         match kind {
             "websocket" => return self.websocket_step(cursor).map(|socket| Step::WebSocket(Box::new(socket))),
-            "if" | "repeat" | "group" | "wait" | "log" | "set" | "fail" | "interrupt" | "stop_user" => {}
+            "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "fail" | "interrupt" | "stop_user" => {}
             _ => return self.request_step(cursor, kind).map(|request| Step::Request(Box::new(request))),
         }
         let object = self.object(cursor, keys)?;
@@ -101,7 +101,8 @@ impl<'n> Decoder<'n> {
                 Some(Step::Repeat { times, until, steps })
             }
             "group" => self.transaction(&object, Self::steps).map(|(name, steps)| Step::Group { name, steps }),
-            "wait" => self.wait_of_step(&at).map(Step::Wait),
+            "parallel" => self.parallel(&object).map(Step::Parallel),
+            "wait" => self.wait_step(&at),
             "log" => self.template(&at, "a text").map(Step::Log),
             "set" => self.variables(&at).map(Step::Set),
             "fail" => self.template(&at, "a text that says what went wrong").map(Step::Fail),

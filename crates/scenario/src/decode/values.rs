@@ -167,17 +167,6 @@ impl<'n> Decoder<'n> {
         Some(fields.into_iter().flatten().collect())
     }
 
-    /// Headers and their values.
-    pub(super) fn headers(&mut self, cursor: &Cursor<'n>) -> Option<Named<Template>> {
-        let entries = self.entries(cursor, "an object of header names and values")?;
-        self.all(entries, |decoder, entry| {
-            let value_at = cursor.entry(entry);
-            let name = decoder.header_name(&value_at, &entry.key);
-            let value = decoder.header_value(&value_at);
-            Some((name?, value?))
-        })
-    }
-
     /// The name of a header.
     pub(super) fn header_name(&mut self, cursor: &Cursor<'n>, name: &str) -> Option<Arc<str>> {
         if is_token(name) {
@@ -187,7 +176,7 @@ impl<'n> Decoder<'n> {
         None
     }
 
-    fn header_value(&mut self, cursor: &Cursor<'n>) -> Option<Template> {
+    pub(super) fn header_value(&mut self, cursor: &Cursor<'n>) -> Option<Template> {
         let text = self.text(cursor, "the value of a header")?;
         if text.contains(['\r', '\n']) {
             self.problem(cursor, "a header value is one line, found a line break in it");

@@ -10,7 +10,8 @@ use super::Decoder;
 use super::cursor::Cursor;
 use super::load::rate_per_s;
 use crate::limits::USER_RATE_MAX_PER_S;
-use crate::model::WaitTime;
+use crate::model::{Step, WaitTime};
+use crate::template::Template;
 
 const ALLOWED: &str = "`2s`, `1s..5s`, `pacing 5s`, `throughput 10/s` or `poisson 2/s`";
 const ALLOWED_IN_STEP: &str = "`2s`, `1s..5s` or `poisson 2/s`";
@@ -18,29 +19,29 @@ const ALLOWED_IN_STEP: &str = "`2s`, `1s..5s` or `poisson 2/s`";
 impl<'n> Decoder<'n> {
     /// The pause between tasks.
     pub(super) fn wait_time(&mut self, cursor: &Cursor<'n>) -> Option<WaitTime> {
-        self.wait_time_of(cursor, ALLOWED)
+        let text = self.text(cursor, ALLOWED)?;
+        parse(text).map_err(|reason| self.problem(cursor, format!("{reason}, expected {ALLOWED}"))).ok()
     }
 
-    /// The pause of a `wait` step, which has no start of a task to be paced from.
-    pub(super) fn wait_of_step(&mut self, cursor: &Cursor<'n>) -> Option<WaitTime> {
-        let wait = self.wait_time_of(cursor, ALLOWED_IN_STEP)?;
-        if let WaitTime::Pacing(_) = wait {
-            let message = format!("a step cannot be paced: `wait` takes {ALLOWED_IN_STEP}");
-            self.problem(cursor, message);
-            return None;
-        }
-        Some(wait)
-    }
-
-    fn wait_time_of(&mut self, cursor: &Cursor<'n>, allowed: &str) -> Option<WaitTime> {
-        let text = self.text(cursor, allowed)?;
-        match parse(text) {
-            Ok(wait) => Some(wait),
-            Err(reason) => {
-                self.problem(cursor, format!("{reason}, expected {allowed}"));
-                None
+    /// A `wait` step, which has no start of a task to be paced from.
+    pub(super) fn wait_step(&mut self, cursor: &Cursor<'n>) -> Option<Step> {
+        match self.template(cursor, ALLOWED_IN_STEP)? {
+            Template::Literal(text) => {
+                parse_step_wait(&text).map(Step::Wait).map_err(|reason| self.problem(cursor, reason)).ok()
             }
+            template @ Template::Dynamic(_) => Some(Step::TemplatedWait(template)),
         }
+    }
+}
+
+/// Parses the pause of a `wait` step, as it is written or rendered.
+///
+/// # Errors
+/// What is wrong with the text, and what is allowed.
+pub fn parse_step_wait(text: &str) -> Result<WaitTime, String> {
+    match parse(text).map_err(|reason| format!("{reason}, expected {ALLOWED_IN_STEP}"))? {
+        WaitTime::Pacing(_) => Err(format!("a step cannot be paced: `wait` takes {ALLOWED_IN_STEP}")),
+        wait => Ok(wait),
     }
 }
 

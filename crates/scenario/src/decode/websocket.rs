@@ -39,9 +39,11 @@ impl<'n> Decoder<'n> {
         let query = self.optional(object, "query", |decoder, at| decoder.fields(at, "an object of query parameters"));
         let auth = self.optional(object, "auth", Self::auth);
         let timeout = self.optional(object, "timeout", Self::timeout);
+        let headers = headers?.unwrap_or_default();
         Some(Request {
             method: Method(METHOD.into()),
-            headers: headers?.unwrap_or_default(),
+            headers: headers.lines(),
+            omitted_headers: headers.omitted(),
             query: query?.unwrap_or_default(),
             auth: auth?,
             timeout: timeout?,

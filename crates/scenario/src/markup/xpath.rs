@@ -8,6 +8,7 @@ use xmloxide::xpath::ast::{Axis, BinaryOp, Expr, NodeTest, Step};
 use xmloxide::xpath::{XPathContext, XPathNode, XPathValue, parser};
 
 use super::Markup;
+use crate::extract::collect_matches;
 use crate::limits::{XPATH_BRACKETS_MAX, XPATH_BYTES_MAX};
 
 /// From here on, XPath's numbers cannot tell neighbouring integers apart.
@@ -53,7 +54,8 @@ impl XPathQuery {
         let document = markup.xpath_document();
         Ok(match evaluate(&self.expression, document)? {
             XPathValue::NodeSet(nodes) => {
-                nodes.into_iter().take(count_max).map(|node| Value::from(text_of(node, document).trim())).collect()
+                let nodes = nodes.into_iter().take(count_max);
+                collect_matches(nodes.map(|node| Ok(Value::from(text_of(node, document).trim()))))?
             }
             XPathValue::String(text) => vec![Value::from(text)],
             XPathValue::Boolean(value) => vec![Value::from(value)],

@@ -114,7 +114,7 @@ fn checks_are_compiled() {
         r#"7:37: users.A.tasks.t[0].check.status[2]: "abc" is no status, expected a status such as `404`, a class such as `2xx` or a range such as `200..299`"#,
         r#"8:20: users.A.tasks.t[0].check.regex: "(" is no regular expression: unclosed group"#,
         r#"9:21: users.A.tasks.t[0].check.json.id: "id" is no JSONPath: it does not begin with $"#,
-        "9:35: users.A.tasks.t[0].check.json.$.a.equal: unknown key `equal`, did you mean `equals`? (allowed: equals, contains, regex, exists)",
+        "9:35: users.A.tasks.t[0].check.json.$.a.equal: unknown key `equal`, did you mean `equals`? (allowed: equals, contains, regex, exists, <, <=, >, >=)",
         r#"9:61: users.A.tasks.t[0].check.json.$.b.regex: "[" is no regular expression: unclosed character class"#,
         r#"10:19: users.A.tasks.t[0].check.time: "-1s" is negative, expected a time such as `500ms`"#,
         r#"11:35: users.A.tasks.t[0].check.header.a.regex: "[" is no regular expression: unclosed character class"#,
@@ -151,6 +151,33 @@ fn extractions_are_compiled() {
         r#"12:26: users.A.tasks.t[0].extract.f.header: "a b" is no header name: letters, digits and !#$%&'*+-.^_`|~"#,
         "13:38: users.A.tasks.t[0].extract.g.default: templates are not allowed in this value",
         "14:16: users.A.tasks.t[0].extract.h: expected exactly one of json, regex, css, xpath, header, cookie, status",
+    ];
+    assert_eq!(problems(text, Format::Yaml), expected);
+}
+
+#[test]
+fn parallel_steps_bounds_header_lists_and_sockets_are_checked() {
+    let text = r#"users:
+  A:
+    connection: { unix_socket: app.sock }
+    tasks:
+      t:
+        - parallel: []
+        - { parallel: [ /a, { wait: 1s } ], concurrency: 0 }
+        - { get: /, headers: { Host: [a, b], X: [[1]] }, check: { json: { $.a: { '<': null } } } }
+        - wait: '{{ pause }}'
+  B: { connection: { unix_socket: /a.sock, proxy: 'http://p' }, tasks: { t: / } }
+"#;
+    let expected: &[&str] = &[
+        r#"3:32: users.A.connection.unix_socket: found "app.sock", expected an absolute path such as `/run/app.sock`"#,
+        "6:21: users.A.tasks.t[0].parallel: expected a list of at least one request, such as `[ GET /a, GET /b ]`",
+        "7:29: users.A.tasks.t[1].parallel[1]: `parallel` takes only plain HTTP requests; put this step before or after it",
+        "7:58: users.A.tasks.t[1].concurrency: found the number 0, expected a whole number from 1 to 100",
+        "8:38: users.A.tasks.t[2].headers.Host: a request has one `Host`, found several values",
+        "8:50: users.A.tasks.t[2].headers.X[0]: found a list, expected the value of a header",
+        "8:87: users.A.tasks.t[2].check.json.$.a.<: found nothing, expected a finite number or a text",
+        "9:17: users.A.tasks.t[3].wait: no variable or function `pause`",
+        "10:20: users.B.connection: `unix_socket` cannot be combined with `proxy` or `source`",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }

@@ -9,11 +9,12 @@ from __future__ import annotations
 import logging
 from typing import Any
 
-from . import fasthttp_fast, fasthttp_transport, hosts, link, requests_fast, requests_transport, shortcut
+from . import fasthttp_fast, fasthttp_transport, hosts, link, pinned, requests_fast, requests_transport, shortcut
 
 
 def install(configuration: dict[str, Any]) -> None:
     """Call it before the locustfile is loaded, so that the file's own patches can be told from stock code."""
+    pinned.install(configuration["pinned"])
     descriptor, allowed = configuration["descriptor"], configuration["allowed"]
     if descriptor is None and allowed is None:
         return
