@@ -15,6 +15,7 @@ users:
     wait_time: 2ms
     tasks:
       read: [ {{ get: /, check: {{ body: {protocol} }} }} ]
+      page: [ {{ parallel: [ /a, /b, /c, /d, /e, {{ post: /, body: x, check: {{ body: {protocol} }} }} ] }} ]
       write: [ {{ post: /, body: x, check: {{ body: {protocol} }} }} ]"
         );
         let arguments = ["-H", &nginx.http2_url(), "--cacert", ca.to_str().expect("text")];

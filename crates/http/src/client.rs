@@ -60,11 +60,11 @@ impl Client {
         Self { session, watchdog: Watchdog::default() }
     }
 
-    /// Another client of the same user, for a request in parallel. It shares the cookies.
+    /// Another client of the same user, for a request in parallel. It shares the cookies, and connections of HTTP/2.
     #[must_use]
     pub fn sibling(&mut self) -> Self {
         let connector = UserConnector { meter: Rc::default(), ..self.session.connector.clone() };
-        let transport = AnyTransport::new(connector.clone());
+        let transport = self.session.transport.sibling(connector.clone());
         let session = Session { transport, connector, cookies: self.session.cookies.share() };
         Self { session, watchdog: Watchdog::default() }
     }

@@ -1,15 +1,13 @@
 //! HTTP/2 over TLS where the server chooses it in the handshake (ALPN); with others HTTP/1.1 is spoken.
 //!
-//! A user sends one request at a time, so its connection has one stream at a time.
+//! A user has one connection to a server. Requests in parallel are streams on it.
 
-use std::cell::RefCell;
 use std::future::poll_fn;
 use std::io;
 use std::pin::pin;
+use std::rc::Rc;
 
 use actix_http::header::{HeaderMap, HeaderName};
-use actix_http::uri::Authority;
-use actix_rt::task::JoinHandle;
 use bytes::Bytes;
 use h2::client::{Builder, ResponseFuture, SendRequest};
 use h2::{Reason, RecvStream, SendStream};
@@ -17,40 +15,23 @@ use h2::{Reason, RecvStream, SendStream};
 use crate::connect::UserConnector;
 use crate::error::{HttpError, ResponseDefect};
 use crate::header_name::{CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
+use crate::http2_pool::{Connection, Pool};
 use crate::lean::content::Content;
-use crate::lean::{self, LeanTransport, Usage};
+use crate::lean::{self, LeanTransport};
 use crate::meter::Meter;
-use crate::open_connections::Counted;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
 use crate::stream::Stream;
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderValue, counts, limits};
+use crate::{HeaderValue, limits};
 
 /// One user's connections.
 pub(super) struct Http2Transport {
     connector: UserConnector,
     /// For servers that do not choose HTTP/2.
     lean: LeanTransport,
-    connections: RefCell<Vec<Connection>>,
-}
-
-/// A connection of HTTP/2. It closes when it is dropped.
-struct Connection {
-    authority: Authority,
-    requests: SendRequest<Bytes>,
-    /// Carries the frames; it ends with the connection.
-    driver: JoinHandle<()>,
-    usage: Usage,
-    counted: Counted,
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        // By itself it would first say goodbye, to a server that may have stopped listening.
-        self.driver.abort();
-    }
+    pool: Rc<Pool>,
 }
 
 /// Bytes that a server may send before it is told that they were read.
@@ -58,34 +39,12 @@ const WINDOW_BYTES: u32 = 1024 * 1024;
 
 impl Http2Transport {
     pub(super) fn new(connector: UserConnector) -> Self {
-        Self { lean: LeanTransport::new(connector.clone()), connector, connections: RefCell::default() }
+        Self { lean: LeanTransport::new(connector.clone()), connector, pool: Rc::default() }
     }
 
-    /// Takes out the connection to a server, if there is one on which a request may be begun.
-    fn take(&self, target: &Target) -> Option<Connection> {
-        let mut connections = self.connections.borrow_mut();
-        connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.is_worn(&self.connector.rules));
-        let at = connections.iter().position(|kept| kept.authority == *target.authority())?;
-        let kept = connections.remove(at);
-        kept.counted.set_idle(false);
-        Some(kept)
-    }
-
-    /// Keeps a connection for the next request, if the rules let it be used again. If there are too many, the one that has
-    /// been unused for longest is closed.
-    fn put(&self, mut connection: Connection) {
-        connection.usage = connection.usage.and_one_more();
-        if connection.usage.is_worn(&self.connector.rules) {
-            return;
-        }
-        connection.counted.set_idle(true);
-        let mut connections = self.connections.borrow_mut();
-        counts::connections_are_wanted(connections.len() + 1);
-        if connections.len() >= self.connector.network.idle_servers_max {
-            connections.remove(0);
-            counts::connection_is_displaced();
-        }
-        connections.push(connection);
+    /// A transport for another client of the same user, on the same connections of HTTP/2.
+    pub(super) fn sibling(&self, connector: UserConnector) -> Self {
+        Self { lean: LeanTransport::new(connector.clone()), connector, pool: Rc::clone(&self.pool) }
     }
 
     /// Begins to speak HTTP/2 on a new connection.
@@ -100,8 +59,7 @@ impl Http2Transport {
                 tracing::debug!(%error, "a connection of HTTP/2 has ended");
             }
         });
-        let authority = target.authority().clone();
-        Ok(Connection { authority, requests, driver, usage: Usage::new(), counted: Counted::new() })
+        Ok(Connection::new(target, requests, driver))
     }
 }
 
@@ -115,22 +73,23 @@ impl Transport for Http2Transport {
         if let Some(kept) = self.lean.kept_connection(target) {
             return self.lean.exchange_on(kept, exchange).await;
         }
-        // Owned by this future until the response is complete: dropped with it, as by a time-out, the connection closes.
-        let connection = match self.take(target) {
-            Some(kept) => kept,
-            None => {
+        // Dropped with this future, as by a timeout, the lease retires the connection.
+        let mut lease = match self.pool.lease(target, &self.connector).await {
+            Ok(lease) => lease,
+            Err(opening) => {
                 let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
                 if !stream.is_http2() {
+                    drop(opening);
                     return self.lean.exchange_on(lean::Connection::new(target, stream), exchange).await;
                 }
-                self.begin(stream, target).await?
+                self.pool.add(self.begin(stream, target).await?, &self.connector)
             }
         };
-        let result = converse(connection.requests.clone(), exchange, meter).await;
+        let result = converse(lease.requests(), exchange, meter).await;
         // Streams that are reset leave their connection alone; whatever else is wrong is wrong with the connection.
         // An upload that was abandoned may have used up the connection's window for good.
         if matches!(result, Ok((_, Upload::Ended)) | Err(HttpError::Http2(_))) {
-            self.put(connection);
+            lease.keep_connection();
         }
         result.map(|(response, _)| response)
     }

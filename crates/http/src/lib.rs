@@ -50,6 +50,7 @@ pub mod error;
 mod handshake_error;
 pub mod header_name;
 pub mod http2;
+mod http2_pool;
 pub mod lean;
 pub mod limits;
 pub mod meter;

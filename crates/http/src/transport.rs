@@ -52,6 +52,14 @@ impl AnyTransport {
             HttpClient::Builtin | HttpClient::Awc => Self::Lean(LeanTransport::new(connector)),
         }
     }
+
+    /// One for another client of the same user. Only connections of HTTP/2 can be shared.
+    pub(super) fn sibling(&self, connector: UserConnector) -> Self {
+        match self {
+            Self::Http2(http2) => Self::Http2(Box::new(http2.sibling(connector))),
+            Self::Lean(_) | Self::Awc(_) => Self::new(connector),
+        }
+    }
 }
 
 impl Transport for AnyTransport {

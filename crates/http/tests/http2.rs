@@ -16,6 +16,8 @@ use akrida_model::ids::UserIndex;
 use akrida_scenario::connection::ConnectionRules;
 use akrida_tls::client::{TlsOptions, build};
 use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::join_all;
 use h2::server::SendResponse;
 use h2::{Reason, RecvStream};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -201,6 +203,29 @@ async fn requests_share_a_connection_whatever_their_bodies() {
     assert_eq!([header(0, "cookie"), header(1, "cookie")], [None, Some("sid=1".to_owned())]);
     let lengths = [0, 1, 2, 3].map(|at| header(at, "content-length"));
     assert_eq!(lengths, [None, Some("3000000".to_owned()), Some("0".to_owned()), Some("0".to_owned())]);
+}
+
+#[actix_rt::test]
+async fn requests_in_parallel_are_streams_of_one_connection_and_outlive_the_failure_of_one() {
+    let server = Server::start(vec![Silence]).await;
+    let mut silent = client(ConnectionRules::default());
+    let mut siblings = [0; 3].map(|_| silent.sibling());
+    let get = request(&server.url(), Method::GET, None);
+    let mut unanswered = Box::pin(silent.send(&get));
+    let others = join_all(siblings.iter_mut().map(|sibling| sibling.send(&get)));
+    let outcomes = tokio::select! {
+        biased;
+        outcome = &mut unanswered => panic!("{}", line_of(&outcome)),
+        outcomes = others => outcomes,
+    };
+    assert_eq!(outcomes.iter().map(line_of).collect::<Vec<_>>(), ["200 GET /path 0 x1"; 3]);
+    assert_eq!(server.connections.get(), 1);
+    let mut begun = Box::pin(siblings[0].send(&get));
+    assert!(begun.as_mut().now_or_never().is_none());
+    // As a timeout does it.
+    drop(unanswered);
+    assert_eq!((line_of(&begun.await).as_str(), server.connections.get()), ("200 GET /path 0 x1", 1));
+    assert_eq!((line_of(&silent.send(&get).await).as_str(), server.connections.get()), ("200 GET /path 0 x1", 2));
 }
 
 #[actix_rt::test]

@@ -1,0 +1,141 @@
+//! The HTTP/2 connections of one user, which its requests in parallel share.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::{Arc, Weak};
+
+use actix_http::uri::Authority;
+use actix_rt::task::JoinHandle;
+use akrida_scenario::connection::ConnectionRules;
+use bytes::Bytes;
+use h2::client::SendRequest;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::connect::UserConnector;
+use crate::counts;
+use crate::lean::Usage;
+use crate::open_connections::Counted;
+use crate::target::Target;
+
+#[derive(Default)]
+pub(super) struct Pool {
+    /// Those on which a request may begin, the longest unused first.
+    connections: RefCell<Vec<Rc<Connection>>>,
+    /// Servers that a request is connecting to, each with a lock that it holds meanwhile.
+    openings: RefCell<Vec<(Authority, Weak<Mutex<()>>)>>,
+}
+
+/// A connection of HTTP/2. It closes when it is dropped.
+pub(super) struct Connection {
+    authority: Authority,
+    requests: SendRequest<Bytes>,
+    /// Carries the frames; it ends with the connection.
+    driver: JoinHandle<()>,
+    usage: Cell<Usage>,
+    streams: Cell<usize>,
+    counted: Counted,
+}
+
+impl Connection {
+    pub(super) fn new(target: &Target, requests: SendRequest<Bytes>, driver: JoinHandle<()>) -> Self {
+        let (authority, usage) = (target.authority().clone(), Cell::new(Usage::new()));
+        Self { authority, requests, driver, usage, streams: Cell::new(0), counted: Counted::new() }
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        // By itself it would first say goodbye, to a server that may have stopped listening.
+        self.driver.abort();
+    }
+}
+
+/// While it lives, other requests to the server wait for the connection that its owner opens.
+pub(super) type Opening = Option<OwnedMutexGuard<()>>;
+
+impl Pool {
+    /// A connection to a server; without one, the caller opens it. A request waits for one other to do so, and no more:
+    /// the server may not speak HTTP/2.
+    pub(super) async fn lease<'a>(&'a self, target: &Target, user: &'a UserConnector) -> Result<Lease<'a>, Opening> {
+        if let Some(lease) = self.find(target, &user.rules) {
+            return Ok(lease);
+        }
+        let lock = self.opening_lock(target.authority());
+        if let Ok(guard) = Arc::clone(&lock).try_lock_owned() {
+            return Err(Some(guard));
+        }
+        drop(lock.lock().await);
+        self.find(target, &user.rules).ok_or(None)
+    }
+
+    /// Takes a new connection. If there are too many, the one that has been unused for longest is retired.
+    pub(super) fn add<'a>(&'a self, connection: Connection, user: &'a UserConnector) -> Lease<'a> {
+        let mut connections = self.connections.borrow_mut();
+        counts::connections_are_wanted(connections.len() + 1);
+        if connections.len() >= user.network.idle_servers_max {
+            connections.remove(0);
+            counts::connection_is_displaced();
+        }
+        drop(connections);
+        self.begin_stream(Rc::new(connection), &user.rules)
+    }
+
+    fn find<'a>(&'a self, target: &Target, rules: &'a ConnectionRules) -> Option<Lease<'a>> {
+        let mut connections = self.connections.borrow_mut();
+        connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.get().is_worn(rules));
+        let at = connections.iter().position(|kept| kept.authority == *target.authority())?;
+        let connection = connections.remove(at);
+        drop(connections);
+        Some(self.begin_stream(connection, rules))
+    }
+
+    fn begin_stream<'a>(&'a self, connection: Rc<Connection>, rules: &'a ConnectionRules) -> Lease<'a> {
+        connection.usage.set(connection.usage.get().and_one_more());
+        connection.streams.set(connection.streams.get() + 1);
+        connection.counted.set_idle(false);
+        self.connections.borrow_mut().push(Rc::clone(&connection));
+        Lease { pool: self, rules, connection, is_kept: false }
+    }
+
+    fn opening_lock(&self, server: &Authority) -> Arc<Mutex<()>> {
+        let mut openings = self.openings.borrow_mut();
+        openings.retain(|(_, lock)| lock.strong_count() > 0);
+        let found = openings.iter().find(|(other, _)| other == server).and_then(|(_, lock)| lock.upgrade());
+        found.unwrap_or_else(|| {
+            let lock = Arc::default();
+            openings.push((server.clone(), Arc::downgrade(&lock)));
+            lock
+        })
+    }
+}
+
+/// The use of a connection for one request. At its end the connection is retired unless it is kept: no further request
+/// begins on it, and it closes with the last one.
+pub(super) struct Lease<'a> {
+    pool: &'a Pool,
+    rules: &'a ConnectionRules,
+    connection: Rc<Connection>,
+    is_kept: bool,
+}
+
+impl Lease<'_> {
+    pub(super) fn requests(&self) -> SendRequest<Bytes> {
+        self.connection.requests.clone()
+    }
+
+    /// Keeps the connection for as long as the rules allow.
+    pub(super) fn keep_connection(&mut self) {
+        self.is_kept = !self.connection.usage.get().is_worn(self.rules);
+    }
+}
+
+impl Drop for Lease<'_> {
+    fn drop(&mut self) {
+        let connection = &self.connection;
+        connection.streams.set(connection.streams.get() - 1);
+        connection.counted.set_idle(connection.streams.get() == 0);
+        if !self.is_kept {
+            self.pool.connections.borrow_mut().retain(|other| !Rc::ptr_eq(other, connection));
+        }
+    }
+}
