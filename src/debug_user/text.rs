@@ -52,6 +52,11 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
         Event::Samples { latency, failure: Some(failure) } => {
             format!("  FAILED in {}: {failure}\n", milliseconds(*latency))
         }
+        Event::CallEnds(status, fields, took) => {
+            let field =
+                |(name, value): &(String, String)| format!("< {name}: {}\n", masked(name, value, shown.secrets));
+            format!("< {status}\n{}{}", fields.iter().map(field).collect::<String>(), times(*took))
+        }
         Event::SendsMessage(content) => format!("\n> message\n{}", body(content, false, '>', shown)),
         Event::ReceivesMessage(content) => format!("< message\n{}", body(content, false, '<', shown)),
         Event::Waits(pause) => format!("  wait    {pause:?}\n"),

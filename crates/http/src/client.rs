@@ -11,6 +11,7 @@ use akrida_scenario::connection::ConnectionRules;
 use crate::connect::{Network, UserConnector};
 use crate::cookies::Cookies;
 use crate::error::HttpError;
+use crate::http2::duplex::DuplexClient;
 use crate::meter::Meter;
 use crate::observe::Watch;
 use crate::redirect::{Hop, next_hop};
@@ -26,6 +27,8 @@ use crate::{Method, limits, proxy};
 pub struct Client {
     session: Session<AnyTransport>,
     watchdog: Watchdog,
+    /// Made when it is first asked for.
+    duplex: Option<Rc<DuplexClient>>,
 }
 
 /// What became of a request.
@@ -57,7 +60,19 @@ impl Client {
         let connector = UserConnector { network, meter, user, rules };
         let transport = AnyTransport::new(connector.clone());
         let session = Session { transport, connector, cookies: Cookies::default() };
-        Self { session, watchdog: Watchdog::default() }
+        Self { session, watchdog: Watchdog::default(), duplex: None }
+    }
+
+    /// The user's connections for streams over HTTP/2; other ones as long as an open stream holds those.
+    pub fn duplex(&mut self) -> Rc<DuplexClient> {
+        let own = self.duplex.get_or_insert_with(|| Rc::new(DuplexClient::new(&self.session.connector)));
+        if Rc::strong_count(own) == 1 { Rc::clone(own) } else { self.separate_duplex() }
+    }
+
+    /// Other such connections, for what must not affect the user's measurements.
+    #[must_use]
+    pub fn separate_duplex(&self) -> Rc<DuplexClient> {
+        Rc::new(DuplexClient::new(&self.session.connector))
     }
 
     /// Another client of the same user, for a request in parallel. It shares the cookies, and connections of HTTP/2.
@@ -66,7 +81,7 @@ impl Client {
         let connector = UserConnector { meter: Rc::default(), ..self.session.connector.clone() };
         let transport = self.session.transport.sibling(connector.clone());
         let session = Session { transport, connector, cookies: self.session.cookies.share() };
-        Self { session, watchdog: Watchdog::default() }
+        Self { session, watchdog: Watchdog::default(), duplex: None }
     }
 
     /// What is known of the request under way, also after its future was dropped.
@@ -77,7 +92,7 @@ impl Client {
 
     /// Sends a request and follows its redirects. Ends by the request's time-out at the latest.
     pub async fn send(&mut self, request: &Outgoing) -> Outcome {
-        let Self { session, watchdog } = self;
+        let Self { session, watchdog, .. } = self;
         let meter = Rc::clone(&session.connector.meter);
         let began = Began::now(&meter, request);
         let result = {
@@ -90,7 +105,7 @@ impl Client {
 
     /// Opens a WebSocket. Follows no redirects.
     pub async fn open_websocket(&mut self, request: &Outgoing) -> Outcome<WebSocket> {
-        let Self { session, watchdog } = self;
+        let Self { session, watchdog, .. } = self;
         let meter = Rc::clone(&session.connector.meter);
         let began = Began::now(&meter, request);
         let result = {
@@ -180,7 +195,7 @@ impl<T: Transport> Session<T> {
     ) -> Result<Response, HttpError> {
         self.connector.network.check_allowed(target)?;
         let with_secrets = request.target.may_share_secrets(target);
-        let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https());
+        let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
         exchange.cookie = self.cookies.header(&exchange);
         let mut retries = 0;

@@ -112,7 +112,7 @@ impl UserConnector {
             None => self.open(bare, port).await?,
             Some(proxy) => {
                 let mut stream = self.open(&proxy.host, proxy.port).await.map_err(proxy::unreachable)?;
-                if websocket || self.meter.https() {
+                if websocket || self.meter.https() || self.rules.http2_only {
                     proxy::open_tunnel(&mut stream, proxy, host, port).await?;
                 }
                 stream

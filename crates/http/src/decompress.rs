@@ -44,6 +44,12 @@ pub(crate) fn decompress(codings: &[Coding], body: &[u8], is_truncated: bool) ->
     if inner.is_empty() { Some(output) } else { decompress(inner, &output.bytes, output.is_truncated) }
 }
 
+/// Removes one coding from a complete message. `None` when it is invalid, or decodes to more than a body may keep.
+#[must_use]
+pub fn decompress_whole(coding: Coding, message: &[u8]) -> Option<Vec<u8>> {
+    decompress(&[coding], message, false).filter(|decoded| !decoded.is_truncated).map(|decoded| decoded.bytes)
+}
+
 impl Decoded {
     fn room(&self) -> usize {
         BODY_KEPT_BYTES_MAX - self.bytes.len()

@@ -1,6 +1,9 @@
-//! HTTP/2 over TLS where the server chooses it in the handshake (ALPN); with others HTTP/1.1 is spoken.
+//! HTTP/2 over TLS where the server chooses it in the handshake (ALPN); with others HTTP/1.1 is spoken. With the rule
+//! `http2_only` there is no such fallback, and plain connections speak HTTP/2 with prior knowledge (h2c).
 //!
 //! A user has one connection to a server. Requests in parallel are streams on it.
+
+pub mod duplex;
 
 use std::future::poll_fn;
 use std::io;
@@ -37,6 +40,10 @@ pub(super) struct Http2Transport {
 /// Bytes that a server may send before it is told that they were read.
 const WINDOW_BYTES: u32 = 1024 * 1024;
 
+/// What h2 may charge for unread small frames, at 256 bytes each: a whole window of the smallest gRPC messages. With its
+/// default, a burst of 2000 messages ends the connection.
+const SMALL_FRAMES_BUDGET_BYTES: usize = WINDOW_BYTES as usize / 5 * 256;
+
 impl Http2Transport {
     pub(super) fn new(connector: UserConnector) -> Self {
         Self { lean: LeanTransport::new(connector.clone()), connector, pool: Rc::default() }
@@ -52,6 +59,7 @@ impl Http2Transport {
         let mut builder = Builder::new();
         builder.enable_push(false).initial_window_size(WINDOW_BYTES).initial_connection_window_size(WINDOW_BYTES);
         builder.max_header_list_size(limits::RESPONSE_HEAD_BYTES_MAX as u32);
+        builder.data_frame_budget(SMALL_FRAMES_BUDGET_BYTES);
         let begun = builder.handshake(stream).await;
         let (requests, connection) = begun.map_err(|error| failure(&error, &self.connector.meter))?;
         let driver = actix_rt::spawn(async move {
@@ -66,7 +74,8 @@ impl Http2Transport {
 impl Transport for Http2Transport {
     async fn exchange(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError> {
         let (target, meter) = (exchange.target, &*self.connector.meter);
-        if !target.https() {
+        let http2_only = self.connector.rules.http2_only;
+        if !target.https() && !http2_only {
             return self.lean.exchange(exchange).await;
         }
         // None but a kept one: on a new connection the server may choose HTTP/2.
@@ -78,7 +87,10 @@ impl Transport for Http2Transport {
             Ok(lease) => lease,
             Err(opening) => {
                 let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
-                if !stream.is_http2() {
+                if target.https() && !stream.is_http2() {
+                    if http2_only {
+                        return Err(not_negotiated());
+                    }
                     drop(opening);
                     return self.lean.exchange_on(lean::Connection::new(target, stream), exchange).await;
                 }
@@ -156,7 +168,8 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
     let path = exchange.target.uri().path_and_query().map_or("/", |path| path.as_str());
     let of_host = exchange.headers().find(|(name, _)| *name == HOST).map(|(_, value)| value);
     let authority = of_host.unwrap_or(exchange.target.host_header()).as_bytes();
-    let uri = http::Uri::builder().scheme("https").authority(authority).path_and_query(path).build()?;
+    let scheme = if exchange.target.https() { "https" } else { "http" };
+    let uri = http::Uri::builder().scheme(scheme).authority(authority).path_and_query(path).build()?;
     let mut request = http::Request::builder().method(exchange.method.as_str()).uri(uri);
     let no_place = ["connection", "keep-alive", "proxy-connection", "upgrade", "te"];
     let mut own_cookies = Vec::new();
@@ -205,6 +218,10 @@ async fn read_body(mut body: RecvStream, kept: &mut Content, meter: &Meter) -> R
     Ok(bytes)
 }
 
+fn not_negotiated() -> HttpError {
+    HttpError::Http2("the server does not offer it in the TLS handshake (ALPN)".into())
+}
+
 fn failure(error: &h2::Error, meter: &Meter) -> HttpError {
     let has_answered = meter.first_byte().is_some();
     let is_refusal = |reason: &Reason| error.is_remote() && (error.is_go_away() || *reason == Reason::REFUSED_STREAM);
@@ -226,6 +243,10 @@ fn failure(error: &h2::Error, meter: &Meter) -> HttpError {
     }
     match error.reason() {
         Some(Reason::PROTOCOL_ERROR) if error.is_library() => ResponseDefect::Http2.into(),
+        // The first bytes of another protocol read as the length of a huge frame.
+        Some(Reason::FRAME_SIZE_ERROR) if error.is_library() && !has_answered => {
+            HttpError::Http2("invalid frame; the server may speak only HTTP/1.1, or expect TLS".into())
+        }
         Some(reason) if error.is_reset() => HttpError::Http2(format!("stream reset ({reason:?})").into()),
         Some(reason) => HttpError::Http2(format!("{reason:?}").into()),
         None => HttpError::Http2(error.to_string().into()),

@@ -27,6 +27,7 @@ pub(super) struct Pool {
 
 /// A connection of HTTP/2. It closes when it is dropped.
 pub(super) struct Connection {
+    https: bool,
     authority: Authority,
     requests: SendRequest<Bytes>,
     /// Carries the frames; it ends with the connection.
@@ -39,7 +40,15 @@ pub(super) struct Connection {
 impl Connection {
     pub(super) fn new(target: &Target, requests: SendRequest<Bytes>, driver: JoinHandle<()>) -> Self {
         let (authority, usage) = (target.authority().clone(), Cell::new(Usage::new()));
-        Self { authority, requests, driver, usage, streams: Cell::new(0), counted: Counted::new() }
+        Self {
+            https: target.https(),
+            authority,
+            requests,
+            driver,
+            usage,
+            streams: Cell::new(0),
+            counted: Counted::new(),
+        }
     }
 }
 
@@ -56,7 +65,7 @@ pub(super) type Opening = Option<OwnedMutexGuard<()>>;
 impl Pool {
     /// A connection to a server; without one, the caller opens it. A request waits for one other to do so, and no more:
     /// the server may not speak HTTP/2.
-    pub(super) async fn lease<'a>(&'a self, target: &Target, user: &'a UserConnector) -> Result<Lease<'a>, Opening> {
+    pub(super) async fn lease(self: &Rc<Self>, target: &Target, user: &UserConnector) -> Result<Lease, Opening> {
         if let Some(lease) = self.find(target, &user.rules) {
             return Ok(lease);
         }
@@ -69,7 +78,7 @@ impl Pool {
     }
 
     /// Takes a new connection. If there are too many, the one that has been unused for longest is retired.
-    pub(super) fn add<'a>(&'a self, connection: Connection, user: &'a UserConnector) -> Lease<'a> {
+    pub(super) fn add(self: &Rc<Self>, connection: Connection, user: &UserConnector) -> Lease {
         let mut connections = self.connections.borrow_mut();
         counts::connections_are_wanted(connections.len() + 1);
         if connections.len() >= user.network.idle_servers_max {
@@ -80,21 +89,23 @@ impl Pool {
         self.begin_stream(Rc::new(connection), &user.rules)
     }
 
-    fn find<'a>(&'a self, target: &Target, rules: &'a ConnectionRules) -> Option<Lease<'a>> {
+    fn find(self: &Rc<Self>, target: &Target, rules: &Rc<ConnectionRules>) -> Option<Lease> {
         let mut connections = self.connections.borrow_mut();
         connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.get().is_worn(rules));
-        let at = connections.iter().position(|kept| kept.authority == *target.authority())?;
+        let at = connections
+            .iter()
+            .position(|kept| kept.https == target.https() && kept.authority == *target.authority())?;
         let connection = connections.remove(at);
         drop(connections);
         Some(self.begin_stream(connection, rules))
     }
 
-    fn begin_stream<'a>(&'a self, connection: Rc<Connection>, rules: &'a ConnectionRules) -> Lease<'a> {
+    fn begin_stream(self: &Rc<Self>, connection: Rc<Connection>, rules: &Rc<ConnectionRules>) -> Lease {
         connection.usage.set(connection.usage.get().and_one_more());
         connection.streams.set(connection.streams.get() + 1);
         connection.counted.set_idle(false);
         self.connections.borrow_mut().push(Rc::clone(&connection));
-        Lease { pool: self, rules, connection, is_kept: false }
+        Lease { pool: Rc::clone(self), rules: Rc::clone(rules), connection, is_kept: false }
     }
 
     fn opening_lock(&self, server: &Authority) -> Arc<Mutex<()>> {
@@ -111,25 +122,25 @@ impl Pool {
 
 /// The use of a connection for one request. At its end the connection is retired unless it is kept: no further request
 /// begins on it, and it closes with the last one.
-pub(super) struct Lease<'a> {
-    pool: &'a Pool,
-    rules: &'a ConnectionRules,
+pub(super) struct Lease {
+    pool: Rc<Pool>,
+    rules: Rc<ConnectionRules>,
     connection: Rc<Connection>,
     is_kept: bool,
 }
 
-impl Lease<'_> {
+impl Lease {
     pub(super) fn requests(&self) -> SendRequest<Bytes> {
         self.connection.requests.clone()
     }
 
     /// Keeps the connection for as long as the rules allow.
     pub(super) fn keep_connection(&mut self) {
-        self.is_kept = !self.connection.usage.get().is_worn(self.rules);
+        self.is_kept = !self.connection.usage.get().is_worn(&self.rules);
     }
 }
 
-impl Drop for Lease<'_> {
+impl Drop for Lease {
     fn drop(&mut self) {
         let connection = &self.connection;
         connection.streams.set(connection.streams.get() - 1);

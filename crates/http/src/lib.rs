@@ -9,7 +9,7 @@
 //! - [`meter`]: phases of connections and what went over the wire
 //! - [`allowed_hosts`]: where requests may go
 //! - [`connect`], [`stream`], [`connection`]: connections
-//! - [`http2`]: HTTP/2 where a server chooses it
+//! - [`http2`]: HTTP/2, and its [duplex streams](http2::duplex) for gRPC
 //! - [`websocket`]: WebSockets, on connections of their own
 //! - [`proxy`]: tunnels through a proxy
 //! - [`raw`]: connections for callers that render and parse HTTP themselves
@@ -76,6 +76,7 @@ pub use actix_http::header::HeaderValue;
 use akrida_scenario::dns::DnsPolicy;
 
 use allowed_hosts::AllowedHost;
+pub use decompress::decompress_whole;
 use dns::KnownAddresses;
 pub use header_name::HeaderName;
 use pinned_addresses::PinnedAddresses;

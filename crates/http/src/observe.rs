@@ -54,9 +54,11 @@ pub enum Event<'a> {
         /// Why it failed, if it did.
         failure: Option<&'a str>,
     },
-    /// A message goes out over a WebSocket.
+    /// A call of a protocol on top of HTTP has ended with this status and these headers and trailers.
+    CallEnds(&'a str, &'a [(String, String)], Took),
+    /// A message goes out over a WebSocket or in a call.
     SendsMessage(&'a [u8]),
-    /// A message has come over a WebSocket.
+    /// A message has come over a WebSocket or in a call.
     ReceivesMessage(&'a [u8]),
     /// The user pauses.
     Waits(Duration),

@@ -24,6 +24,8 @@ pub struct ConnectionRules {
     pub proxy: Option<Proxy>,
     /// Whether servers over TLS may choose HTTP/2.
     pub http2: bool,
+    /// Whether they must, and plain connections speak it with prior knowledge (h2c). Implies `http2`.
+    pub http2_only: bool,
     /// When names are looked up.
     pub dns: DnsPolicy,
     /// What speaks HTTP/1.1.

@@ -58,7 +58,7 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
         ("source: []", "f:1:23: connection.source: expected 1 to 4096 IP addresses"),
         ("source: localhost", "f:1:23: connection.source: \"localhost\" is no IP address"),
         ("proxy: 'socks5://a:1'", "f:1:22: connection.proxy: no proxy: a proxy is spoken to over http://, expected "),
-        ("http2: yes please", "f:1:22: connection.http2: found \"yes please\", expected `auto` or `never`"),
+        ("http2: yes please", "f:1:22: connection.http2: found \"yes please\", expected `auto`, `always` or `never`"),
         (
             "dns: 0s",
             "f:1:20: connection.dns: an answer is kept for longer than nothing; `connection` keeps none, expected `once`",
@@ -68,6 +68,7 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
             "f:1:20: connection.dns: found \"never\", expected `once`, `connection` or a time such as `30s`",
         ),
         ("client: curl", "f:1:23: connection.client: found \"curl\", expected `builtin` or `awc`"),
+        ("client: awc, http2: always", "f:1:13: connection: `client: awc` cannot be combined with `http2: always`"),
         ("client: awc, http2: auto", "f:1:13: connection: `client: awc` cannot be combined with `http2: auto`"),
         ("client: awc, proxy: 'http://a:1'", "f:1:13: connection: `client: awc` cannot be combined with `proxy`"),
         ("dns: 100000h", "f:1:20: connection.dns: \"100000h\" is too long"),

@@ -16,7 +16,7 @@ const CLIENT: &str = "`builtin` or `awc`";
 
 const DNS: &str = "`once`, `connection` or a time such as `30s`";
 
-const HTTP2: &str = "`auto` or `never`";
+const HTTP2: &str = "`auto`, `always` or `never`";
 
 const PROXY: &str = "`http://host:port`, perhaps with `user:password@` before the host";
 
@@ -39,12 +39,14 @@ impl<'n> Decoder<'n> {
         let dns = self.optional(&object, "dns", Self::dns);
         let client = self.optional(&object, "client", Self::client);
         let unix_socket = self.optional(&object, "unix_socket", Self::unix_socket);
+        let (http2, http2_only) = http2?.unwrap_or((around.http2, around.http2_only));
         let rules = ConnectionRules {
             max_age: max_age?.or(around.max_age),
             max_requests: max_requests?.or(around.max_requests),
             sources: sources?.map_or_else(|| around.sources.clone(), Into::into),
             proxy: proxy?.or_else(|| around.proxy.clone()),
-            http2: http2?.unwrap_or(around.http2),
+            http2,
+            http2_only,
             dns: dns?.unwrap_or(around.dns),
             client: client?.unwrap_or(around.client),
             unix_socket: unix_socket?.or_else(|| around.unix_socket.clone()),
@@ -54,7 +56,11 @@ impl<'n> Decoder<'n> {
             return None;
         }
         if rules.client == HttpClient::Awc && (rules.http2 || rules.proxy.is_some()) {
-            let other = if rules.http2 { "`http2: auto`" } else { "`proxy`" };
+            let other = match (rules.http2_only, rules.http2) {
+                (true, _) => "`http2: always`",
+                (false, true) => "`http2: auto`",
+                (false, false) => "`proxy`",
+            };
             self.problem(cursor, format!("`client: awc` cannot be combined with {other}; use `client: builtin`"));
             return None;
         }
@@ -83,10 +89,12 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    fn http2(&mut self, cursor: &Cursor<'n>) -> Option<bool> {
+    /// Whether HTTP/2 is allowed, and whether it is required.
+    fn http2(&mut self, cursor: &Cursor<'n>) -> Option<(bool, bool)> {
         match self.text(cursor, HTTP2)? {
-            "auto" => Some(true),
-            "never" => Some(false),
+            "auto" => Some((true, false)),
+            "always" => Some((true, true)),
+            "never" => Some((false, false)),
             other => {
                 self.problem(cursor, format!("found {:?}, expected {HTTP2}", shown(other)));
                 None
