@@ -83,6 +83,9 @@ pub mod prelude {
 
     pub use akrida_actors::user::native::description::UserDescription;
     pub use akrida_actors::user::native::error::{TaskError, TaskResult};
+    pub use akrida_actors::user::native::grpc::{
+        GrpcCode, GrpcMessage, GrpcReply, GrpcRequest, GrpcStream, ProtoError, Protos,
+    };
     pub use akrida_actors::user::native::http::{Http, HttpRequest};
     pub use akrida_actors::user::native::response::Response;
     pub use akrida_actors::user::native::rows::DataRow;

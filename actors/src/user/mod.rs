@@ -6,6 +6,7 @@
 //! - [`actor`]: a user from its start to its end; `stop` tells it to end
 //! - `runner`, `steps`, `request`, `parallel`, `websocket`: what it does in between; `session` is what it remembers,
 //!   `variables` what templates see of that
+//! - [`step_kinds`]: kinds of steps that are one module each, such as gRPC
 //! - [`dispatcher`]: where the arrivals of an open model meet the users that serve them
 //! - [`permit`]: until when requests may be sent
 //! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
@@ -32,6 +33,7 @@ mod request_body;
 mod request_program;
 mod runner;
 mod session;
+pub mod step_kinds;
 mod steps;
 mod stop;
 mod tasks;

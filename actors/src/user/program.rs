@@ -12,12 +12,14 @@ use akrida_scenario::limits;
 use akrida_scenario::model::{
     Iterations, RequestDefaults, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };
+use akrida_scenario::step_kind::SharedByType;
 use akrida_scenario::template::{Condition, Template, Templates};
 
 use super::context::ArbiterContext;
 use super::native::names::NativeNames;
 use super::parallel::ParallelProgram;
 use super::request_program::RequestProgram;
+use super::step_kinds::{self, StepProgram};
 use super::tasks::WeightTable;
 use super::websocket_program::WebSocketProgram;
 
@@ -37,6 +39,8 @@ pub struct Program {
     pub(super) templates: Arc<Templates>,
     pub(super) classes: Box<[ClassProgram]>,
     pub(super) network: Rc<Network>,
+    /// What the steps of a registered kind share on this arbiter.
+    pub(super) shared: SharedByType,
 }
 
 #[derive(Debug)]
@@ -80,6 +84,7 @@ pub(super) enum TaskProgram {
 pub(super) enum Action {
     Request(Box<RequestProgram>),
     WebSocket(Box<WebSocketProgram>),
+    Registered(Box<dyn StepProgram>),
     Wait(WaitTime),
     TemplatedWait(Template),
     Parallel(ParallelProgram),
@@ -119,6 +124,7 @@ impl Program {
             classes,
             templates: Arc::clone(&context.scenario.templates),
             network: Rc::new(Network::new(&context.http).observed_by(context.observer.clone())),
+            shared: SharedByType::default(),
         }
     }
 
@@ -219,6 +225,7 @@ impl Compiler<'_> {
         match step {
             Step::Request(request) => Action::Request(Box::new(RequestProgram::compile(self, request))),
             Step::WebSocket(conversation) => Action::WebSocket(Box::new(WebSocketProgram::compile(self, conversation))),
+            Step::Registered(step) => Action::Registered(step_kinds::compile(self, step)),
             Step::Wait(wait) => Action::Wait(*wait),
             Step::TemplatedWait(wait) => Action::TemplatedWait(wait.clone()),
             Step::Parallel(parallel) => Action::Parallel(ParallelProgram::compile(self, parallel)),

@@ -157,7 +157,7 @@ impl Runner {
         self.context.recorder.borrow_mut().record(sample);
     }
 
-    fn count_exchanges(&mut self, exchanges: u32) {
+    pub(super) fn count_exchanges(&mut self, exchanges: u32) {
         let mut recorder = self.context.recorder.borrow_mut();
         (0..exchanges).for_each(|_| recorder.count_exchange());
     }

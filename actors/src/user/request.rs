@@ -200,7 +200,7 @@ impl Runner {
 }
 
 /// The first failure of a list of checks. An observer sees all of them.
-fn first_failure(
+pub(super) fn first_failure(
     checks: &[Check],
     view: &ResponseView<'_>,
     body: &ParsedBody<'_>,

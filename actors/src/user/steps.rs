@@ -28,6 +28,7 @@ impl Runner {
             let flow = match step {
                 Action::Request(request) => self.request(request).await,
                 Action::WebSocket(conversation) => Box::pin(self.websocket(conversation)).await,
+                Action::Registered(step) => step.run(self).await,
                 Action::Wait(wait) => self.pause_within(wait).await,
                 Action::TemplatedWait(wait) => Box::pin(self.templated_wait(wait)).await,
                 Action::Parallel(parallel) => Box::pin(self.parallel_step(parallel)).await,

@@ -6,13 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use akrida_actors::user::functions;
+use akrida_actors::user::step_kinds::STEP_KINDS;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::limits;
 use akrida_model::text_file::{self, EncodingError};
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::problem::Problem;
-use akrida_scenario::{Format, ReadFile, Source, load_with};
+use akrida_scenario::{Format, ReadFile, Source, load_with_steps};
 
 /// Why there is no scenario.
 #[derive(Debug, thiserror::Error)]
@@ -78,7 +79,7 @@ impl ScenarioText {
     /// Understands it, and the files that it names.
     pub fn understood(&self, read_file: &ReadFile<'_>) -> Result<Arc<Scenario>, ScenarioFileError> {
         let source = Source { name: &self.name, text: &self.text, format: self.format };
-        load_with(&source, functions::register, read_file).map_err(ScenarioFileError::Problems)
+        load_with_steps(&source, functions::register, STEP_KINDS, read_file).map_err(ScenarioFileError::Problems)
     }
 }
 

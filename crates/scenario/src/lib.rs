@@ -34,6 +34,7 @@ pub mod response;
 pub mod schema;
 pub mod select;
 mod signature;
+pub mod step_kind;
 pub mod template;
 mod template_size;
 pub mod threshold_names;
@@ -76,10 +77,28 @@ pub fn load_with(
     register: template::RegisterFunctions,
     read_file: &ReadFile<'_>,
 ) -> Result<Arc<model::Scenario>, Vec<Problem>> {
+    load_with_steps(source, register, &[], read_file)
+}
+
+/// The same for a file that may have steps of these kinds, too.
+///
+/// # Errors
+/// As [`load_with`].
+pub fn load_with_steps(
+    source: &Source<'_>,
+    register: template::RegisterFunctions,
+    step_kinds: &'static [step_kind::StepRegistration],
+    read_file: &ReadFile<'_>,
+) -> Result<Arc<model::Scenario>, Vec<Problem>> {
     let mut problems = Problems::of(source.name);
     let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let Some(document) = include::joined(document, read_file, &mut problems) else { return Err(problems.in_order()) };
-    let outside = decode::DecodeContext { file: source.name, templates: template::Templates::new(register), read_file };
+    let outside = decode::DecodeContext {
+        file: source.name,
+        templates: template::Templates::new(register),
+        step_kinds,
+        read_file,
+    };
     let (scenario, problems) = decode::decode(&document, outside, problems);
     scenario.map(Arc::new).ok_or_else(|| problems.in_order())
 }

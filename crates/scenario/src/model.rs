@@ -265,6 +265,8 @@ pub enum Step {
     Request(Box<Request>),
     /// Talks over a WebSocket.
     WebSocket(Box<WebSocket>),
+    /// Does what a registered kind of step does, such as a gRPC call.
+    Registered(Box<crate::step_kind::RegisteredStep>),
     /// Pauses.
     Wait(WaitTime),
     /// Pauses for what a template gives, as [`crate::parse_step_wait`] reads it.

@@ -68,6 +68,7 @@ impl Known {
                     self.names.push((METHOD.into(), socket.opening.name.clone()));
                     self.conversation(&socket.steps);
                 }
+                Step::Registered(step) => self.names.extend_from_slice(&step.sample_names),
                 Step::Group { name, steps } => {
                     self.group(name);
                     self.steps(steps);

@@ -95,6 +95,7 @@ impl WebSocketStep {
             Self::Other(Step::Request(request)) => !request.extracts.is_empty(),
             Self::Other(Step::Parallel(parallel)) => parallel.requests.iter().any(|one| !one.extracts.is_empty()),
             Self::Other(Step::WebSocket(inner)) => inner.sets_variables(),
+            Self::Other(Step::Registered(step)) => !step.variables.is_empty(),
             Self::Other(step) => matches!(step, Step::Set(_)),
         }
     }

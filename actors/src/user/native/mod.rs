@@ -5,7 +5,7 @@
 //! it starts and how it stops is the same as for users of a scenario file.
 //!
 //! - [`description`], [`wait`]: what a kind of user says of itself
-//! - [`context`], [`http`], [`response`], [`sample`], [`rows`]: what its code may use
+//! - [`context`], [`http`], [`grpc`], [`response`], [`sample`], [`rows`]: what its code may use
 //! - [`error`]: how a task ends early
 //! - [`registry`]: all kinds of users of a program, by name
 //! - `names`, `run`: how the engine gets on with them
@@ -13,6 +13,7 @@
 pub mod context;
 pub mod description;
 pub mod error;
+pub mod grpc;
 pub mod http;
 pub(super) mod names;
 mod parallel;

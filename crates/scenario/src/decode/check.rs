@@ -19,7 +19,11 @@ impl<'n> Decoder<'n> {
     /// All checks of a request.
     pub(super) fn checks(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Check>> {
         let object = self.object(cursor, &CHECK)?;
-        let given = object.given(CHECK.keys);
+        self.given_checks(object.given(CHECK.keys))
+    }
+
+    /// Checks by their keys.
+    pub(super) fn given_checks(&mut self, given: Vec<(&'static str, Cursor<'n>)>) -> Option<Vec<Check>> {
         let checks = self.all(given, |decoder, (kind, at)| match kind {
             "status" => decoder.status_check(&at).map(|check| vec![check]),
             "header" => decoder.header_checks(&at),

@@ -18,6 +18,7 @@ pub(crate) mod keys;
 pub(crate) mod load;
 mod names;
 mod parallel;
+pub(crate) mod registered;
 mod request;
 pub(super) mod scalars;
 mod search;
@@ -41,6 +42,7 @@ use crate::limits::SCENARIO_REUSED_BYTES_MAX;
 use crate::model::Scenario;
 use crate::native::Settings;
 use crate::problem::{Problem, Problems};
+use crate::step_kind::{SharedByType, StepRegistration};
 use crate::template::Templates;
 use cursor::Cursor;
 use data::Tables;
@@ -53,6 +55,9 @@ struct Decoder<'n> {
     problems: Problems,
     warnings: BTreeSet<Problem>,
     templates: Templates,
+    /// The kinds of steps beside the built-in ones, and what their steps share.
+    step_kinds: &'static [StepRegistration],
+    shared: SharedByType,
     /// The variables that are set and used.
     names: Names<'n>,
     /// The sets under `task_sets`.
@@ -81,6 +86,8 @@ impl<'n> Decoder<'n> {
             problems,
             warnings: BTreeSet::new(),
             templates: outside.templates.with_hints(hints::collect(document)),
+            step_kinds: outside.step_kinds,
+            shared: SharedByType::default(),
             read_file: outside.read_file,
             names: Names::of(document),
             sets: NamedSets::default(),
@@ -111,6 +118,8 @@ pub(super) struct DecodeContext<'a> {
     pub(super) file: &'a str,
     /// The templates, with their functions and without any text.
     pub(super) templates: Templates,
+    /// The kinds of steps beside the built-in ones.
+    pub(super) step_kinds: &'static [StepRegistration],
     /// Reads data files.
     pub(super) read_file: &'a ReadFile<'a>,
 }

@@ -57,6 +57,11 @@ impl<'n> Names<'n> {
         Self { set, feeders, drawn: BTreeSet::new(), used: Vec::new() }
     }
 
+    /// Notes a name that a step sets under a key of its own.
+    pub(super) fn note_set(&mut self, name: &'n str) {
+        self.set.insert(name);
+    }
+
     /// Notes that the template of a node, which has this source, uses these names.
     pub(super) fn used(&mut self, cursor: &Cursor<'_>, source: &str, names: Vec<String>) {
         for full in names {

@@ -126,7 +126,7 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    fn url(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<Template> {
+    pub(super) fn url(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<Template> {
         if let Err(reason) = check_url(text) {
             self.problem(cursor, reason);
             return None;

@@ -42,7 +42,7 @@ impl<'n> Decoder<'n> {
             NodeValue::Text(text) if text == "stop_user" => Some(Step::StopUser),
             NodeValue::Text(_) => self.request_text(cursor).map(|request| Step::Request(Box::new(request))),
             NodeValue::Map(entries) => {
-                let kind = self.step_kind(cursor, entries, STEPS)?;
+                let kind = self.step_kind(cursor, entries, &self.with_registered(STEPS))?;
                 self.step_of_kind(cursor, kind)
             }
             _ => {
@@ -83,6 +83,9 @@ impl<'n> Decoder<'n> {
 
     /// A step of a task whose key is known.
     pub(super) fn step_of_kind(&mut self, cursor: &Cursor<'n>, kind: &'static str) -> Option<Step> {
+        if let Some(registered) = self.step_kinds.iter().find(|registered| registered.keys()[0] == kind) {
+            return self.registered_step(cursor, registered);
+        }
         let (_, keys) = STEPS.iter().find(|(known, _)| *known == kind)?;
         match kind {
             "websocket" => return self.websocket_step(cursor).map(|socket| Step::WebSocket(Box::new(socket))),

@@ -69,7 +69,7 @@ impl<'n> Decoder<'n> {
                 return None;
             }
         };
-        let kind = self.step_kind(cursor, entries, &websocket_steps())?;
+        let kind = self.step_kind(cursor, entries, &self.with_registered(&websocket_steps()))?;
         let Some((_, keys)) = WEBSOCKET_ONLY_STEPS.iter().find(|(own, _)| *own == kind) else {
             return self.step_of_kind(cursor, kind).map(WebSocketStep::Other);
         };

@@ -1,0 +1,41 @@
+//! Shows calls to whoever watches the user.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use akrida_http::observe::{Event, Observer, Sent, Took};
+use bytes::Bytes;
+use prost_reflect::MessageDescriptor;
+
+use crate::call::{CallError, Outcome};
+use crate::head::RequestHead;
+use crate::json;
+
+pub(crate) fn show_head(observer: &dyn Observer, head: &RequestHead) {
+    let mut lines = format!("POST {} HTTP/2\n", head.uri.path());
+    for (name, value) in &head.headers {
+        let _ = writeln!(lines, "{name}: {}", String::from_utf8_lossy(value.as_bytes()));
+    }
+    observer.see(&Event::Sends(&Sent { url: head.uri.to_string().into(), head: lines, body: None }));
+}
+
+/// A message as JSON if its type is known and it is valid, else its bytes.
+pub(crate) fn readable(descriptor: Option<MessageDescriptor>, message: &Bytes) -> Vec<u8> {
+    descriptor.and_then(|descriptor| json::of_message(&descriptor, message).ok()).unwrap_or_else(|| message.to_vec())
+}
+
+pub(crate) fn show_end(observer: &dyn Observer, outcome: &Outcome) {
+    let time = |micros: Option<u64>| micros.map(Duration::from_micros);
+    let (phases, metadata) = (outcome.phases, &outcome.metadata);
+    let (connect, tls, first_byte) = (time(phases.connect_us), time(phases.tls_us), time(phases.first_byte_us));
+    let took = Took { connect, tls, first_byte, total: outcome.latency };
+    let fields = metadata.headers.iter().chain(&metadata.trailers);
+    let fields: Vec<_> = fields
+        .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned()))
+        .collect();
+    match &outcome.result {
+        Ok(status) => observer.see(&Event::CallEnds(&status.to_string(), &fields, took)),
+        Err(CallError::Transport(error)) => observer.see(&Event::Fails(error, took)),
+        Err(CallError::Other(_)) => observer.see(&Event::CallEnds("no status", &fields, took)),
+    }
+}
