@@ -81,6 +81,7 @@ pub mod compose {
 pub mod prelude {
     pub use std::time::Duration;
 
+    pub use akrida_actors::user::metrics::MetricValue;
     pub use akrida_actors::user::native::description::UserDescription;
     pub use akrida_actors::user::native::error::{TaskError, TaskResult};
     pub use akrida_actors::user::native::grpc::{

@@ -8,6 +8,7 @@ mod engine;
 mod exchanges;
 mod feeders;
 mod master_side;
+mod metrics;
 mod native;
 mod parallel;
 mod request_headers;

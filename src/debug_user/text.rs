@@ -59,6 +59,7 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
         }
         Event::SendsMessage(content) => format!("\n> message\n{}", body(content, false, '>', shown)),
         Event::ReceivesMessage(content) => format!("< message\n{}", body(content, false, '<', shown)),
+        Event::Records { metric, value } => format!("  record  {metric} = {value}\n"),
         Event::Waits(pause) => format!("  wait    {pause:?}\n"),
         Event::Logs(text) => format!("  log     {text}\n"),
         Event::Raises(message) => format!("  FAILED  {message}\n"),

@@ -20,6 +20,7 @@ mod hostile_target;
 mod import_oracles;
 mod live_terminal;
 mod login;
+mod metrics;
 mod native;
 mod one_machine;
 mod open_model;

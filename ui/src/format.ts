@@ -5,6 +5,7 @@ import type { Line } from "./types";
 const WHOLE = new Intl.NumberFormat("en-US");
 const TENTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 const HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+const MILLIONTHS = new Intl.NumberFormat("en-US", { maximumFractionDigits: 6 });
 
 export const NONE = "–";
 
@@ -94,6 +95,8 @@ export function observed(value: number | null, unit: string | null): string {
       return percent(value);
     case "per_s":
       return `${rate(value)}/s`;
+    case "number":
+      return MILLIONTHS.format(value);
     default:
       return count(value);
   }

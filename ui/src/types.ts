@@ -60,7 +60,16 @@ export interface Threshold {
   limit: { metric: string; of: string | null; value: number; unit: Unit } | null;
 }
 
-export type Unit = "us" | "ratio" | "per_s" | "count";
+export type Unit = "us" | "ratio" | "per_s" | "count" | "number";
+
+/** A custom metric, or a trend of a stream. A figure that its type does not have is null. */
+export interface Metric
+  extends Record<"value" | "sum" | "min" | "mean" | "p50" | "p95" | "p99" | "max", number | null> {
+  name: string;
+  type: "counter" | "rate" | "gauge" | "trend";
+  unit: Unit;
+  count: number;
+}
 
 export interface Validity {
   verdict: "VALID" | "DEGRADED" | "INVALID";
@@ -177,6 +186,7 @@ export interface Run {
   totals: Figures;
   endpoints: Line[];
   groups: Line[];
+  metrics?: Metric[];
   errors: Failure[];
   exceptions: Exception[];
   thresholds: Threshold[];

@@ -14,6 +14,7 @@
 //! - [`remote`]: users of an open model whose code runs in another process
 //! - `tasks`, `wait`: which task is next and when, as pure functions
 //! - [`functions`]: what templates may call
+//! - [`metrics`]: records custom metrics
 //! - [`watched`]: the life of a user that is debugged
 
 pub mod actor;
@@ -22,6 +23,7 @@ pub mod dispatcher;
 pub mod exhausted;
 pub mod feeders;
 pub mod functions;
+pub mod metrics;
 pub mod native;
 mod parallel;
 pub mod permit;

@@ -9,6 +9,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::{EndpointId, Recorder};
 use akrida_scenario::connection::ConnectionRules;
 use akrida_scenario::limits;
+use akrida_scenario::metrics::Recording;
 use akrida_scenario::model::{
     Iterations, RequestDefaults, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };
@@ -93,6 +94,7 @@ pub(super) enum Action {
     Group { endpoint: EndpointId, steps: Box<[Action]> },
     Log(Template),
     Set(Box<[(Arc<str>, ValueTemplate)]>),
+    Record(Box<[Recording]>),
     Fail(Template),
     Interrupt,
     StopUser,
@@ -240,6 +242,7 @@ impl Compiler<'_> {
             }
             Step::Log(text) => Action::Log(text.clone()),
             Step::Set(values) => Action::Set(values.clone().into()),
+            Step::Record(recordings) => Action::Record(recordings.clone().into()),
             Step::Fail(text) => Action::Fail(text.clone()),
             Step::Interrupt => Action::Interrupt,
             Step::StopUser => Action::StopUser,

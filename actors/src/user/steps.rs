@@ -44,6 +44,7 @@ impl Runner {
                 Action::Group { endpoint, steps } => Box::pin(self.group_step(*endpoint, steps)).await,
                 Action::Log(text) => self.log_step(text),
                 Action::Set(values) => self.set_variables(values),
+                Action::Record(recordings) => self.record_step(recordings),
                 Action::Fail(text) => self.fail_step(text),
                 Action::Interrupt => Flow::Interrupt,
                 Action::StopUser => {

@@ -5,6 +5,7 @@
 mod client_path_formats;
 mod golden;
 mod load_formats;
+mod metric_formats;
 mod search_formats;
 mod state_formats;
 mod state_variants;

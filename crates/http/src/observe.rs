@@ -6,6 +6,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use akrida_model::stats::metrics::Fixed;
 use akrida_scenario::check::Check;
 use bytes::Bytes;
 use minijinja::Value;
@@ -60,6 +61,13 @@ pub enum Event<'a> {
     SendsMessage(&'a [u8]),
     /// A message has come over a WebSocket or in a call.
     ReceivesMessage(&'a [u8]),
+    /// A value of a custom metric was recorded.
+    Records {
+        /// The name of the metric.
+        metric: &'a str,
+        /// The value.
+        value: Fixed,
+    },
     /// The user pauses.
     Waits(Duration),
     /// The scenario logs a line.

@@ -108,6 +108,18 @@ pub const CLIENT_REASONS_MAX: usize = 64;
 /// Longest such reason that is kept; the rest is cut.
 pub const CLIENT_REASON_CHARS_MAX: usize = 200;
 
+/// Custom metrics that a scenario declares.
+pub const METRICS_MAX: usize = 100;
+
+/// Longest name of one.
+pub const METRIC_NAME_CHARS_MAX: usize = 100;
+
+/// Largest magnitude of a value of one. Its millionths fit a histogram.
+pub const METRIC_VALUE_MAX: u64 = 9_000_000_000_000;
+
+/// Names of streamed requests whose trends are kept apart; further ones are counted under [`OTHER`].
+pub const STREAM_NAMES_MAX: usize = 100;
+
 /// The name that collects what exceeds a bound.
 pub const OTHER: &str = "(other)";
 

@@ -38,6 +38,7 @@ pub mod latencies;
 pub mod live;
 pub mod live_run;
 pub mod load_text;
+mod metrics;
 pub mod milliseconds;
 pub mod numbers;
 pub mod percentiles;

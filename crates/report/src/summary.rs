@@ -3,6 +3,7 @@
 //! Times are microseconds, points in time UTC. A figure that does not exist (a percentile of no requests) is null.
 
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::Fixed;
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::threshold::quantity::{Quantity, Unit};
@@ -62,6 +63,9 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
         "drills": view.incidents.drills.iter().map(drill).collect::<Vec<_>>(),
         "validity": validity(&view.validity),
     });
+    if !view.metrics.is_empty() {
+        summary["metrics"] = crate::metrics::to_json(view);
+    }
     if !view.client_paths.is_empty() {
         summary["locust_client"] = client_paths::to_json(&view.client_paths);
     }
@@ -291,6 +295,7 @@ fn observed(quantity: Quantity) -> (Value, &'static str) {
         Unit::PartsPerMillion => (millionths.into(), "ratio"),
         Unit::MillionthsPerSecond => (millionths.into(), "per_s"),
         Unit::Count => (quantity.value.into(), "count"),
+        Unit::Decimal { .. } => (Fixed(quantity.signed()).to_f64().into(), "number"),
     }
 }
 

@@ -34,6 +34,9 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
     check_search(scenario, params, &thresholds)?;
+    for threshold in &thresholds {
+        threshold.check_metric(&scenario.metrics).map_err(|reason| anyhow!("threshold `{threshold}`: {reason}"))?;
+    }
     let (shares, load) = (shares(scenario), open_model::load(&scenario.load, params)?);
     let users = classes::users_max(&shares).map_or(params.users, |most| most.min(params.users));
     let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
@@ -56,6 +59,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         },
         validity: scenario.validity,
         search: scenario.load.search,
+        metrics: scenario.metrics.clone(),
     })
 }
 

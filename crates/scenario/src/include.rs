@@ -13,7 +13,7 @@ use crate::limits::INCLUDED_FILES_MAX;
 use crate::problem::{Position, Problems, shown};
 
 /// The keys of an included file. Their entries have names, so that each is one more.
-const KEYS: &[&str] = &["users", "task_sets", "variables", "headers", "data"];
+const KEYS: &[&str] = &["users", "task_sets", "variables", "headers", "data", "metrics"];
 
 /// A document with all that it includes. `None` if its users are in a file that has a problem: to miss them would be
 /// another one, and the first that is read.

@@ -8,6 +8,7 @@ use akrida_model::bundle::FileContent;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,7 @@ use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::extract::Extract;
 use crate::limits;
+use crate::metrics::Recording;
 use crate::template::{Condition, Template, Templates};
 use crate::websocket::WebSocket;
 
@@ -31,6 +33,8 @@ pub struct Scenario {
     pub classes: Vec<UserClass>,
     /// The tables that users draw rows from, of the document and of classes.
     pub feeders: Vec<Feeder>,
+    /// The custom metrics that it declares, and those of its streams by their names as written.
+    pub metrics: MetricKinds,
     /// How much of it is run.
     pub load: Load,
     /// What a run of it is held to, in the order of the file.
@@ -302,6 +306,8 @@ pub enum Step {
     Log(Template),
     /// Sets variables.
     Set(Vec<(Arc<str>, ValueTemplate)>),
+    /// Records values of custom metrics.
+    Record(Vec<Recording>),
     /// Ends the task with an exception of this text.
     Fail(Template),
     /// Leaves the nested task set.

@@ -7,6 +7,7 @@ use akrida_model::class_change::weight_milli;
 use akrida_model::document;
 use akrida_model::document::problem::{Problem, Problems};
 use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
+use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -33,6 +34,8 @@ pub struct Settings {
     pub load: Load,
     /// The tables that the code of users takes rows from.
     pub feeders: Vec<Feeder>,
+    /// The custom metrics that it records.
+    pub metrics: MetricKinds,
     /// What a run is held to.
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
@@ -72,7 +75,7 @@ pub struct NativeTask {
 }
 
 /// Reads settings, and the data files that they name: a part of a scenario file with the keys `host`, `connection`, `load`,
-/// `data`, `thresholds` and `validity`.
+/// `data`, `metrics`, `thresholds` and `validity`.
 ///
 /// # Errors
 /// Every problem, in the order of the lines. What is wrong with a data file is said where it is named.
@@ -122,6 +125,7 @@ pub fn scenario(
         host: settings.host,
         classes: built,
         feeders: settings.feeders,
+        metrics: settings.metrics,
         load: settings.load,
         thresholds: settings.thresholds,
         validity: settings.validity,

@@ -36,7 +36,8 @@ pub fn unknown_names(thresholds: &[Threshold], scenario: &Scenario) -> Vec<Unkno
         known.steps(&class.on_unauthorized);
     }
     let unknown = thresholds.iter().filter_map(|threshold| {
-        let target = threshold.target.clone().filter(|target| !known.has(target))?;
+        let target =
+            threshold.target.clone().filter(|target| !known.has(target) && !scenario.metrics.contains_key(target))?;
         let meant = closest(&target, known.names.iter().map(|(_, name)| name.source())).map(str::to_owned);
         Some(UnknownName { threshold: threshold.text.clone(), target, meant })
     });
@@ -82,6 +83,7 @@ impl Known {
                 | Step::TemplatedWait(_)
                 | Step::Log(_)
                 | Step::Set(_)
+                | Step::Record(_)
                 | Step::Fail(_)
                 | Step::Interrupt
                 | Step::StopUser => {}

@@ -39,7 +39,7 @@ fn problems_have_the_places_of_their_files() {
     let expected = [
         r#"shop.yml:1:23: include: cannot read "gone.yml": no such file"#,
         r#"shop.yml:1:33: include: cannot read "shop.txt": its name does not end in .yml, .yaml, .json or .toml"#,
-        "wrong.yml:2:1: host: unknown key `host` (allowed: users, task_sets, variables, headers, data)",
+        "wrong.yml:2:1: host: unknown key `host` (allowed: users, task_sets, variables, headers, data, metrics)",
         "wrong.yml:4:3: users.Buyer: another file of the scenario has this name already",
     ];
     assert_eq!(problems[..4], expected);

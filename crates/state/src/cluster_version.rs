@@ -46,6 +46,8 @@ impl Command {
     pub fn since(&self) -> u32 {
         match self {
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
+            Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
+            Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
             Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
             Self::MergeDeltas(batch) if batch.intervals.has_client_paths() => CLIENT_PATHS,

@@ -7,6 +7,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::search::spec::SearchSpec;
 use akrida_model::serialize_by_position;
+use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -48,14 +49,23 @@ pub struct RunSpec {
     /// The capacity search that edits the plan. From version 4 on.
     #[serde(default)]
     pub search: Option<SearchSpec>,
+    /// The custom metrics of the scenario. Written only from cluster version 4 on.
+    #[serde(default)]
+    pub metrics: MetricKinds,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search });
+} optional { validity, search, metrics });
 
 impl RunSpec {
+    /// Whether it has custom metrics, or thresholds on any.
+    #[must_use]
+    pub fn has_metrics(&self) -> bool {
+        !self.metrics.is_empty() || self.thresholds.iter().any(Threshold::is_custom)
+    }
+
     /// A run of one class of users, of which nothing is asked but its load.
     #[must_use]
     pub fn of_one_class(scenario: &str, class: &str, plan: Plan) -> Self {
@@ -75,6 +85,7 @@ impl RunSpec {
             distribution: WorkerPolicy::default(),
             validity: ValidityLimits::default(),
             search: None,
+            metrics: MetricKinds::new(),
         }
     }
 }

@@ -42,6 +42,8 @@ pub enum Document {
     FailuresCsv,
     /// The kinds of exceptions.
     ExceptionsCsv,
+    /// The custom metrics as CSV.
+    MetricsCsv,
     /// The same as JSON.
     Exceptions,
     /// The ratios of classes and tasks as JSON.

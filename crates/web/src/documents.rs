@@ -49,12 +49,13 @@ pub(super) fn configure(config: &mut ServiceConfig) {
 }
 
 /// The files of each run that is remembered, by name.
-const FILES: [(&str, Document); 6] = [
+const FILES: [(&str, Document); 7] = [
     ("report.html", Document::Report(Theme::System)),
     ("stats.csv", Document::RequestsCsv),
     ("history.csv", Document::HistoryCsv),
     ("failures.csv", Document::FailuresCsv),
     ("exceptions.csv", Document::ExceptionsCsv),
+    ("metrics.csv", Document::MetricsCsv),
     ("junit.xml", Document::Junit),
 ];
 
@@ -171,7 +172,11 @@ fn media_type(document: Document) -> &'static str {
         Document::Exceptions | Document::Tasks => "application/json",
         Document::Report(_) => "text/html; charset=utf-8",
         Document::Junit => "text/xml; charset=utf-8",
-        Document::RequestsCsv | Document::HistoryCsv | Document::FailuresCsv | Document::ExceptionsCsv => "text/csv",
+        Document::RequestsCsv
+        | Document::HistoryCsv
+        | Document::FailuresCsv
+        | Document::ExceptionsCsv
+        | Document::MetricsCsv => "text/csv",
     }
 }
 

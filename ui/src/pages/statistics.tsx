@@ -1,6 +1,7 @@
 import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
 import { LoadView } from "../parts/load";
+import { Metrics } from "../parts/metrics";
 import { Path } from "../parts/path";
 import { SearchSteps } from "../parts/search";
 import { type Column, Table } from "../parts/table";
@@ -131,6 +132,12 @@ export function Statistics({ run }: { run: Run }) {
             sortedBy="name"
           />
         </>
+      )}
+      {run.metrics !== undefined && (
+        <Metrics
+          metrics={run.metrics.filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)))}
+          empty={notFound}
+        />
       )}
       <div class="cards">
         <section class="card">

@@ -58,7 +58,7 @@ fn runs(api: &mut Writer) {
     api.get(
         "getRunFile",
         paths::RUN_FILE,
-        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv or junit.xml.",
+        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv, metrics.csv or junit.xml.",
     )
     .gives_texts(200, &["text/html", "text/csv", "text/xml"]);
     api.post("noteDrill", paths::RUN_DRILLS, "Notes in a run what a drill has cost it.")

@@ -5,7 +5,7 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::delta::Delta;
-use akrida_state::cluster_version::{CLIENT_PATHS, LOAD_REPORTS, UNTIMED_REQUESTS};
+use akrida_state::cluster_version::{CLIENT_PATHS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
 use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::RunPhase;
@@ -217,6 +217,10 @@ impl Coordinator {
         if at.state.cluster_version() < CLIENT_PATHS {
             let seconds = batch.intervals.seconds.values_mut();
             seconds.for_each(|second| second.measurements.client_paths = ClientPaths::default());
+        }
+        if at.state.cluster_version() < TEST_PLANS {
+            // Users in Rust may read streams without their run declaring it.
+            batch.intervals.seconds.values_mut().for_each(|second| second.measurements.metrics.0.clear());
         }
         self.propose(Command::MergeDeltas(Box::new(batch)))
     }

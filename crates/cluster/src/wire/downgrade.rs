@@ -5,6 +5,7 @@
 //!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
 //! - protocol 3: load reports and client paths in deltas
+//! - protocol 4: custom metrics in deltas
 
 use akrida_model::stats::client_paths::ClientPaths;
 
@@ -33,6 +34,10 @@ impl FromWorker {
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
+            Self::Delta(mut delta) if protocol < 4 && !delta.interval.measurements.metrics.is_empty() => {
+                delta.interval.measurements.metrics.0.clear();
+                Self::Delta(delta).for_protocol(protocol)
+            }
             Self::Delta(mut delta) if protocol < 3 => {
                 delta.interval.load = None;
                 delta.interval.measurements.client_paths = ClientPaths::default();

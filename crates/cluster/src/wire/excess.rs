@@ -42,6 +42,8 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
     holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
     holds(endpoints.keys().all(is_short_name), "the name of a request")?;
+    let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
+    holds(interval.measurements.metrics.0.keys().all(is_short_metric), "the name of a metric")?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::client_paths::ClientPaths;
 use super::endpoint::EndpointKey;
 use super::histogram::{Exact, Histogram};
+use super::metrics::Metrics;
 use super::text::{error_text, traceback_text};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -45,11 +46,14 @@ pub struct Measurements {
     /// version and protocol 4.
     #[serde(default)]
     pub unfinished_tasks: u64,
+    /// Custom metrics. Written only from cluster version and protocol 4 on.
+    #[serde(default)]
+    pub metrics: Metrics,
 }
 
 crate::serialize_by_position!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
-} optional { rounded_latencies, client_paths, unfinished_tasks });
+} optional { rounded_latencies, client_paths, unfinished_tasks, metrics });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
@@ -249,6 +253,7 @@ impl Measurements {
         self.rounded_latencies = self.rounded_latencies.saturating_add(other.rounded_latencies);
         self.client_paths.merge(&other.client_paths);
         self.unfinished_tasks = self.unfinished_tasks.saturating_add(other.unfinished_tasks);
+        self.metrics.merge(&other.metrics);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

@@ -12,6 +12,7 @@ pub mod heat;
 pub mod histogram;
 pub mod load_report;
 pub mod measurements;
+pub mod metrics;
 pub mod recorder;
 pub mod run;
 pub mod series;

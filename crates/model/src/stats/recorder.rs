@@ -10,6 +10,7 @@ use super::histogram::{Exact, Histogram};
 use super::measurements::{
     Arrivals, EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
 };
+use super::metrics::MetricRecorder;
 use super::text::error_text;
 use crate::limits;
 
@@ -51,6 +52,8 @@ pub struct Phases {
 /// Records samples until they are drained.
 #[derive(Debug, Default)]
 pub struct Recorder {
+    /// Records custom metrics.
+    pub metrics: MetricRecorder,
     endpoints: Vec<Slot>,
     ids: BTreeMap<EndpointKey, EndpointId>,
     errors: BTreeMap<(u32, Arc<str>), ErrorCount>,
@@ -175,6 +178,7 @@ impl Recorder {
             schedule_lag: self.schedule_lag.drain(),
             arrivals: std::mem::take(&mut self.arrivals),
             generator_errors: std::mem::take(&mut self.generator_errors),
+            metrics: self.metrics.drain(),
             ..Measurements::default()
         };
         for slot in &mut self.endpoints {

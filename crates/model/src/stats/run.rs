@@ -71,6 +71,12 @@ impl MergedIntervals {
         self.seconds.values().any(|merged| !merged.measurements.client_paths.is_empty())
     }
 
+    /// Whether any of them has values of custom metrics.
+    #[must_use]
+    pub fn has_metrics(&self) -> bool {
+        self.seconds.values().any(|merged| !merged.measurements.metrics.is_empty())
+    }
+
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
         let second = interval.from_us / limits::INTERVAL.as_micros() as u64;

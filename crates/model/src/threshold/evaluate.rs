@@ -122,7 +122,7 @@ impl ThresholdState {
             }
             // Without requests there is no sign of recovery, and none of a violation either: the streak pauses.
             let Some(figure) = figure(until_s) else { continue };
-            let observed = threshold.limit.unit.of(figure.rounded());
+            let observed = figure.rounded(threshold.limit);
             self.worst = Some(self.worst.map_or(observed, |worst| worse(threshold, worst, observed)));
             if threshold.is_kept_by(figure) {
                 (self.violated_since_s, self.violated_s) = (None, 0);
@@ -160,11 +160,14 @@ impl ThresholdState {
             Found::Figure(_) if sustained => {
                 result(Verdict::NoData, None, None, Some("nothing was measured while it was judged"))
             }
+            Found::NoRequests if threshold.is_custom() => {
+                result(Verdict::NoData, None, None, Some("no values were recorded"))
+            }
             Found::NoRequests => result(Verdict::NoData, None, None, Some("no requests")),
             Found::Figure(figure) => {
-                let kept = figure.keeps(threshold.operator, threshold.limit.value);
+                let kept = figure.keeps(threshold.operator, threshold.limit);
                 let verdict = if kept { Verdict::Passed } else { Verdict::Failed };
-                result(verdict, Some(threshold.limit.unit.of(figure.rounded())), None, None)
+                result(verdict, Some(figure.rounded(threshold.limit)), None, None)
             }
         }
     }
@@ -174,20 +177,20 @@ impl Threshold {
     /// Whether the limit is kept by a figure of a run that goes on.
     fn is_kept_by(&self, figure: Fraction) -> bool {
         if self.judged == Judged::Continuously && self.metric.only_grows() {
-            figure.may_still_keep(self.operator, self.limit.value)
+            figure.may_still_keep(self.operator, self.limit)
         } else {
-            figure.keeps(self.operator, self.limit.value)
+            figure.keeps(self.operator, self.limit)
         }
     }
 }
 
 /// The one of two figures that keeps a limit less.
 fn worse(threshold: &Threshold, one: Quantity, other: Quantity) -> Quantity {
-    let limit = threshold.limit.value;
+    let limit = threshold.limit.signed();
     let other_is_worse = match threshold.operator {
-        Operator::Less | Operator::LessOrEqual => other.value > one.value,
-        Operator::Greater | Operator::GreaterOrEqual => other.value < one.value,
-        Operator::Equal => other.value.abs_diff(limit) > one.value.abs_diff(limit),
+        Operator::Less | Operator::LessOrEqual => other.signed() > one.signed(),
+        Operator::Greater | Operator::GreaterOrEqual => other.signed() < one.signed(),
+        Operator::Equal => other.signed().abs_diff(limit) > one.signed().abs_diff(limit),
     };
     if other_is_worse { other } else { one }
 }

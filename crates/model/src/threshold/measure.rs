@@ -1,16 +1,17 @@
 //! Computes the figure of a metric from merged statistics, exactly.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
+use super::quantity::Quantity;
 use super::seconds::Seconds;
 use super::{Metric, Operator, Threshold};
 use crate::limits::{CURRENT_WINDOW, LATENCY_DIGITS};
 use crate::stats::endpoint::{EndpointKey, EndpointKind};
 use crate::stats::histogram::Histogram;
-use crate::stats::measurements::EndpointMeasurements;
+use crate::stats::measurements::{EndpointMeasurements, Measurements};
+use crate::stats::metrics::{Fixed, MetricValues};
 use crate::stats::run::RunStats;
 
 /// What thresholds are judged on.
@@ -27,9 +28,9 @@ pub struct Observations<'a> {
 /// A figure as a fraction: a mean or a rate need not be a whole number of its unit.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Fraction {
-    numerator: u128,
+    numerator: i128,
     /// Never 0.
-    denominator: u128,
+    denominator: i128,
 }
 
 /// What a threshold found.
@@ -43,38 +44,45 @@ pub(super) enum Found {
     NoSuchName,
 }
 
-/// Requests that a threshold looks at.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The requests, or the values of a custom metric, that a threshold looks at.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub(super) struct Sample {
     requests: u64,
     failures: u64,
     latency: Histogram,
+    #[serde(default)]
+    values: Option<MetricValues>,
 }
 
+crate::serialize_by_position!(Sample { requests, failures, latency } optional { values });
+
 impl Fraction {
+    /// Nothing when the denominator is 0.
+    pub(super) fn new(numerator: i128, denominator: u64) -> Option<Self> {
+        (denominator > 0).then_some(Self { numerator, denominator: denominator.into() })
+    }
+
     fn whole(value: u64) -> Self {
-        Self { numerator: u128::from(value), denominator: 1 }
+        Self { numerator: value.into(), denominator: 1 }
     }
 
     /// `part × scale / whole`; nothing when the whole is 0.
     fn of(part: u64, scale: u64, whole: u64) -> Option<Self> {
-        let numerator = u128::from(part) * u128::from(scale);
-        (whole > 0).then_some(Self { numerator, denominator: u128::from(whole) })
+        Self::new(i128::from(part) * i128::from(scale), whole)
     }
 
-    /// The next whole number of the unit.
-    pub(super) fn rounded(self) -> u64 {
-        let rounded = (self.numerator + self.denominator / 2) / self.denominator;
-        u64::try_from(rounded).unwrap_or(u64::MAX)
+    /// The nearest quantity in the unit of a limit.
+    pub(super) fn rounded(self, limit: Quantity) -> Quantity {
+        limit.with_signed(Fixed::quotient(self.numerator, self.denominator).0)
     }
 
     /// How the figure compares with a limit.
-    fn compared(self, limit: u64) -> Ordering {
-        self.numerator.cmp(&(u128::from(limit) * self.denominator))
+    fn compared(self, limit: Quantity) -> Ordering {
+        self.numerator.cmp(&limit.signed().saturating_mul(self.denominator))
     }
 
     /// Whether the figure keeps the limit.
-    pub(super) fn keeps(self, operator: Operator, limit: u64) -> bool {
+    pub(super) fn keeps(self, operator: Operator, limit: Quantity) -> bool {
         let order = self.compared(limit);
         match operator {
             Operator::Less => order.is_lt(),
@@ -86,7 +94,7 @@ impl Fraction {
     }
 
     /// Whether a figure that can only grow may still come to keep the limit.
-    pub(super) fn may_still_keep(self, operator: Operator, limit: u64) -> bool {
+    pub(super) fn may_still_keep(self, operator: Operator, limit: Quantity) -> bool {
         let order = self.compared(limit);
         match operator {
             Operator::Less => order.is_lt(),
@@ -103,19 +111,19 @@ impl Threshold {
         if self.metric == Metric::MissedArrivals {
             return Found::Figure(Fraction::whole(figures.missed_arrivals));
         }
-        let Some(sample) = self.sample(stats, &stats.total.endpoints) else { return Found::NoSuchName };
+        let Some(sample) = self.sample(stats, &stats.total) else { return Found::NoSuchName };
         let width_us = figures.until_us.saturating_sub(stats.since_us);
-        sample.figure(self.metric, width_us).map_or(Found::NoRequests, Found::Figure)
+        sample.figure(self, width_us).map_or(Found::NoRequests, Found::Figure)
     }
 
     /// The figure of everything so far, in a run that goes on. A rate is that of the first `until_s` seconds of plan time: of
     /// later ones, some workers have not reported their part.
     pub(super) fn so_far(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
-        let mut sample = self.sample(stats, &stats.total.endpoints)?;
-        if self.metric.is_rate() {
+        let mut sample = self.sample(stats, &stats.total)?;
+        if self.is_per_second() {
             seconds.of(self, until_s..u64::MAX).for_each(|later| sample.count_less(later));
         }
-        sample.figure(self.metric, until_s.saturating_mul(1_000_000).saturating_sub(stats.since_us))
+        sample.figure(self, until_s.saturating_mul(1_000_000).saturating_sub(stats.since_us))
     }
 
     /// The figure in the window that ends with the first `until_s` seconds of plan time.
@@ -125,24 +133,25 @@ impl Threshold {
         let mut measured = seconds.of(self, from_s..until_s);
         let mut sample = measured.next()?.clone();
         measured.for_each(|second| sample.merge(second));
-        sample.figure(self.metric, (until_s * 1_000_000).saturating_sub(from_us))
+        sample.figure(self, (until_s * 1_000_000).saturating_sub(from_us))
     }
 
     /// What was measured at those of some endpoints that the target names: at all requests without a target, at transactions
-    /// only where no request has the name. `None` if the name has not occurred since the start of the statistics.
-    pub(super) fn sample(
-        &self,
-        stats: &RunStats,
-        endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>,
-    ) -> Option<Sample> {
+    /// only where no request has the name; and of the custom metric of that name. `None` if the name has not occurred since the
+    /// start of the statistics, and need not be that of a metric.
+    pub(super) fn sample(&self, stats: &RunStats, measured: &Measurements) -> Option<Sample> {
         let is_named = |key: &EndpointKey| self.target.as_deref().is_none_or(|target| names(key, target));
         let occurs = |kind: &EndpointKind| stats.total.endpoints.keys().any(|key| key.kind == *kind && is_named(key));
         let kind = match self.target {
-            None => EndpointKind::Request,
-            Some(_) => [EndpointKind::Request, EndpointKind::Group].into_iter().find(occurs)?,
+            None => Some(EndpointKind::Request),
+            Some(_) => [EndpointKind::Request, EndpointKind::Group].into_iter().find(occurs),
         };
-        let mut sample = Sample::default();
-        for (_, measured) in endpoints.iter().filter(|(key, _)| key.kind == kind && is_named(key)) {
+        let name = self.target.as_deref().unwrap_or_default();
+        if kind.is_none() && !self.is_custom() && !stats.total.metrics.0.contains_key(name) {
+            return None;
+        }
+        let mut sample = Sample { values: measured.metrics.0.get(name).cloned(), ..Sample::default() };
+        for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
             sample.merge(&Sample::of(measured));
         }
         Some(sample)
@@ -151,13 +160,13 @@ impl Threshold {
 
 impl Default for Sample {
     fn default() -> Self {
-        Self { requests: 0, failures: 0, latency: Histogram::new(LATENCY_DIGITS) }
+        Self { requests: 0, failures: 0, latency: Histogram::new(LATENCY_DIGITS), values: None }
     }
 }
 
 impl Sample {
     fn of(measured: &EndpointMeasurements) -> Self {
-        Self { requests: measured.requests(), failures: measured.failures(), latency: measured.latency() }
+        Self { requests: measured.requests(), failures: measured.failures(), latency: measured.latency(), values: None }
     }
 
     /// Adds other requests.
@@ -165,24 +174,35 @@ impl Sample {
         self.requests = self.requests.saturating_add(other.requests);
         self.failures = self.failures.saturating_add(other.failures);
         self.latency.merge(&other.latency);
+        if let Some(values) = &other.values {
+            self.values.get_or_insert_with(|| MetricValues::new(values.kind())).merge(values);
+        }
     }
 
     /// Takes requests out of the counts again. Their latencies stay.
     fn count_less(&mut self, other: &Self) {
         self.requests = self.requests.saturating_sub(other.requests);
         self.failures = self.failures.saturating_sub(other.failures);
+        if let (Some(values), Some(other)) = (&mut self.values, &other.values) {
+            values.subtract_sum(other);
+        }
     }
 
     /// Keeps the counts alone.
     pub(super) fn forget_latencies(&mut self) {
         self.latency = Self::default().latency;
+        self.values.iter_mut().for_each(MetricValues::forget_distribution);
     }
 
     /// The figure, if the requests ended in so much time; `None` if there is nothing to take it from.
-    fn figure(&self, metric: Metric, width_us: u64) -> Option<Fraction> {
+    fn figure(&self, threshold: &Threshold, width_us: u64) -> Option<Fraction> {
+        let values = self.values.as_ref().filter(|values| threshold.fits(values.kind()));
+        if threshold.is_custom() || (values.is_some() && self.requests == 0) {
+            return threshold.custom_figure(values, width_us);
+        }
         let latency = &self.latency;
         let per_s = |count| Fraction::of(count, 1_000_000_000_000, width_us);
-        match metric {
+        match threshold.metric {
             Metric::Percentile(thousandths) => {
                 latency.quantile_us(f64::from(thousandths) / 100_000.0).map(Fraction::whole)
             }
@@ -194,7 +214,7 @@ impl Sample {
             Metric::FailuresPerS => per_s(self.failures),
             Metric::Requests => Some(Fraction::whole(self.requests)),
             Metric::Failures => Some(Fraction::whole(self.failures)),
-            Metric::MissedArrivals => None,
+            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate => None,
         }
     }
 }

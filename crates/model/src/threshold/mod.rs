@@ -4,6 +4,7 @@
 //! once a second behind the watermark and finally at the end of the run ([`evaluate`]), so that every master comes to
 //! the same verdict. Limits are whole numbers of small units and comparisons are exact: nothing here is a float.
 
+pub mod custom;
 pub mod evaluate;
 mod measure;
 pub mod parse;
@@ -80,6 +81,14 @@ pub enum Metric {
     Failures,
     /// Arrivals of an open model that were planned and not started.
     MissedArrivals,
+    /// The total of a counter, or the number of values of another custom metric.
+    Count,
+    /// The sum of the values of a custom metric.
+    Sum,
+    /// The last value of a gauge.
+    Value,
+    /// The share of a rate, or the growth of a counter per second; the unit of the limit tells which.
+    Rate,
 }
 
 /// How a figure has to compare with the limit.
@@ -102,16 +111,22 @@ impl Threshold {
     fn looks_at_seconds(&self) -> bool {
         match self.judged {
             Judged::AtEnd => false,
-            Judged::Continuously => self.metric.is_rate(),
+            Judged::Continuously => self.is_per_second(),
             Judged::Sustained { .. } => true,
         }
+    }
+
+    fn is_per_second(&self) -> bool {
+        self.limit.unit == Unit::MillionthsPerSecond
     }
 
     /// How long a second waits for a worker that does not report, until it is judged without that worker. Rates and counts
     /// are lower then, and seem to violate a limit that they have to reach.
     fn patience(&self) -> Duration {
         // Over the whole run, counts are judged by what they may still become.
-        let adds_up = self.metric.is_rate() || self.metric.is_count() && self.judged != Judged::Continuously;
+        let adds_up = self.is_per_second()
+            || self.metric == Metric::Sum
+            || self.metric.is_count() && self.judged != Judged::Continuously;
         let has_to_be_high = match self.operator {
             Operator::Greater | Operator::GreaterOrEqual => true,
             Operator::Equal => self.limit.value > 0,
@@ -122,23 +137,20 @@ impl Threshold {
 }
 
 impl Metric {
-    /// The unit of its figures and limits.
+    /// The unit of its figures and limits, unless a custom metric has another.
     #[must_use]
     pub fn unit(self) -> Unit {
         match self {
             Self::Percentile(_) | Self::Mean | Self::Min | Self::Max => Unit::Microseconds,
-            Self::FailRatio => Unit::PartsPerMillion,
+            Self::FailRatio | Self::Rate => Unit::PartsPerMillion,
             Self::Rps | Self::FailuresPerS => Unit::MillionthsPerSecond,
             Self::Requests | Self::Failures | Self::MissedArrivals => Unit::Count,
+            Self::Count | Self::Sum | Self::Value => Unit::Decimal { is_negative: false, places: 0 },
         }
     }
 
-    fn is_rate(self) -> bool {
-        matches!(self, Self::Rps | Self::FailuresPerS)
-    }
-
     fn is_count(self) -> bool {
-        matches!(self, Self::Requests | Self::Failures)
+        matches!(self, Self::Requests | Self::Failures | Self::Count)
     }
 
     /// Whether it says how many requests may fail.

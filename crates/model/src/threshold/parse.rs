@@ -1,7 +1,7 @@
 //! The text of a threshold: `METRIC [(TARGET)] OPERATOR LIMIT [for SPAN]`.
 
 use super::quantity::{Quantity, Unit};
-use super::{Judged, Metric, Operator, Threshold};
+use super::{Judged, Metric, Operator, Threshold, custom};
 use crate::decimal::Decimal;
 use crate::document::closest;
 use crate::duration::{self, DurationError, Syntax};
@@ -84,7 +84,7 @@ pub fn parse(text: &str, options: Options) -> Result<Threshold, ParseError> {
         return Err(reader.error(0, "missed_arrivals are known when the run is over and take no `abort`".to_owned()));
     }
     let operator = reader.operator()?;
-    let limit = reader.limit(metric)?;
+    let limit = reader.limit(metric, target)?;
     let judged = match reader.span()? {
         Some(_) if metric == Metric::MissedArrivals => {
             let reason = "missed_arrivals are counted over the whole run and take no `for`";
@@ -162,6 +162,10 @@ impl<'t> Reader<'t> {
         if let Some((_, metric)) = NAMED.iter().find(|(name, _)| *name == word) {
             return Ok(*metric);
         }
+        let target = Self { ..*self }.target().ok().flatten();
+        if let Some(metric) = target.and_then(|target| custom::metric(word, target)) {
+            return Ok(metric);
+        }
         let percent =
             word.strip_prefix('p').filter(|percent| percent.starts_with(|first: char| first.is_ascii_digit()));
         let Some(percent) = percent else { return Err(self.error(at, unknown_metric(word))) };
@@ -222,7 +226,7 @@ impl<'t> Reader<'t> {
     }
 
     /// The limit: everything up to the word `for`.
-    fn limit(&mut self, metric: Metric) -> Result<Quantity, ParseError> {
+    fn limit(&mut self, metric: Metric, target: Option<&str>) -> Result<Quantity, ParseError> {
         self.skip_blanks();
         let (at, rest) = (self.at, self.rest());
         let ends = rest.match_indices("for").map(|(from, _)| from).find(|from| {
@@ -234,7 +238,10 @@ impl<'t> Reader<'t> {
         self.at += length;
         let text = rest[..length].trim();
         let unit = metric.unit();
-        limit_of(text, unit).map(|value| unit.of(value)).map_err(|reason| self.error(at, reason))
+        let custom = target.and_then(|target| custom::limit(metric, target, text));
+        custom
+            .unwrap_or_else(|| limit_of(text, unit).map(|value| unit.of(value)))
+            .map_err(|reason| self.error(at, reason))
     }
 
     /// `for SPAN`, in seconds, if it is there.
@@ -278,7 +285,7 @@ fn unknown_metric(word: &str) -> String {
     format!("unknown metric `{word}`{meant} (allowed: {METRICS})")
 }
 
-fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
+pub(super) fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
     match unit {
         Unit::Microseconds => {
             let limit_us = time_us(text)?;
@@ -296,7 +303,7 @@ fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
                 format!("{text:?} is no rate, expected one up to {THRESHOLD_RATE_MAX_PER_S}/s such as 1000 or 2.5/s")
             })
         }
-        Unit::Count => Decimal::parse(text)
+        Unit::Count | Unit::Decimal { .. } => Decimal::parse(text)
             .and_then(|count| count.times(1))
             .ok_or_else(|| format!("{text:?} is no count, expected a whole number such as 0 or 1000")),
     }

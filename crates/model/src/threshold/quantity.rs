@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::stats::metrics::Fixed;
+
 /// A figure or a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {
@@ -25,6 +27,41 @@ pub enum Unit {
     MillionthsPerSecond,
     /// Pieces.
     Count,
+    /// A plain number of a custom metric, whose digits are the value.
+    Decimal {
+        /// Its sign.
+        is_negative: bool,
+        /// Digits after the point: 6, or fewer if so many do not fit.
+        places: u8,
+    },
+}
+
+impl Quantity {
+    /// A plain number.
+    #[must_use]
+    pub fn decimal(number: Fixed) -> Self {
+        let (mut digits, mut places) = (number.0.unsigned_abs(), Fixed::PLACES as u8);
+        while digits > u64::MAX.into() && places > 0 {
+            (digits, places) = (digits / 10, places - 1);
+        }
+        Unit::Decimal { is_negative: number.0 < 0, places }.of(u64::try_from(digits).unwrap_or(u64::MAX))
+    }
+
+    /// The value with its sign; that of a plain number in millionths.
+    #[must_use]
+    pub fn signed(self) -> i128 {
+        let Unit::Decimal { is_negative, places } = self.unit else { return self.value.into() };
+        let magnitude = i128::from(self.value) * 10_i128.pow((Fixed::PLACES as u32).saturating_sub(places.into()));
+        if is_negative { -magnitude } else { magnitude }
+    }
+
+    /// The quantity of the same unit that has this [signed value](Self::signed).
+    pub(super) fn with_signed(self, value: i128) -> Self {
+        match self.unit {
+            Unit::Decimal { .. } => Self::decimal(Fixed(value)),
+            unit => unit.of(u64::try_from(value.max(0)).unwrap_or(u64::MAX)),
+        }
+    }
 }
 
 impl Unit {
@@ -47,6 +84,7 @@ impl fmt::Display for Quantity {
             Unit::PartsPerMillion => write!(f, "{}%", Decimals(value, 4)),
             Unit::MillionthsPerSecond => write!(f, "{}/s", Decimals(value, 6)),
             Unit::Count => write!(f, "{value}"),
+            Unit::Decimal { .. } => write!(f, "{}", Fixed(self.signed())),
         }
     }
 }

@@ -28,7 +28,7 @@ impl Seconds {
                 continue;
             }
             for (&target, threshold) in &by_target {
-                if let Some(sample) = threshold.sample(stats, &interval.measurements.endpoints) {
+                if let Some(sample) = threshold.sample(stats, &interval.measurements) {
                     self.0.entry(second).or_default().entry(target.clone()).or_default().merge(&sample);
                 }
             }

@@ -22,6 +22,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
         text += &tables::requests(&view.groups, None, Rates::WholeRun, layout);
         text += "\n";
     }
+    text += &crate::metrics::console(view);
     if !view.exceptions.is_empty() {
         let rows = view.exceptions.iter().map(|exception| (exception.count, exception.message.to_string()));
         text += &tables::occurrences("Exceptions", "Message", rows, layout);

@@ -49,7 +49,10 @@ enum Rates {
 /// The table that is printed every few seconds while a run lasts.
 #[must_use]
 pub fn periodic(view: &RunView, layout: Layout) -> String {
-    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, layout) + &closing::capacity(view) + "\n"
+    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, layout)
+        + &closing::capacity(view)
+        + "\n"
+        + &crate::metrics::console(view)
 }
 
 /// Everything that is printed at the end of a run.

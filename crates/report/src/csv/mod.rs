@@ -1,4 +1,5 @@
-//! The four CSV files of `--csv PREFIX`, with Locust's names, columns, line ends and number formats.
+//! The four CSV files of `--csv PREFIX`, with Locust's names, columns, line ends and number formats, and a fifth for a run
+//! with custom metrics.
 //!
 //! Transactions are not in them: whoever adds up the rows must arrive at the Aggregated one.
 
@@ -15,7 +16,7 @@ use akrida_state::view::{RunView, Status};
 
 use crate::file::{self, WriteError};
 use crate::utc;
-pub use rows::{exceptions, failures, history, history_header, history_rows, stats};
+pub use rows::{exceptions, failures, history, history_header, history_rows, metrics, stats};
 
 /// Writes the four files, each time it is given a view.
 #[derive(Debug)]
@@ -23,6 +24,7 @@ pub struct CsvWriter {
     stats: PathBuf,
     failures: PathBuf,
     exceptions: PathBuf,
+    metrics: PathBuf,
     history: PathBuf,
     history_file: File,
     /// Length of the history up to the end of its last whole row.
@@ -63,6 +65,7 @@ impl CsvWriter {
             stats,
             failures,
             exceptions,
+            metrics: with("_metrics.csv"),
             history,
             history_file,
             history_bytes,
@@ -107,6 +110,9 @@ impl CsvWriter {
     fn rewrite(&self, view: &RunView) -> Result<(), WriteError> {
         file::replace(&self.stats, stats(view).as_bytes())?;
         file::replace(&self.failures, failures(view).as_bytes())?;
+        if !view.metrics.is_empty() {
+            file::replace(&self.metrics, metrics(view).as_bytes())?;
+        }
         file::replace(&self.exceptions, exceptions(view).as_bytes())
     }
 

@@ -52,6 +52,12 @@ pub(super) fn failures_header() -> String {
     header(["Method", "Name", "Error", "Occurrences", "First Seen", "Last Seen"])
 }
 
+/// `PREFIX_metrics.csv`: a row for each custom metric. Their names start with a letter or `_`, so none is a formula.
+#[must_use]
+pub fn metrics(view: &RunView) -> String {
+    header(crate::metrics::TITLES) + &text(crate::metrics::rows(view).into_iter())
+}
+
 /// `PREFIX_exceptions.csv`: a row for each kind of exception.
 #[must_use]
 pub fn exceptions(view: &RunView) -> String {

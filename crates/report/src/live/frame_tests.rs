@@ -62,6 +62,7 @@ pub(in crate::live) fn view() -> RunView {
         master_side: None,
         client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
         search: None,
+        metrics: akrida_model::stats::metrics::Metrics::default(),
     }
 }
 

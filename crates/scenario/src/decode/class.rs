@@ -40,6 +40,7 @@ impl<'n> Decoder<'n> {
     /// The document.
     pub(super) fn document(&mut self, cursor: &Cursor<'n>) -> Option<Document> {
         let object = self.object(cursor, &SCENARIO)?;
+        self.declare_metrics(&object);
         let host = self.optional(&object, "host", Self::host);
         let nothing = Defaults {
             variables: Vec::new(),
@@ -77,6 +78,7 @@ impl<'n> Decoder<'n> {
     /// What a program says beside the users that are its code. The feeders that it names are with the decoder's.
     pub(super) fn settings(&mut self, cursor: &Cursor<'n>) -> Option<Settings> {
         let object = self.object(cursor, &SETTINGS)?;
+        self.declare_metrics(&object);
         let host = self.optional(&object, "host", Self::address);
         let none = ConnectionRules::default();
         let connection = self.optional(&object, "connection", |decoder, at| decoder.connection(at, &none));
@@ -91,6 +93,7 @@ impl<'n> Decoder<'n> {
             connection: connection?.unwrap_or_default(),
             load: load?.unwrap_or_default(),
             feeders: Vec::new(),
+            metrics: self.metrics.clone(),
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
         })

@@ -24,7 +24,7 @@ tables! {
     /// The document itself.
     SCENARIO = "scenario" [
         "host" "users" "task_sets" "variables" "headers" "auth" "timeout" "redirects" "on_start" "on_stop"
-        "on_unauthorized" "connection" "load" "data" "thresholds" "validity" "include"
+        "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "validity" "include"
     ];
     /// An entry of `users`.
     CLASS = "user_class" [
@@ -73,6 +73,8 @@ tables! {
     LOG_STEP = "log_step" ["log"];
     /// A step that sets variables.
     SET_STEP = "set_step" ["set"];
+    /// A step that records custom metrics.
+    RECORD_STEP = "record_step" ["record"];
     /// A step that fails.
     FAIL_STEP = "fail_step" ["fail"];
     /// A step that leaves a nested task set.
@@ -120,7 +122,7 @@ tables! {
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
-    keys: &["host", "connection", "load", "data", "thresholds", "validity"],
+    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "validity"],
 };
 
 /// Steps by the key that says what a step does.
@@ -144,6 +146,7 @@ pub(crate) const STEPS: &StepKeys = &[
     ("parallel", &PARALLEL_STEP),
     ("log", &LOG_STEP),
     ("set", &SET_STEP),
+    ("record", &RECORD_STEP),
     ("fail", &FAIL_STEP),
     ("interrupt", &INTERRUPT_STEP),
     ("stop_user", &STOP_USER_STEP),

@@ -16,6 +16,7 @@ mod headers;
 mod hints;
 pub(crate) mod keys;
 pub(crate) mod load;
+mod metrics;
 mod names;
 mod parallel;
 pub(crate) mod registered;
@@ -35,6 +36,7 @@ use std::sync::Arc;
 
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::Node;
+use akrida_model::stats::metrics::MetricKinds;
 
 use crate::ReadFile;
 use crate::data::Feeder;
@@ -68,6 +70,10 @@ struct Decoder<'n> {
     read_file: &'n ReadFile<'n>,
     /// The data feeders found so far.
     feeders: Vec<Feeder>,
+    /// The custom metrics.
+    metrics: MetricKinds,
+    /// Whether their declaration has a problem, which is not reported again where they are used.
+    has_invalid_metrics: bool,
     /// The tables of data files read so far.
     tables: Tables<'n>,
     /// The files that requests send, as far as they were read; `None` for one with a problem.
@@ -93,6 +99,8 @@ impl<'n> Decoder<'n> {
             sets: NamedSets::default(),
             default_steps: DefaultSteps::new(),
             feeders: Vec::new(),
+            metrics: MetricKinds::new(),
+            has_invalid_metrics: false,
             tables: Tables::new(),
             sent_files: BTreeMap::new(),
             set_depth: 0,
@@ -135,7 +143,7 @@ pub(super) fn decode<'n>(
     let cursor = Cursor { node: document, path: String::new() };
     let decoded = decoder.document(&cursor);
     decoder.check_names();
-    let Decoder { problems, warnings, templates, feeders, .. } = decoder;
+    let Decoder { problems, warnings, templates, feeders, metrics, .. } = decoder;
     let scenario = decoded.filter(|_| problems.is_empty()).map(|decoded| Scenario {
         name: file.into(),
         host: decoded.host,
@@ -145,6 +153,7 @@ pub(super) fn decode<'n>(
         validity: decoded.validity,
         remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,
+        metrics,
         templates: Arc::new(templates),
     });
     (scenario, problems)

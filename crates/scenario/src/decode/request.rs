@@ -73,7 +73,7 @@ impl<'n> Decoder<'n> {
 
     pub(super) fn request_name(&mut self, cursor: &Cursor<'n>) -> Option<Template> {
         let text = self.text(cursor, "a name")?;
-        self.name(cursor, text, "a request")?;
+        self.endpoint_name(cursor, text, "a request")?;
         self.compile(cursor, text)
     }
 

@@ -89,7 +89,8 @@ impl<'n> Decoder<'n> {
         let (_, keys) = STEPS.iter().find(|(known, _)| *known == kind)?;
         match kind {
             "websocket" => return self.websocket_step(cursor).map(|socket| Step::WebSocket(Box::new(socket))),
-            "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "fail" | "interrupt" | "stop_user" => {}
+            "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "record" | "fail" | "interrupt"
+            | "stop_user" => {}
             _ => return self.request_step(cursor, kind).map(|request| Step::Request(Box::new(request))),
         }
         let object = self.object(cursor, keys)?;
@@ -108,6 +109,7 @@ impl<'n> Decoder<'n> {
             "wait" => self.wait_step(&at),
             "log" => self.template(&at, "a text").map(Step::Log),
             "set" => self.variables(&at).map(Step::Set),
+            "record" => self.recordings(&at).map(Step::Record),
             "fail" => self.template(&at, "a text that says what went wrong").map(Step::Fail),
             "interrupt" => {
                 self.confirmed(&at)?;
@@ -184,7 +186,7 @@ impl<'n> Decoder<'n> {
     ) -> Option<(Arc<str>, Vec<S>)> {
         let name = object.get("group").and_then(|at| {
             let text = self.text(&at, "the name of the transaction")?;
-            self.name(&at, text, "a group")
+            self.endpoint_name(&at, text, "a group")
         });
         let steps = self.required_steps(object, "steps", steps);
         Some((name?, steps?))

@@ -45,10 +45,16 @@ impl<'n> Decoder<'n> {
 
     fn expression(&mut self, cursor: &Cursor<'n>, options: Options) -> Option<Threshold> {
         let text = self.text(cursor, EXAMPLE)?;
-        match parse(text, options) {
+        let checked = parse(text, options).map_err(|error| error.to_string()).and_then(|threshold| {
+            if !self.has_invalid_metrics {
+                threshold.check_metric(&self.metrics)?;
+            }
+            Ok(threshold)
+        });
+        match checked {
             Ok(threshold) => Some(threshold),
             Err(error) => {
-                self.problem(cursor, error.to_string());
+                self.problem(cursor, error);
                 None
             }
         }

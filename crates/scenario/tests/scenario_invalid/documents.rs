@@ -16,7 +16,7 @@ fn a_document_is_an_object() {
     let text = r#"hello
 "#;
     let expected: &[&str] = &[
-        r#"1:1: found the text "hello", expected an object with the keys host, users, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, thresholds, validity, include"#,
+        r#"1:1: found the text "hello", expected an object with the keys host, users, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, validity, include"#,
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
@@ -230,7 +230,7 @@ gte = '/'
     let expected: &[&str] = &[
         "2:1: users.A.wieght: unknown key `wieght`, did you mean `weight`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized)",
         "3:15: users.A.tasks.t: found the number 5, expected a task: an object, a list of steps or a text such as `GET /`",
-        "5:1: users.B.tasks.x.steps[0].gte: unknown key `gte`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, fail, interrupt, stop_user)",
+        "5:1: users.B.tasks.x.steps[0].gte: unknown key `gte`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, interrupt, stop_user)",
     ];
     assert_eq!(problems(text, Format::Toml), expected);
 }

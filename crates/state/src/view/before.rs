@@ -5,6 +5,7 @@ use akrida_model::limits;
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::Metrics;
 
 use super::validity::{Validity, Verdict};
 use super::{EndpointView, Incidents, RunInfo, RunView, Status};
@@ -57,6 +58,7 @@ impl RunView {
             master_side: None,
             client_paths: ClientPaths::default(),
             search: None,
+            metrics: Metrics::default(),
         }
     }
 }

@@ -61,6 +61,7 @@ impl RunView {
             master_side: run.master_side().map(MasterSideView::of),
             client_paths: stats.total.client_paths.clone(),
             search: SearchView::of(run),
+            metrics: stats.total.metrics.with_declared(&run.spec().metrics),
         }
     }
 }

@@ -25,6 +25,7 @@ use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::UsersOutOfRows;
+use akrida_model::stats::metrics::Metrics;
 use akrida_model::threshold::result::ThresholdResult;
 use serde::{Deserialize, Serialize};
 
@@ -92,6 +93,9 @@ pub struct RunView {
     /// Its capacity search; `None` if its load is given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub search: Option<search::SearchView>,
+    /// The custom metrics: all that are declared, and those of streams that had events.
+    #[serde(default, skip_serializing_if = "Metrics::is_empty")]
+    pub metrics: Metrics,
 }
 
 /// What happened in mid-run to the cluster that generated the load.

@@ -63,9 +63,19 @@ impl MetricSet {
         help: &str,
         values: impl IntoIterator<Item = (Labels<'a, N>, u64)>,
     ) {
-        let metric = |(labels, value): (Labels<'a, N>, u64)| {
+        self.totals(name, help, values.into_iter().map(|(labels, value)| (labels, value as f64)));
+    }
+
+    /// The same for numbers that need not be whole.
+    pub(super) fn totals<'a, const N: usize>(
+        &mut self,
+        name: &str,
+        help: &str,
+        values: impl IntoIterator<Item = (Labels<'a, N>, f64)>,
+    ) {
+        let metric = |(labels, value): (Labels<'a, N>, f64)| {
             let mut counter = proto::Counter::default();
-            counter.set_value(value as f64);
+            counter.set_value(value);
             let mut metric = labelled(labels);
             metric.set_counter(counter);
             metric
@@ -86,6 +96,21 @@ impl MetricSet {
             metric
         };
         self.family(MetricType::HISTOGRAM, name, help, values.into_iter().map(metric).collect());
+    }
+
+    /// Quantiles with count and sum, one summary for each set of labels.
+    pub(super) fn summaries<'a, const N: usize>(
+        &mut self,
+        name: &str,
+        help: &str,
+        values: impl IntoIterator<Item = (Labels<'a, N>, proto::Summary)>,
+    ) {
+        let metric = |(labels, summary): (Labels<'a, N>, proto::Summary)| {
+            let mut metric = labelled(labels);
+            metric.set_summary(summary);
+            metric
+        };
+        self.family(MetricType::SUMMARY, name, help, values.into_iter().map(metric).collect());
     }
 
     fn family(&mut self, kind: MetricType, name: &str, help: &str, metrics: Vec<Metric>) {

@@ -30,6 +30,7 @@ impl MetricSet {
         let errors_rate = if is_active && rps > 0.0 { (failures_per_s / rps).clamp(0.0, 1.0) } else { 0.0 };
         self.gauge("locust_errors_rate", "Failures per request over the last 10 s, from 0 to 1.", errors_rate);
         self.endpoints(&run.endpoints);
+        self.custom(&run.metrics);
         if is_active {
             self.current_latencies(run);
         }

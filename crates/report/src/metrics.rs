@@ -1,0 +1,156 @@
+//! Custom metrics, as all outputs show them.
+
+use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
+use akrida_state::view::RunView;
+use serde_json::{Map, Value, json};
+
+use crate::numbers::finite;
+use crate::percentiles::IN_SUMMARY;
+use crate::table::{self, Column};
+
+/// The columns of [`rows`].
+pub(crate) const TITLES: [&str; 13] =
+    ["Name", "Type", "Unit", "Count", "Value", "Sum", "Min", "Mean", "50%", "90%", "95%", "99%", "Max"];
+
+/// Columns of text, before those of numbers.
+pub(crate) const TEXT_COLUMNS: usize = 3;
+
+/// The figures that a metric of its kind has.
+struct Figures {
+    /// A counter's total, a rate's share or a gauge's last value.
+    value: Option<Fixed>,
+    sum: Option<Fixed>,
+    min: Option<Fixed>,
+    mean: Option<Fixed>,
+    max: Option<Fixed>,
+}
+
+impl Figures {
+    fn of(values: &MetricValues) -> Self {
+        let (sum, min, mean, max) = (Some(values.sum()), values.min(), values.mean(), values.max());
+        let none = Self { value: None, sum: None, min: None, mean: None, max: None };
+        match values.kind() {
+            MetricKind::Counter => Self { value: sum, ..none },
+            MetricKind::Rate => Self { value: mean, sum, ..none },
+            MetricKind::Gauge => Self { value: values.last(), min, max, ..none },
+            MetricKind::Trend | MetricKind::Time => Self { value: None, sum, min, mean, max },
+        }
+    }
+}
+
+/// A row for each metric, with exact numbers: times in milliseconds, shares in percent.
+pub(crate) fn rows(view: &RunView) -> Vec<Vec<String>> {
+    let row = |name: &str, values: &MetricValues| {
+        let (unit, value_scale, scale) = match values.kind() {
+            MetricKind::Time => ("ms", 1, 1_000),
+            MetricKind::Rate => ("%", 100, 1),
+            _ => ("", 1, 1),
+        };
+        let text = |number: Option<Fixed>, scale: i128| {
+            number.map_or_else(String::new, |number| Fixed(number.0.saturating_mul(scale)).to_string())
+        };
+        let Figures { value, sum, min, mean, max } = Figures::of(values);
+        let [p50, p90, p95, p99] = [50_000, 90_000, 95_000, 99_000].map(|at| values.percentile(at));
+        let mut row = [name, values.kind().as_str(), unit].map(str::to_owned).to_vec();
+        row.extend([values.count().to_string(), text(value, value_scale)]);
+        row.extend([sum, min, mean, p50, p90, p95, p99, max].map(|number| text(number, scale)));
+        row
+    };
+    view.metrics.0.iter().map(|(name, values)| row(name, values)).collect()
+}
+
+/// The table on the console; nothing without metrics.
+pub(crate) fn console(view: &RunView) -> String {
+    if view.metrics.is_empty() {
+        return String::new();
+    }
+    let columns: [Column; TITLES.len()] =
+        std::array::from_fn(|at| if at < TEXT_COLUMNS { Column::TEXT } else { Column::right(0, 2) });
+    let titles = TITLES.map(str::to_owned).to_vec();
+    format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(view))))
+}
+
+/// `metrics` of the summary.
+pub(crate) fn to_json(view: &RunView) -> Value {
+    view.metrics.0.iter().map(|(name, values)| entry(name, values, view.elapsed_s)).collect()
+}
+
+fn entry(name: &str, values: &MetricValues, elapsed_s: f64) -> Value {
+    let kind = values.kind();
+    let is_time = kind == MetricKind::Time;
+    let number = |number: Option<Fixed>| match number {
+        Some(seconds) if is_time => json!(u64::try_from(seconds.0).ok()),
+        number => json!(number.map(Fixed::to_f64)),
+    };
+    let Figures { value, sum, min, mean, max } = Figures::of(values);
+    let unit = match kind {
+        MetricKind::Time => "us",
+        MetricKind::Rate => "ratio",
+        _ => "number",
+    };
+    let per_s = (kind == MetricKind::Counter).then(|| finite(values.sum().to_f64() / elapsed_s));
+    let facts = [("name", json!(name)), ("type", json!(kind.as_str())), ("unit", json!(unit))];
+    let counts = [("count", json!(values.count())), ("per_s", json!(per_s))];
+    let percentiles = IN_SUMMARY.map(|(quantile, key)| (key, values.percentile((quantile * 1e5).round() as u32)));
+    let figures = [("value", value), ("sum", sum), ("min", min), ("mean", mean), ("max", max)];
+    let figures = figures.into_iter().chain(percentiles).map(|(key, figure)| (key, number(figure)));
+    let all = facts.into_iter().chain(counts).chain(figures).map(|(key, value)| (key.to_owned(), value));
+    Value::Object(all.collect::<Map<_, _>>())
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::threshold::quantity::Quantity;
+    use akrida_model::threshold::result::{ThresholdResult, Verdict};
+
+    use super::*;
+    use crate::{console, csv, html, sample_view, summary};
+
+    fn view() -> RunView {
+        let mut view = sample_view::small();
+        for (name, kind, numbers) in [
+            ("balance", MetricKind::Gauge, &["5", "-0.25"][..]),
+            ("first_event <b>,x", MetricKind::Time, &["0.25", "0.5"]),
+            ("in_stock", MetricKind::Rate, &["1", "0", "1", "1"]),
+            ("revenue", MetricKind::Counter, &["19.99", "0.01"]),
+            ("unused", MetricKind::Trend, &[]),
+        ] {
+            let mut values = MetricValues::new(kind);
+            numbers.iter().for_each(|number| values.record(number.parse().expect(number), 0));
+            view.metrics.0.insert(name.into(), values);
+        }
+        let (text, observed) = ("value(balance) > -1".into(), Some(Quantity::decimal(Fixed(-250_000))));
+        view.thresholds =
+            vec![ThresholdResult { text, verdict: Verdict::Passed, observed, violation: None, reason: None }];
+        view
+    }
+
+    #[test]
+    fn tables_have_the_figures_of_each_kind() {
+        let expected = "Name,Type,Unit,Count,Value,Sum,Min,Mean,50%,90%,95%,99%,Max\r\n\
+                        balance,gauge,,2,-0.25,,-0.25,,,,,,5\r\n\
+                        \"first_event <b>,x\",trend,ms,2,,750,250,375,250,500,500,500,500\r\n\
+                        in_stock,rate,%,4,75,3,,,,,,,\r\n\
+                        revenue,counter,,2,20,,,,,,,,\r\n\
+                        unused,trend,,0,,0,,,,,,,\r\n";
+        assert_eq!(csv::metrics(&view()), expected);
+        let printed = console::summary(&view(), console::Layout::Pipe);
+        assert!(printed.lines().any(|line| line.split_whitespace().eq(["revenue", "counter", "2", "20"])), "{printed}");
+        let page = html::report(&view(), None, html::Theme::default()).expect("renders");
+        assert!(page.contains("<h2>Metrics</h2>") && page.contains("first_event &lt;b&gt;,x"), "{page}");
+    }
+
+    #[test]
+    fn the_summary_has_them_as_its_schema_describes() {
+        let summary = summary::summary(&view());
+        let schema = serde_json::from_str(include_str!("../../../docs/summary.schema.json")).expect("JSON");
+        jsonschema::validate(&schema, &summary).expect("valid");
+        let of = |at: usize, key: &str| summary["metrics"][at][key].as_f64();
+        assert_eq!(
+            [of(0, "value"), of(1, "p50"), of(2, "value"), of(3, "per_s")],
+            [-0.25, 250_000.0, 0.75, 5.0].map(Some)
+        );
+        let threshold = &summary["thresholds"][0];
+        assert_eq!([&threshold["observed"], &threshold["limit"]["value"]], [&json!(-0.25), &json!(-1.0)]);
+    }
+}
