@@ -19,7 +19,9 @@ users: { V: { tasks: { home: GET / } } }";
 fn assert_found(summary: &Value, capacity: f64) {
     let search = &summary["search"];
     let [rate, limit, precision] = ["rate_per_s", "limit_per_s", "precision"].map(|key| search[key].as_f64());
-    let (Some(rate), Some(limit), Some(precision)) = (rate, limit, precision) else { panic!("{search:#}") };
+    let (Some(rate), Some(limit), Some(precision)) = (rate, limit, precision) else {
+        panic!("{search:#} {}", summary["validity"])
+    };
     assert_eq!(search["outcome"], "found", "{search:#}");
     assert!((rate / capacity - 1.0).abs() <= precision && limit <= rate * (1.0 + precision), "{search:#}");
     assert_eq!(summary["run"]["stop_reason"], "search_ended");

@@ -16,7 +16,7 @@ use crate::threshold::{Judged, Metric, Operator, Threshold};
 /// Growth of the backlog, in tasks, that is always taken for chance.
 const BACKLOG_NOISE: u64 = 10;
 
-/// Schedule lag explains a slow step if it is at least this fraction of the latency, as a divisor.
+/// Schedule lag below the limit of an invalid run explains a slow step if it is this fraction of the latency, as a divisor.
 const LAG_SHARE_DIVISOR: u64 = 4;
 
 impl Trial {
@@ -162,7 +162,8 @@ impl Evidence<'_> {
     fn is_lagging(&self) -> bool {
         let lag_us = self.measured().schedule_lag.as_ref().and_then(|lag| lag.quantile_us(0.99)).unwrap_or(0);
         let latency_us = self.latency.quantile_us(0.99).unwrap_or(0);
-        lag_us > self.criteria.validity.degraded_us && lag_us >= latency_us / LAG_SHARE_DIVISOR
+        let limits = self.criteria.validity;
+        lag_us > limits.invalid_us || (lag_us > limits.degraded_us && lag_us >= latency_us / LAG_SHARE_DIVISOR)
     }
 
     /// A saturated target also occupies all users, by answering more slowly. So users are the limit only if the slowdown

@@ -232,6 +232,11 @@ fn a_saturated_generator_is_told_from_a_saturated_target() {
     let cases = [
         (World { generator_limit: (100, 990), ..fast() }, GeneratorLimit::Cpu),
         (World { generator_limit: (100, 100), ..fast() }, GeneratorLimit::ScheduleLag),
+        // Lag that is small beside the latency, but would make a run invalid.
+        (
+            World { generator_limit: (100, 100), latency_us: 1_000_000, ..world(100_000, &["p95 < 1200ms"]) },
+            GeneratorLimit::ScheduleLag,
+        ),
         (World { users_max: 10, latency_us: 100_000, ..fast() }, GeneratorLimit::MaxUsers),
     ];
     for (world, cause) in cases {
