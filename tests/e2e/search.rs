@@ -11,9 +11,10 @@ use crate::support::target::Target;
 /// Against 100/s: 60/s passes, 120/s fails, 90/s passes. The median is not moved by a pause of the machine.
 const SCENARIO: &str = "
 load: { search: { arrival_rate: 60/s..400/s, step_for: 2s, precision: 50% } }
-thresholds: [ p50 < 250ms ]
+metrics: { visits: counter }
+thresholds: [ p50 < 250ms, count(visits) > 50 ]
 validity: { degraded_lag: 1s, invalid_lag: 1s }
-users: { V: { tasks: { home: GET / } } }";
+users: { V: { tasks: { home: [ { get: / }, { record: { visits: 1 } } ] } } }";
 
 #[track_caller]
 fn assert_found(summary: &Value, capacity: f64) {
@@ -56,6 +57,22 @@ fn a_search_that_fails_at_its_lowest_rate_is_a_failed_run() {
     assert_eq!((ended.code, ended.summary["search"]["outcome"].as_str()), (Some(1), Some("below_range")));
     assert!(ended.stderr.contains("no rate passed; the target fails at 60/s: p50 < 250ms (was "), "{}", ended.stderr);
     assert_eq!(ended.total("http_exchanges"), target.received());
+}
+
+#[test]
+fn a_search_whose_data_runs_out_stops_without_blaming_the_target() {
+    let target = Target::start(&[]);
+    let data = "data: { ids: { file: ids.csv, pick: unique, per: iteration, on_exhausted: stop_user } }";
+    let akrida = Akrida::with_scenario(&format!("{data}{SCENARIO}"));
+    std::fs::write(akrida.folder().join("ids.csv"), "id\n1\n2\n3\n").expect("a file");
+    let ended = akrida.run(&["-H", target.url()]);
+    assert_eq!(
+        (ended.code, ended.summary["search"]["outcome"].as_str()),
+        (Some(1), Some("stopped")),
+        "{}",
+        ended.stderr
+    );
+    assert!(ended.stderr.contains("data feeder `ids` had no rows left"), "{}", ended.stderr);
 }
 
 #[test]

@@ -33,12 +33,17 @@ impl Run {
             workers: self.live().count(),
             losses: self.losses.len(),
         };
+        let is_out_of_rows = self.extension.delivery.as_ref().is_some_and(|load| !load.users_out_of_rows.is_empty());
         let is_active = self.phase() == RunPhase::Active;
         let (Some(search), Some(spec), Some(before), true) =
             (&mut self.extension.search, &self.spec.search, self.spec.plan.arrivals(), is_active)
         else {
             return Vec::new();
         };
+        if is_out_of_rows {
+            // Arrivals that find no row are dropped, which says nothing about the target.
+            return self.stop(self.stats.until_us, StopReason::DataExhausted, 0);
+        }
         let criteria = Criteria { spec, thresholds: &self.spec.thresholds, validity: self.spec.validity };
         let mut arrivals = before.clone();
         search.advance(intervals, progress, criteria, &mut arrivals);

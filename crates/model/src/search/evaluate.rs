@@ -193,16 +193,17 @@ fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<T
     (!measured.exceptions.is_empty()).then_some(TargetLimit::Exceptions)
 }
 
-/// Whether a part of a step or a probe exceeds an upper limit. Lower limits and rates need the whole step.
+/// Whether a part of a step or a probe exceeds an upper limit, or falls short of a share. Other lower limits, and figures per
+/// second, need the whole step.
 pub(super) fn violates_limit(measured: &Measurements, criteria: Criteria<'_>) -> bool {
     let stats = RunStats { total: measured.clone(), ..RunStats::default() };
-    let is_upper_limit = |threshold: &&Threshold| match threshold.operator {
+    let applies_to_part = |threshold: &&Threshold| match threshold.operator {
         Operator::Less | Operator::LessOrEqual => true,
         Operator::Equal => threshold.limit.value == 0,
-        Operator::Greater | Operator::GreaterOrEqual => false,
+        Operator::Greater | Operator::GreaterOrEqual => threshold.metric == Metric::Rate,
     };
     let at_once = |threshold: &Threshold| Threshold { judged: Judged::AtEnd, ..threshold.clone() };
-    let limits: Vec<_> = criteria.thresholds.iter().filter(is_upper_limit).map(at_once).collect();
+    let limits: Vec<_> = criteria.thresholds.iter().filter(applies_to_part).map(at_once).collect();
     let observations = Observations { stats: &stats, until_us: 0, missed_arrivals: 0 };
     let results = ThresholdWatch::default().results(&limits, &observations);
     unallowed_errors(measured, criteria).is_some()

@@ -7,8 +7,8 @@ use akrida_model::search::{Activity, Ending};
 use akrida_model::validity_limits::Accepted;
 use serde::{Deserialize, Serialize};
 
-use super::Incidents;
 use super::validity::{Validity, Verdict};
+use super::{Incidents, shortfall};
 use crate::run::Run;
 
 /// A capacity search as users see it.
@@ -110,6 +110,7 @@ impl SearchView {
         let accepted = Accepted { elections: true, worker_losses: true, ..Accepted::default() };
         Validity { verdict: Verdict::Valid, reasons: Vec::new() }
             .with_reasons(reasons)
+            .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
             .without_figures_of(run.missing())
             .of_run_that_stopped(run.stop_reason(), incidents)
             .after(incidents, run.plan().users_max(), accepted, None)
