@@ -16,12 +16,20 @@ fn main() -> std::process::ExitCode {
     App::new()
         .user::<Visitor>()
         .user::<Customer>()
+        .setup(create_fixture)
+        .teardown(async |context| context.http().delete("/fixtures").send().await.map(drop))
         .host("http://127.0.0.1:8000")
         .settings("thresholds: [ 'fail_ratio < 1%' ]")
         .main()
 }
 
-/// Looks around. It remembers nothing, and the code for both tasks is a function of its own.
+/// Runs once for the whole run, before any user.
+async fn create_fixture(context: &mut UserContext) -> TaskResult {
+    let created: serde_json::Value = context.http().post("/fixtures").send().await?.json()?;
+    context.set_setup_value("fixture", &created["id"])
+}
+
+/// Looks around. It remembers nothing, and the code for each task is a function of its own.
 struct Visitor;
 
 impl User for Visitor {
@@ -31,6 +39,7 @@ impl User for Visitor {
             .wait_time(wait::between(Duration::from_millis(50), Duration::from_millis(200)))
             .task("home", 1, Self::home)
             .task("product", 3, Self::product)
+            .task("fixture", 2, Self::fixture)
     }
 
     async fn start(_: &mut UserContext) -> TaskResult<Self> {
@@ -47,6 +56,12 @@ struct Product {
 impl Visitor {
     async fn home(&mut self, context: &mut UserContext) -> TaskResult {
         context.http().get("/").name("home").send().await?;
+        Ok(())
+    }
+
+    async fn fixture(&mut self, context: &mut UserContext) -> TaskResult {
+        let id: u64 = context.setup_value("fixture")?;
+        context.http().get(format!("/fixtures/{id}")).name("/fixtures/[id]").send().await?;
         Ok(())
     }
 

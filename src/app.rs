@@ -3,9 +3,12 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
 
-use akrida_actors::user::native::User;
+use akrida_actors::user::native::error::TaskResult;
 use akrida_actors::user::native::registry::NativeUsers;
+use akrida_actors::user::native::{User, UserContext};
+use akrida_model::hooks::{Hook, HookPlan, TIMEOUT_DEFAULT};
 use akrida_run::program_users::{ProgramOutline, ProgramUsers};
 use akrida_run::runnable::Origin;
 use akrida_scenario::native::NativeClass;
@@ -53,6 +56,8 @@ pub struct App {
     natives: NativeUsers,
     host: Option<String>,
     settings: Option<String>,
+    refresh_every: Option<Duration>,
+    hook_timeout: Option<Duration>,
 }
 
 impl App {
@@ -80,6 +85,36 @@ impl App {
         self
     }
 
+    /// Runs once, on one worker, before any user and outside the statistics. It shares values with
+    /// [`UserContext::set_setup_value`]. An error fails the run before any load.
+    pub fn setup(mut self, code: impl AsyncFn(&mut UserContext) -> TaskResult + Send + Sync + 'static) -> Self {
+        self.natives.set_hook(Hook::Setup, code);
+        self
+    }
+
+    /// Renews values of the setup at an interval of 1 s to 24 h. After an error, users keep the previous values.
+    pub fn refresh(
+        mut self,
+        every: Duration,
+        code: impl AsyncFn(&mut UserContext) -> TaskResult + Send + Sync + 'static,
+    ) -> Self {
+        self.refresh_every = Some(every);
+        self.natives.set_hook(Hook::Refresh, code);
+        self
+    }
+
+    /// Runs once, on one worker, after the last user; also after a stop or a failed setup. An error fails the run.
+    pub fn teardown(mut self, code: impl AsyncFn(&mut UserContext) -> TaskResult + Send + Sync + 'static) -> Self {
+        self.natives.set_hook(Hook::Teardown, code);
+        self
+    }
+
+    /// The time that the setup, each refresh and the teardown may take; 60 s by default.
+    pub fn hook_timeout(mut self, timeout: Duration) -> Self {
+        self.hook_timeout = Some(timeout);
+        self
+    }
+
     /// Does what the arguments of the process ask for, and says how it ended.
     #[must_use = "it is the exit code of `main`"]
     pub fn main(self) -> ExitCode {
@@ -89,8 +124,15 @@ impl App {
     /// Does what these arguments ask for, of which the first is the program's name.
     #[must_use = "it says how it ended"]
     pub fn run(self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-        let Self { classes, natives, host, settings } = self;
-        let outline = ProgramOutline { classes, host, settings };
+        let Self { classes, natives, host, settings, refresh_every, hook_timeout } = self;
+        let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+        let timeout_ms = |hook| natives.has_hook(hook).then(|| millis(hook_timeout.unwrap_or(TIMEOUT_DEFAULT)));
+        let hooks = HookPlan {
+            setup_timeout_ms: timeout_ms(Hook::Setup),
+            refresh_every_ms: refresh_every.map(millis),
+            teardown_timeout_ms: timeout_ms(Hook::Teardown),
+        };
+        let outline = ProgramOutline { classes, host, settings, hooks };
         let origin = Origin::Program(Arc::new(ProgramUsers { outline, natives: Arc::new(natives) }));
         match cli::parse_for_program(arguments, &Environment::of_process()) {
             Ok(invocation) => concluded_by(invocation, &origin),

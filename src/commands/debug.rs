@@ -7,9 +7,12 @@ use std::time::Instant;
 
 use akrida_actors::clock::PlanClock;
 use akrida_actors::user::context::ArbiterContext;
+use akrida_actors::user::hook::HookRunner;
 use akrida_actors::user::watched;
 use akrida_cluster::verdict::Exit;
+use akrida_http::observe::{Event, Observer as _};
 use akrida_locust::python::outline::Outline;
+use akrida_model::hooks::{Hook, HookEnd};
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
 use akrida_run::locustfile::loading::{self, Loaded, Purpose};
@@ -38,15 +41,40 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
         let http = http_setup::http_options(&scenario, options).await?;
         let printer = Rc::new(printer);
         let clock = PlanClock::anchored_at(Instant::now());
-        let context = ArbiterContext::new(scenario, http, clock, fastrand::u64(..));
-        let context = Rc::new(context.with_natives(natives).observed_by(Rc::clone(&printer) as _));
+        let context = ArbiterContext::new(Arc::clone(&scenario), http.clone(), clock, fastrand::u64(..));
+        let context = context.with_natives(Arc::clone(&natives)).observed_by(Rc::clone(&printer) as _);
+        let context = Rc::new(ArbiterContext { setup_values: Some(printer.setup_values()), ..context });
+        let hooks = HookRunner { scenario, natives, http, permit: Arc::default(), values: printer.setup_values() };
         let mut signals = Signals::listen()?;
-        tokio::select! {
-            () = watched::live(&context, 0, options.params.run_time) => {}
-            () = signals.next() => print_all("\ninterrupted\n")?,
+        if debug_hook(&hooks, Hook::Setup, &printer, &mut signals).await {
+            debug_hook(&hooks, Hook::Refresh, &printer, &mut signals).await;
+            tokio::select! {
+                () = watched::live(&context, 0, options.params.run_time) => {}
+                () = signals.next() => print_all("\ninterrupted\n")?,
+            }
         }
+        debug_hook(&hooks, Hook::Teardown, &printer, &mut signals).await;
         conclude(&printer)
     })
+}
+
+/// Runs a hook if the scenario has it. Whether it did not fail and was not interrupted.
+async fn debug_hook(hooks: &HookRunner, hook: Hook, printer: &Rc<DebugPrinter>, signals: &mut Signals) -> bool {
+    if hooks.scenario.hooks.plan.timeout(hook).is_none() {
+        return true;
+    }
+    let failures = printer.failures();
+    printer.release();
+    printer.withhold();
+    let outcome = hooks.run(hook, Some(Rc::clone(printer) as _), signals.next()).await;
+    printer.release();
+    match &outcome.end {
+        // A timeout, or an error of code, has had no event.
+        HookEnd::Failed(reason) if printer.failures() == failures => printer.see(&Event::Raises(reason)),
+        HookEnd::Interrupted => printer.see(&Event::Logs("interrupted")),
+        _ => {}
+    }
+    outcome.end == HookEnd::Succeeded
 }
 
 fn debug_locustfile(

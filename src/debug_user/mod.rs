@@ -11,11 +11,16 @@ mod text;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io::Write as _;
+use std::sync::Arc;
 
+use akrida_actors::user::setup_values::SetupValues;
 use akrida_http::observe::{Event, Observer};
 use akrida_locust::python::debug::DebugEvent;
 
 use text::Shown;
+
+/// Output of one hook that is kept for printing; the rest is left out.
+const WITHHELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// Writes what the observed user does to standard output.
 #[derive(Debug, Default)]
@@ -24,6 +29,10 @@ pub struct DebugPrinter {
     /// The variables as they were shown last.
     variables: RefCell<BTreeMap<String, String>>,
     failures: Cell<u64>,
+    /// The values of the setup, which are masked.
+    setup_values: Arc<SetupValues>,
+    /// The output of a hook that runs: a response shows a value before a step extracts it.
+    withheld: RefCell<Option<String>>,
 }
 
 impl DebugPrinter {
@@ -39,6 +48,34 @@ impl DebugPrinter {
     #[must_use]
     pub fn failures(&self) -> u64 {
         self.failures.get()
+    }
+
+    /// The values that it masks.
+    pub(crate) fn setup_values(&self) -> Arc<SetupValues> {
+        Arc::clone(&self.setup_values)
+    }
+
+    /// Prints nothing until [`Self::release`], when the values of a hook are known.
+    pub(crate) fn withhold(&self) {
+        self.withheld.replace(Some(String::new()));
+    }
+
+    /// Prints what was withheld. The next user starts without variables.
+    pub(crate) fn release(&self) {
+        self.variables.take();
+        self.write_masked(&self.withheld.take().unwrap_or_default(), false);
+    }
+
+    fn write_masked(&self, text: &str, failed: bool) {
+        let shown = match self.withheld.borrow_mut().as_mut() {
+            _ if self.shown.secrets => text.into(),
+            Some(withheld) => {
+                withheld.push_str(if withheld.len() < WITHHELD_BYTES_MAX { text } else { "" });
+                "".into()
+            }
+            None => self.setup_values.mask(text),
+        };
+        self.write(shown.as_bytes(), failed);
     }
 
     /// Writes what the user of a locustfile has done.
@@ -71,6 +108,6 @@ impl Observer for DebugPrinter {
             Event::Raises(_) | Event::Limited(_) => true,
             _ => false,
         };
-        self.write(self.lines(event).as_bytes(), failed);
+        self.write_masked(&self.lines(event), failed);
     }
 }

@@ -14,6 +14,7 @@ mod drills;
 mod feed;
 mod feeders;
 mod fuzz_corpus;
+mod hooks;
 mod host_login;
 mod hosted_run;
 mod hostile_target;

@@ -23,7 +23,10 @@ fn http_users_are_counted_as_their_target_counts_them() {
     let shop = Akrida::of_program(example("shop"));
     let ended = shop.run(&["-H", &target.url(), "-u", "12", "-r", "100", "-t", "2s", "-s", "1m"]);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    let counted = target.counts().received;
+    let counts = target.counts();
+    assert_eq!(counts.by_path["/fixtures"], 2, "one setup and one teardown, which are in no report");
+    assert!(requests(&ended, "/fixtures/[id]") > 0, "users read the setup's value");
+    let counted = counts.received - 2;
     let reported = ended.total("http_exchanges");
     assert!((reported..=reported + ended.total("interrupted")).contains(&counted), "{counted}: {}", ended.stderr);
     assert_eq!((ended.total("requests"), ended.total("failures")), (reported, 0));

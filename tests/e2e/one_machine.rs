@@ -164,7 +164,8 @@ fn a_program_with_users_of_its_own_has_the_web_ui_too() {
     assert_eq!(shop.end(Signal::SIGTERM), Some(0), "{}", shop.log());
     let summary = shop.summary();
     let (reported, interrupted) = (exchanges(&summary), summary["totals"]["interrupted"].as_u64().expect("a number"));
-    assert!((reported..=reported + interrupted).contains(&target.received()), "{summary}");
+    // The setup and the teardown have sent one request each.
+    assert!((reported..=reported + interrupted).contains(&(target.received() - 2)), "{summary}");
 }
 
 #[test]

@@ -396,7 +396,8 @@ fn a_program_with_users_of_its_own_is_master_and_workers() {
 /// The report of 12 users of the shop is what the target counted, but for what was under way at the end.
 fn assert_shop_is_counted(summary: &Value, target: &Target) {
     let (reported, interrupted) = (exchanges(summary), summary["totals"]["interrupted"].as_u64().expect("a number"));
-    assert!((reported..=reported + interrupted).contains(&target.received()), "{summary}");
+    // The setup and the teardown have sent one request each.
+    assert!((reported..=reported + interrupted).contains(&(target.received() - 2)), "{summary}");
     let endpoints = summary["endpoints"].as_array().expect("a list");
     let requests = |name: &str| endpoints.iter().find(|line| line["name"] == name).expect(name)["requests"].as_u64();
     assert_eq!(requests("/login"), Some(3), "a quarter of the users are customers, on both workers together");

@@ -38,7 +38,10 @@ fn runs_and_is_counted(example: &Path) {
     let ended = akrida.run(&["-f", file, "-H", &target.url(), "-u", "12", "-r", "100", "-t", "3s", "-s", "1s"]);
     assert_eq!(ended.code, Some(0), "{file}: {}", ended.stderr);
     assert!(ended.total("requests") > 0, "{file}: {}", ended.stderr);
-    let (received, exchanges) = (target.counts().received, ended.total("http_exchanges"));
+    let counts = target.counts();
+    // Only setups and teardowns ask for these, and their requests are in no report.
+    let of_hooks: u64 = ["/token", "/fixtures"].iter().filter_map(|path| counts.by_path.get(*path)).sum();
+    let (received, exchanges) = (counts.received - of_hooks, ended.total("http_exchanges"));
     let accounted = if ended.summary["run"]["warm_up_s"].as_f64() > Some(0.0) {
         // What came in the warm-up is in the target's count and not in the report.
         exchanges < received

@@ -8,6 +8,7 @@ const WORDS: Record<string, string> = {
   worker_lost: "a worker was lost",
   no_worker_ready: "no worker got ready",
   search_ended: "search ended",
+  setup_failed: "its setup failed",
   quit: "ended by its locustfile",
 };
 

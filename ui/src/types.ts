@@ -180,6 +180,12 @@ export interface DrillDone extends Omit<DrillNote, "began_unix_ms" | "attached_m
   schedule_lag_p99_us: number | null;
 }
 
+/** A setup or a teardown. */
+export interface Hook {
+  status: string;
+  worker: string | null;
+}
+
 /** A run as the live feed tells it, or as its summary does, which has the series, too. */
 export interface Run {
   run: RunHead;
@@ -192,6 +198,7 @@ export interface Run {
   thresholds: Threshold[];
   drills: DrillDone[];
   validity: Validity;
+  hooks?: { setup: Hook | null; refreshes: { succeeded: number; failed: number } | null; teardown: Hook | null };
   incidents: Incidents;
   arrivals: Arrivals | null;
   search?: Search;

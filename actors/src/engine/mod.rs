@@ -6,11 +6,13 @@
 //! - [`Engine`]: gets a run ready, which may take its time: its scenario is compiled, once and then for each arbiter
 //! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
 //!   run them, too, with the help of `services`
+//! - `hooks`: runs a setup, a refresh or a teardown
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
 //!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
 
 mod alarm;
 mod cpu;
+mod hooks;
 mod host;
 mod host_arrivals;
 mod host_orders;
@@ -21,6 +23,7 @@ mod stats_collector;
 pub mod user_pool;
 mod waiting;
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
@@ -40,6 +43,7 @@ use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
 use crate::user::remote::RemoteUsers;
 use crate::worker::{MasterSideLink, RunWarning};
+use hooks::RunHooks;
 use host::UserHost;
 pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
@@ -52,6 +56,7 @@ use user_pool::UserPool;
 pub struct Engine {
     options: EngineOptions,
     arbiters: Vec<Arbiter>,
+    hooks: RefCell<Option<Arc<RunHooks>>>,
 }
 
 /// What the users of a run have to do with the rest of the worker.
@@ -76,6 +81,7 @@ pub struct RunLinks {
 struct Preparation {
     options: EngineOptions,
     prepared: Prepared,
+    hooks: Option<Arc<RunHooks>>,
     assignment: Arc<Assignment>,
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
@@ -87,7 +93,7 @@ impl Engine {
     #[must_use]
     pub fn new(options: EngineOptions) -> Self {
         let arbiters = (0..options.arbiters.max(1)).map(|_| Arbiter::new()).collect();
-        Self { options, arbiters }
+        Self { options, arbiters, hooks: RefCell::default() }
     }
 
     /// Gets all arbiters ready for a run: its scenario is compiled, and nothing happens until it is launched.
@@ -101,8 +107,14 @@ impl Engine {
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (options, assignment) = (self.options.clone(), Arc::new(assignment.clone()));
         let arbiters: Vec<ArbiterHandle> = self.arbiters.iter().map(Arbiter::handle).collect();
+        let hooks = self.begin_hooks(assignment.run, assignment.has_hooks);
         Box::pin(async move {
-            let prepared = options.prepared(&assignment).await?;
+            let prepared = options.prepared(assignment.bundle.as_ref()).await?;
+            match &hooks {
+                Some(hooks) => _ = hooks.prepared.set(prepared.clone()),
+                None if prepared.scenario.hooks.plan.is_empty() => {}
+                None => return Err("the run has a setup or a teardown, which needs an upgrade of the masters".into()),
+            }
             for text in &prepared.warnings {
                 // Awaited, so that the leader has it before it learns how the preparation went.
                 let _ = links.warnings.send(RunWarning { run: assignment.run, text: text.clone() }).await;
@@ -111,7 +123,7 @@ impl Engine {
             let slots = assignment.slots.clone();
             let (permit, shared) = (Arc::clone(&links.permit), Arc::clone(&feeders));
             let preparation =
-                Preparation { options, prepared, assignment, feeders: shared, permit, remote_users: None };
+                Preparation { options, prepared, hooks, assignment, feeders: shared, permit, remote_users: None };
             if let Some(external_runner) = &preparation.prepared.external_runner {
                 let services = EngineServices { preparation: preparation.clone(), arbiter: arbiters[0].clone() };
                 let Preparation { prepared, assignment, .. } = &preparation;
@@ -158,11 +170,13 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, assignment, feeders, permit, remote_users } = self;
+        let Self { options, prepared, hooks, assignment, feeders, permit, remote_users } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, options.seed).sharing(feeders);
         let context = ArbiterContext { remote_users, ..context.with_natives(options.natives).permitted_by(permit) };
+        let setup_values = hooks.and_then(|hooks| hooks.values.get(place.arbiter as usize).cloned());
+        let context = ArbiterContext { setup_values, ..context };
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));

@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use akrida_cluster::wire::Assignment;
 use akrida_http::HttpOptions;
 use akrida_model::bundle::Bundle;
 use akrida_scenario::model::Scenario;
@@ -73,8 +72,8 @@ impl EngineOptions {
     ///
     /// # Errors
     /// Why there is nothing that they could do.
-    pub(super) async fn prepared(&self, assignment: &Assignment) -> Result<Prepared, Arc<str>> {
-        if let (Some(bundle), Some(Compile(compile))) = (&assignment.bundle, &self.compile) {
+    pub(super) async fn prepared(&self, bundle: Option<&Arc<Bundle>>) -> Result<Prepared, Arc<str>> {
+        if let (Some(bundle), Some(Compile(compile))) = (bundle, &self.compile) {
             let (bundle, compile) = (Arc::clone(bundle), Arc::clone(compile));
             let compiled = tokio::task::spawn_blocking(move || compile(&bundle)).await;
             return match compiled {

@@ -46,6 +46,7 @@ impl Handler<Drain> for StatsCollector {
     fn handle(&mut self, _: Drain, _: &mut Self::Context) -> Self::Result {
         let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
         let mut measurements = self.context.recorder.borrow_mut().drain();
+        self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut measurements));
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
             measurements.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
         }

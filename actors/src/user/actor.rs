@@ -129,7 +129,7 @@ async fn lives(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, s
         drop(runner);
         let class = &program.classes[spec.class].name;
         let message = format!("panic: {}", panic_text(&*panic));
-        tracing::error!(user = spec.index.0, class = %class, "{message}");
+        tracing::error!(user = spec.index.0, class = %class, "{}", context.mask(&message));
         context.recorder.borrow_mut().record_exception(&message, &format!("in user class {class}"));
         tokio::select! {
             biased;
@@ -139,7 +139,7 @@ async fn lives(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, s
     }
 }
 
-fn panic_text(panic: &(dyn Any + Send)) -> &str {
+pub(super) fn panic_text(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<&str>().copied();
     text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("(no message)")
 }

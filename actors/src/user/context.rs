@@ -1,5 +1,6 @@
 //! The context that the users of one arbiter share.
 
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -7,6 +8,7 @@ use std::time::Duration;
 
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
+use akrida_model::hooks::Hook;
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Recorder;
 use akrida_scenario::data::Feeder;
@@ -18,6 +20,7 @@ use super::feeders::{DrawPosition, RunFeeders};
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
 use super::remote::RemoteUsers;
+use super::setup_values::SetupValues;
 use crate::clock::{ArbiterClock, PlanClock};
 
 /// Shared by the users of one arbiter and the stats collector that drains the recorder. Single-threaded: no locks.
@@ -41,6 +44,10 @@ pub struct ArbiterContext {
     pub dispatcher: Option<ArrivalDispatcher>,
     /// Who runs the users of an open model, if other processes do.
     pub remote_users: Option<Arc<dyn RemoteUsers>>,
+    /// The values of the run's setup; `None` in a run without hooks.
+    pub setup_values: Option<Arc<SetupValues>>,
+    /// The hook that its only user runs, if it is that of a hook.
+    pub hook: Option<Hook>,
     /// Who watches the users; `None` but for a user that is debugged.
     pub observer: Option<Rc<dyn Observer>>,
     /// Where users draw rows from; shared with the other arbiters.
@@ -66,6 +73,8 @@ impl ArbiterContext {
             live,
             dispatcher: None,
             remote_users: None,
+            setup_values: None,
+            hook: None,
             observer: None,
             feeders,
             seed,
@@ -101,6 +110,11 @@ impl ArbiterContext {
     #[must_use]
     pub fn observed_by(self, observer: Rc<dyn Observer>) -> Self {
         Self { observer: Some(observer), ..self }
+    }
+
+    /// The text with `***` in place of the setup's values.
+    pub(super) fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        self.setup_values.as_ref().map_or(Cow::Borrowed(text), |values| values.mask(text))
     }
 
     /// Shows an event to the observer, if there is one.

@@ -15,6 +15,7 @@
 //! - `tasks`, `wait`: which task is next and when, as pure functions
 //! - [`functions`]: what templates may call
 //! - [`metrics`]: records custom metrics
+//! - [`hook`]: a setup, a refresh or a teardown; [`setup_values`]: what they share with users
 //! - [`watched`]: the life of a user that is debugged
 
 pub mod actor;
@@ -23,6 +24,7 @@ pub mod dispatcher;
 pub mod exhausted;
 pub mod feeders;
 pub mod functions;
+pub mod hook;
 pub mod metrics;
 pub mod native;
 mod parallel;
@@ -35,6 +37,7 @@ mod request_body;
 mod request_program;
 mod runner;
 mod session;
+pub mod setup_values;
 pub mod step_kinds;
 mod steps;
 mod stop;

@@ -117,7 +117,11 @@ impl Runner {
                 let name = self.session.render(&self.program.templates, |renderer| {
                     renderer.text(name).map(Cow::into_owned).map_err(|error| error.to_string())
                 })?;
-                Ok(self.context.recorder.borrow_mut().endpoint(&EndpointKey::request(method, &name)))
+                Ok(self
+                    .context
+                    .recorder
+                    .borrow_mut()
+                    .endpoint(&EndpointKey::request(method, &self.context.mask(&name))))
             }
         }
     }

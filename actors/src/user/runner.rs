@@ -68,6 +68,7 @@ impl Runner {
         let class = &program.classes[spec.class];
         let client = Client::with_rules(Rc::clone(&program.network), spec.index, Rc::clone(&class.connection));
         let session = Session::new(spec, Arc::clone(&class.name), context.seed, client);
+        let session = session.with_setup_values(context.setup_values.clone());
         let rows = HeldRows::none(&context, spec.class);
         let polls = stop.polls();
         let (task_due, lag_us) = (Instant::now(), context.dispatcher.as_ref().map(|_| 0));

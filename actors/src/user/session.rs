@@ -11,6 +11,7 @@ use minijinja::Value;
 
 use super::context::UserSpec;
 use super::functions::with_random;
+use super::setup_values::SetupValues;
 use super::variables::Variables;
 
 /// The state of one user.
@@ -34,6 +35,12 @@ impl Session {
             siblings: Vec::new(),
             deferred: None,
         }
+    }
+
+    /// The same with the values of the run's setup in reach of its templates.
+    pub(super) fn with_setup_values(mut self, values: Option<Arc<SetupValues>>) -> Self {
+        Arc::make_mut(&mut self.variables).setup_values = values;
+        self
     }
 
     /// The user's random numbers.

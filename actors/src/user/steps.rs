@@ -143,7 +143,7 @@ impl Runner {
             let text = renderer.text(template).map_err(|error| error.to_string())?;
             match observer {
                 Some(observer) => observer.see(&Event::Logs(&text)),
-                None => tracing::info!(user, "{text}"),
+                None => tracing::info!(user, "{}", self.context.mask(&text)),
             }
             Ok(())
         });
@@ -177,8 +177,8 @@ impl Runner {
         // Users that do nothing but fail would write hundreds of thousands of lines a second.
         match (self.context.observer.as_deref(), is_news) {
             (Some(observer), _) => observer.see(&Event::Raises(message)),
-            (None, true) => tracing::warn!(user, %class, "{message}"),
-            (None, false) => tracing::debug!(user, %class, "{message}"),
+            (None, true) => tracing::warn!(user, %class, "{}", self.context.mask(message)),
+            (None, false) => tracing::debug!(user, %class, "{}", self.context.mask(message)),
         }
         Flow::EndTask
     }

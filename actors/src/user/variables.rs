@@ -6,6 +6,8 @@ use akrida_model::ids::UserIndex;
 use minijinja::Value;
 use minijinja::value::{Enumerator, Object};
 
+use super::setup_values::SetupValues;
+
 /// What templates know of the user itself.
 const USER: &str = "user";
 
@@ -13,6 +15,8 @@ const USER: &str = "user";
 #[derive(Clone, Debug)]
 pub(super) struct Variables {
     own: Vec<(Arc<str>, Value)>,
+    /// Looked up when the user has no variable of a name.
+    pub(super) setup_values: Option<Arc<SetupValues>>,
     user: Facts,
     /// The same as a value; made when a template asks for it.
     user_value: OnceLock<Value>,
@@ -28,7 +32,7 @@ struct Facts {
 impl Variables {
     /// Those of a new user of a class.
     pub(super) fn of(index: UserIndex, class: Arc<str>) -> Self {
-        Self { own: Vec::new(), user: Facts { index, class }, user_value: OnceLock::new() }
+        Self { own: Vec::new(), setup_values: None, user: Facts { index, class }, user_value: OnceLock::new() }
     }
 
     /// All that were set, in the order in which they first were.
@@ -62,7 +66,7 @@ impl Object for Variables {
         if key == USER {
             return Some(self.user_value.get_or_init(|| Value::from_object(self.user.clone())).clone());
         }
-        self.get(key).cloned()
+        self.get(key).cloned().or_else(|| self.setup_values.as_ref()?.get(key))
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {

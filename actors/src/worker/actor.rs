@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
 use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
-use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::memory;
 use akrida_state::worker::{Vitals, WorkerProfile};
@@ -40,6 +40,8 @@ pub struct WorkerActor {
     load: Option<Load>,
     /// Held while a run is being prepared that is still wanted.
     preparing: Option<oneshot::Sender<()>>,
+    /// Held while a hook is to go on.
+    hook: Option<oneshot::Sender<()>>,
     /// How many runs that were given up are not gone yet, be it their users or what was got ready for them.
     leaving: watch::Sender<usize>,
     vitals: Vitals,
@@ -70,6 +72,7 @@ impl WorkerActor {
             permit: Arc::new(SendPermit::endless(origin)),
             load: None,
             preparing: None,
+            hook: None,
             leaving: watch::Sender::new(0),
             vitals: Vitals::default(),
             measured: Arc::default(),
@@ -221,6 +224,7 @@ impl WorkerActor {
                 self.masters.say(&self.id, self.incarnation, heartbeat);
             }
             Output::Prepare(assignment) => self.prepare(*assignment, context),
+            Output::Hook(action) => self.carry_out_hook(action, context),
             Output::Finished(run) => {
                 tracing::debug!(%run, "everything of the run is safe");
                 self.forget_load();
@@ -234,6 +238,22 @@ impl WorkerActor {
                 self.end_with(WorkerEnd::Rejected { reason }, context);
             }
             of_users => self.carry_out_on_users(of_users, context),
+        }
+    }
+
+    fn carry_out_hook(&mut self, action: HookAction, context: &mut Context<Self>) {
+        match action {
+            HookAction::Start(order) => {
+                tracing::info!("running the {}", order.hook.as_str());
+                let (job, (wanted, cancelled)) = (order.job, oneshot::channel());
+                self.hook = Some(wanted);
+                let outcome = self.engine.run_hook(order, Arc::clone(&self.permit), cancelled).into_actor(self);
+                context.spawn(
+                    outcome.map(move |outcome, actor, context| actor.step(Input::HookEnded(job, outcome), context)),
+                );
+            }
+            HookAction::Interrupt => self.hook = None,
+            HookAction::SetValues(values) => self.engine.set_values(&values),
         }
     }
 
@@ -275,6 +295,7 @@ impl WorkerActor {
             Output::Send(_)
             | Output::Heartbeat { .. }
             | Output::Prepare(_)
+            | Output::Hook(_)
             | Output::Finished(_)
             | Output::Abandon { .. }
             | Output::Retired { .. }
@@ -379,6 +400,7 @@ impl WorkerActor {
         if self.preparing.take().is_some() {
             self.leaving.send_modify(|runs| *runs += 1);
         }
+        self.engine.forget_hooks();
         self.vitals = Vitals::default();
         self.load.take()
     }

@@ -314,6 +314,7 @@ pub fn assignment() -> Assignment {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        has_hooks: false,
         is_hosted: false,
     }
 }

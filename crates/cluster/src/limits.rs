@@ -102,6 +102,12 @@ pub const RETIRE_STOP_MAX: Duration = Duration::from_secs(15);
 /// How long a leader waits for participants to get ready for a run.
 pub const READY_WAIT: Duration = Duration::from_secs(60);
 
+/// How long a teardown waits for a worker when none is left, as after a restart of the only one.
+pub const TEARDOWN_WORKER_WAIT: Duration = Duration::from_secs(30);
+
+/// Runs of which a worker remembers the last hook that it was ordered to run, so that a late duplicate starts nothing.
+pub const HOOK_RUNS_REMEMBERED: usize = 64;
+
 /// How long the users of a worker whose lease has ended may take to stop.
 pub const DRAIN_MAX: Duration = Duration::from_secs(5);
 

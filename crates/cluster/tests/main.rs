@@ -4,6 +4,7 @@
 
 mod client_path_formats;
 mod golden;
+mod hook_formats;
 mod load_formats;
 mod metric_formats;
 mod search_formats;

@@ -307,7 +307,7 @@ fn records() -> Vec<Record> {
 
 #[test]
 fn an_earlier_log_gives_the_same_state() {
-    assert_complete(&[commands(), commands_of_version_2()].concat());
+    assert_complete(&[commands(), commands_of_version_2(), vec![crate::hook_formats::command()]].concat());
     let records = records();
     let written: Vec<_> = records
         .iter()

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use akrida_cluster::wire::body::{pack, pack_named, unpack};
+use akrida_cluster::wire::hooks::{HookMessage, HookReport, JobId};
 use akrida_cluster::wire::master_side::Segment;
 use akrida_cluster::wire::{Assignment, FromWorker, Leadership, PlanTime, Running, ToWorker};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
@@ -165,6 +166,7 @@ impl Draw {
             workers: 3,
             segment: 1,
             stop_timeout_ms: self.numbers[3],
+            has_hooks: false,
             is_hosted: false,
         }
     }
@@ -193,6 +195,7 @@ impl Draw {
             ToWorker::Leave { run },
             ToWorker::Quit,
             ToWorker::Die,
+            ToWorker::Hook(HookMessage::Cancel(JobId { run, seq: 1 })),
             ToWorker::NotNow { reason: self.text() },
             ToWorker::Refused { reason: self.text() },
             ToWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
@@ -226,6 +229,7 @@ impl Draw {
             FromWorker::CloseRows { run, feeder: 2, unused: self.rows() },
             FromWorker::Log { lines: vec![self.text(), self.text()] },
             FromWorker::Goodbye,
+            FromWorker::Hook(HookReport::HasValues { run, version: 1 }),
             FromWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
             FromWorker::Warning { run, text: self.text() },
         ]
@@ -246,6 +250,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Leave { .. }
         | ToWorker::Quit
         | ToWorker::Die
+        | ToWorker::Hook(_)
         | ToWorker::NotNow { .. }
         | ToWorker::MasterSide { .. }
         | ToWorker::Refused { .. } => {}
@@ -261,6 +266,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::LeaseRows { .. }
         | FromWorker::CloseRows { .. }
         | FromWorker::Log { .. }
+        | FromWorker::Hook(_)
         | FromWorker::MasterSide { .. }
         | FromWorker::Warning { .. }
         | FromWorker::Goodbye => {}
@@ -339,6 +345,16 @@ fn a_hosted_assignment_has_one_more_field_which_protocol_1_is_not_sent() {
     let begin = |is_hosted| ToWorker::Begin(Box::new(Assignment { is_hosted, ..a_draw().assignment() }));
     crate::golden::compare("to-worker-2", &[sample_of("Begin.hosted", &begin(true))]);
     assert_eq!([1, 2].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
+}
+
+#[test]
+fn a_worker_that_knows_no_hooks_gets_a_program_with_some_as_one_that_it_rejects() {
+    let program = Bundle { kind: BundleKind::Program, ..a_draw().bundle() };
+    let assignment = Assignment { has_hooks: true, bundle: Some(program.into()), ..a_draw().assignment() };
+    let begin = ToWorker::Begin(Box::new(assignment));
+    assert_eq!(begin.clone().for_protocol(4).as_ref(), Some(&begin));
+    let Some(ToWorker::Begin(earlier)) = begin.for_protocol(3) else { panic!("it is sent") };
+    assert!(!earlier.has_hooks && earlier.bundle.unwrap().text.contains("setup: []"));
 }
 
 #[test]

@@ -13,6 +13,7 @@
 //! - [`search`]: the search for the highest rate at which the thresholds hold
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`positional`]: how types are written that later versions extend
+//! - [`hooks`], [`masking`]: setup and teardown, and their secret values
 //! - [`rows`]: leases of the rows of data files
 //! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`], [`excerpt`]: rules for texts
 
@@ -24,10 +25,12 @@ pub mod document;
 pub mod duration;
 pub mod environment;
 pub mod excerpt;
+pub mod hooks;
 pub mod http_token;
 pub mod ids;
 pub mod limits;
 pub mod line_break;
+pub mod masking;
 pub mod one_line;
 pub mod plan;
 pub mod positional;

@@ -30,6 +30,7 @@ pub mod drill_text;
 pub mod duration_text;
 pub mod exceptions;
 pub mod file;
+mod hooks;
 pub mod html;
 
 pub mod json;

@@ -66,6 +66,9 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
     if !view.metrics.is_empty() {
         summary["metrics"] = crate::metrics::to_json(view);
     }
+    if !view.hooks.is_empty() {
+        summary["hooks"] = json!(view.hooks);
+    }
     if !view.client_paths.is_empty() {
         summary["locust_client"] = client_paths::to_json(&view.client_paths);
     }
@@ -91,7 +94,7 @@ fn run(view: &RunView) -> Value {
         "notes": &*view.run.notes,
         "model": load_text::model(view),
         "status": view.status.as_str(),
-        "stop_reason": view.run.stop_reason.map(load_text::stop_reason),
+        "stop_reason": view.hooks.setup_failure().and(Some("setup_failed")).or(view.run.stop_reason.map(load_text::stop_reason)),
         "started_at": utc::to_seconds(view.run.started_unix_ms),
         "started_unix_ms": view.run.started_unix_ms,
         "ended_at": view.run.ended_unix_ms.map(utc::to_seconds),

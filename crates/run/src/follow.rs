@@ -65,12 +65,14 @@ pub async fn follow(
     files.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let (mut progress, mut stopping) = (Progress::default(), false);
     let mut excluded = BTreeSet::new();
+    let mut failed_refreshes = 0;
     let ended = loop {
         tokio::select! {
             view = ended(&mut views) => break Some(view?),
             _ = files.tick() => if let Some(view) = latest(&views) {
                 outputs.update(&view);
                 warn_of_excluded(&view, &mut excluded);
+                warn_of_failed_refresh(&view, &mut failed_refreshes);
             },
             _ = table.tick(), if matches!(display, Display::Tables) => {
                 latest(&views).into_iter().for_each(|view| progress.print(view));
@@ -102,6 +104,13 @@ fn warn_of_excluded(view: &RunView, known: &mut BTreeSet<WorkerId>) {
         if known.insert(worker.clone()) {
             tracing::warn!("worker {worker} is left out of the run: {}", summary(reason));
         }
+    }
+}
+
+fn warn_of_failed_refresh(view: &RunView, known: &mut u64) {
+    let failed = view.hooks.refreshes.map_or(0, |refreshes| refreshes.failed);
+    if std::mem::replace(known, failed) < failed {
+        tracing::warn!(failed, "a refresh of the setup's values failed; users keep the previous ones");
     }
 }
 

@@ -19,6 +19,7 @@ use crate::options::RunOptions;
 
 /// Refuses a scenario with requests that cannot be sent, builds the TLS settings and looks up the hosts.
 pub async fn http_options(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<HttpOptions> {
+    let scenario = &*scenario.with_hook_classes();
     let problems = Program::problems(scenario);
     if !problems.is_empty() {
         bail!(problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use akrida_actors::user::functions;
 use akrida_actors::user::native::registry::NativeUsers;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
+use akrida_model::hooks::{Hook, HookPlan};
 use akrida_model::limits;
+use akrida_scenario::hooks::Hooks;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::native::{self, NativeClass, Settings};
 use akrida_scenario::select::select;
@@ -37,6 +39,9 @@ pub struct ProgramOutline {
     pub host: Option<String>,
     /// A part of a scenario file.
     pub settings: Option<String>,
+    /// Its setup, refresh and teardown.
+    #[serde(default, skip_serializing_if = "HookPlan::is_empty")]
+    pub hooks: HookPlan,
 }
 
 impl ProgramUsers {
@@ -72,6 +77,13 @@ impl ProgramUsers {
             "this program has no user class {}, as {name} has: workers have to be {name} itself",
             names(&missing)
         );
+        for hook in Hook::ALL.into_iter().filter(|hook| scenario.hooks.plan.timeout(*hook).is_some()) {
+            let kind = hook.as_str();
+            ensure!(
+                self.natives.has_hook(hook),
+                "this program has no {kind}: workers have to be the same build of {name}"
+            );
+        }
         // Users know the code of a task by its place among all tasks of the class.
         let has_same_tasks = |class: &NativeClass| own(class).is_some_and(|own| task_names(own).eq(task_names(class)));
         let changed: Vec<_> = wanted.iter().filter(|class| !has_same_tasks(class)).collect();
@@ -112,8 +124,9 @@ impl ProgramOutline {
         let settings = self.settings.as_deref().map(|text| settings(text, read_file)).transpose()?.unwrap_or_default();
         let host = self.host.as_deref().map(|host| host.trim_end_matches('/').into());
         let settings = Settings { host: host.or(settings.host), ..settings };
-        native::scenario(name, settings, &self.classes, functions::register)
-            .map_err(|problems| anyhow!(problems.join("\n")))
+        let hooks = Hooks::native(self.hooks, settings.connection.clone()).map_err(anyhow::Error::msg)?;
+        let scenario = native::scenario(name, settings, &self.classes, functions::register);
+        Ok(Scenario { hooks, ..scenario.map_err(|problems| anyhow!(problems.join("\n")))? })
     }
 }
 
@@ -148,7 +161,7 @@ mod tests {
     }
 
     fn program(classes: Vec<NativeClass>) -> ProgramUsers {
-        let outline = ProgramOutline { classes, host: Some("tcp://a.test:7".to_owned()), settings: None };
+        let outline = ProgramOutline { classes, host: Some("tcp://a.test:7".to_owned()), ..ProgramOutline::default() };
         ProgramUsers { outline, natives: Arc::default() }
     }
 
@@ -158,7 +171,7 @@ mod tests {
         let file = folder.path().join("rows.csv");
         std::fs::write(&file, "id\n1\n2\n").expect("a file");
         let settings = Some(format!("data: {{ rows: {} }}", file.display()));
-        let outline = ProgramOutline { classes: vec![class("A", &["a"])], host: None, settings };
+        let outline = ProgramOutline { classes: vec![class("A", &["a"])], settings, ..ProgramOutline::default() };
         let users = ProgramUsers { outline, natives: Arc::default() };
         let packed = users.packed("program", BundleSelection::default()).expect("the file is here");
         folder.close().expect("removed");

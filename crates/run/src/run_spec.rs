@@ -60,6 +60,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         validity: scenario.validity,
         search: scenario.load.search,
         metrics: scenario.metrics.clone(),
+        hooks: scenario.hooks.plan,
     })
 }
 

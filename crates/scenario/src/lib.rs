@@ -17,6 +17,7 @@ pub mod data;
 mod decode;
 pub mod dns;
 pub mod extract;
+pub mod hooks;
 pub mod hosts;
 mod include;
 mod json_document;

@@ -17,6 +17,7 @@ use crate::check::Check;
 use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::extract::Extract;
+use crate::hooks::Hooks;
 use crate::limits;
 use crate::metrics::Recording;
 use crate::template::{Condition, Template, Templates};
@@ -41,6 +42,8 @@ pub struct Scenario {
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,
+    /// Its setup, refresh and teardown.
+    pub hooks: Hooks,
     /// Warnings about its file, and about how a part of it was selected.
     pub remarks: Vec<String>,
     /// The compiled templates that the steps refer to.

@@ -16,6 +16,7 @@ use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::decode::class::tagged;
 use crate::decode::scalars::{check_address, check_name};
+use crate::hooks::Hooks;
 use crate::limits::USER_RATE_MAX_PER_S;
 use crate::model::{
     Iterations, Load, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
@@ -129,6 +130,7 @@ pub fn scenario(
         load: settings.load,
         thresholds: settings.thresholds,
         validity: settings.validity,
+        hooks: Hooks::default(),
         remarks: Vec::new(),
         templates: Arc::new(Templates::new(register)),
     })

@@ -79,6 +79,7 @@ pub fn select(scenario: &Scenario, selection: &BundleSelection) -> Result<Select
         let check = if chosen.classes.iter().all(UserClass::is_native) { check_address } else { check_host };
         check(host).map_err(SelectError::Host)?;
         let of_all = chosen.host.replace(host.trim_end_matches('/').into());
+        chosen.hooks.host = of_all.clone().filter(|own| selection.host_was_shown && is_shown_as(own, host));
         for class in &mut chosen.classes {
             let own = class.host.take().or_else(|| of_all.clone());
             class.host = own.filter(|own| selection.host_was_shown && is_shown_as(own, host));

@@ -9,6 +9,7 @@ mod scenario_data;
 mod scenario_environment;
 mod scenario_examples;
 mod scenario_grammar;
+mod scenario_hooks;
 mod scenario_include;
 mod scenario_invalid;
 mod scenario_markup;

@@ -51,13 +51,15 @@ pub enum Bug {
     StaleHost,
     /// A host that takes over fires `test_start` again.
     SecondSetup,
+    /// A worker runs a setup or a teardown again when a new leader repeats the order.
+    RepeatHook,
     /// A worker reports the time without a lease as delivered load.
     HideOutage,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 22] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::EarlyRelease,
@@ -78,6 +80,7 @@ impl Bug {
         Self::SkipUpload,
         Self::StaleHost,
         Self::SecondSetup,
+        Self::RepeatHook,
         Self::HideOutage,
     ];
 
@@ -105,6 +108,7 @@ impl Bug {
             Self::SkipUpload => "skip-upload",
             Self::StaleHost => "stale-host",
             Self::SecondSetup => "second-setup",
+            Self::RepeatHook => "repeat-hook",
             Self::HideOutage => "hide-outage",
         }
     }
@@ -128,6 +132,7 @@ impl Bug {
             Self::LoneAutostart => &[L],
             Self::EarlyVerdict => &[M],
             Self::AssumeChunk | Self::SkipUpload => &[N],
+            Self::RepeatHook => &[Invariant::Q],
             Self::StaleHost | Self::SecondSetup => &[O],
             Self::HideOutage => &[P],
         }

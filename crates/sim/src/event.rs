@@ -2,8 +2,10 @@
 
 use akrida_cluster::master::Outcome;
 use akrida_cluster::wire::chunks::ChunkMessage;
+use akrida_cluster::wire::hooks::JobId;
 use akrida_cluster::wire::master_side::{FromHost, HostStatus};
 use akrida_cluster::worker::RunEvent;
+use akrida_model::hooks::Hook;
 use akrida_model::ids::RunId;
 use akrida_replica::output::Send;
 use akrida_state::master_side::HostId;
@@ -106,6 +108,8 @@ pub(crate) enum WorkerEvent {
     /// The preparation with this number is done.
     Prepared(u64),
     OfRun(RunId, RunEvent),
+    /// A job has completed this hook, or was interrupted.
+    HookEnded(JobId, Option<Hook>),
     /// The collectors are drained for the preparation with this number.
     Collect(u64),
     /// A user sends a request.

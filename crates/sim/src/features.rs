@@ -16,6 +16,8 @@ pub(crate) struct Features {
     pub(crate) has_files: bool,
     /// Those of the closed model have master-side code.
     pub(crate) has_hosts: bool,
+    /// Those without master-side code have a setup, a refresh and a teardown.
+    pub(crate) has_hooks: bool,
 }
 
 /// What an autostarted run waits for.
@@ -35,6 +37,7 @@ impl Features {
             autostart: (random.u32(..4) == 0).then_some(options),
             has_files: random.u32(..4) == 0,
             has_hosts: random.u32(..4) == 0,
+            has_hooks: random.u32(..3) == 0,
         }
     }
 }

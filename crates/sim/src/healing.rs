@@ -156,7 +156,7 @@ impl World {
     }
 
     fn is_over(&self) -> bool {
-        matches!(self.phase(), Some(None | Some(RunPhase::Ended)))
+        self.state().is_some_and(|state| !state.has_active_run())
     }
 
     /// Whether every worker is registered as it is and speaks with the leader, every client knows what came of its action, and

@@ -3,6 +3,7 @@
 
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::master::{CommandError, Outcome};
+use akrida_model::hooks::HookPlan;
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -122,6 +123,14 @@ impl World {
         let mut spec = self.load_kind.shape(spec);
         if self.features.has_hosts && spec.plan.arrivals().is_none() {
             spec.distribution.master_side = Some(if self.random.bool() { HostKind::Client } else { HostKind::Master });
+        }
+        if self.features.has_hooks && spec.distribution.master_side.is_none() {
+            let timeout_ms = Some(10_000);
+            spec.hooks = HookPlan {
+                setup_timeout_ms: timeout_ms,
+                refresh_every_ms: Some(8_000),
+                teardown_timeout_ms: timeout_ms,
+            };
         }
         OperatorRequest::Start(Box::new(spec))
     }

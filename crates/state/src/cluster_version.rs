@@ -48,6 +48,7 @@ impl Command {
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,
+            Self::StartRun { spec, .. } if !spec.hooks.is_empty() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
             Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
             Self::MergeDeltas(batch) if batch.intervals.has_client_paths() => CLIENT_PATHS,
@@ -83,6 +84,7 @@ impl Command {
             | Self::NoteLeader { .. }
             | Self::DescribeRun { .. }
             | Self::Access { .. } => 0,
+            Self::Hook { .. } => TEST_PLANS,
             Self::ReadmitWorker { .. } => 1,
             Self::ClaimHost { .. }
             | Self::HostAct { .. }

@@ -12,6 +12,7 @@ use crate::access::AccessChange;
 use crate::audit::Author;
 pub use crate::delta_batch::{DeltaBatch, DeltaPart};
 use crate::drill::DrillNote;
+use crate::hooks::HookChange;
 use crate::intended::Present;
 use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
@@ -230,6 +231,13 @@ pub enum Command {
     ReadmitWorker {
         /// Which.
         worker: WorkerId,
+    },
+    /// Advances the setup, a refresh or the teardown of a run.
+    Hook {
+        /// The run.
+        run: RunId,
+        /// The change.
+        change: HookChange,
     },
     /// Gives the next epoch of a run's master side to a host, if the run has none.
     ClaimHost {

@@ -23,6 +23,7 @@ impl ClusterState {
             return Err(Refusal::UnknownWorker { worker: worker.clone() });
         };
         known.is_present = false;
+        self.lose_hook_worker(worker, incarnation, reason);
         let time_ms = self.clock_ms;
         let position = |run: &Run| run.position_of(worker, incarnation, Participant::is_in).ok();
         let Some((position, run)) = self.unfinished_run().and_then(|run| Some((position(run)?, run))) else {

@@ -18,6 +18,7 @@ mod departures;
 pub mod drill;
 pub mod elections;
 pub mod format;
+pub mod hooks;
 mod hosting;
 pub mod intended;
 pub mod limits;
@@ -206,7 +207,10 @@ impl ClusterState {
 
     fn carry_out(&mut self, command: &Command) -> Applied {
         match self.change(command) {
-            Ok(effects) => Applied { reply: Ok(self.reply_to(command)), effects },
+            Ok(mut effects) => {
+                effects.extend(self.advance_hooks());
+                Applied { reply: Ok(self.reply_to(command)), effects }
+            }
             Err(refusal) => Applied { reply: Err(refusal), effects: Vec::new() },
         }
     }
@@ -278,6 +282,7 @@ impl ClusterState {
                 Ok(Vec::new())
             }
             Command::Access { change, author } => self.change_access(change, author).map(|()| Vec::new()),
+            Command::Hook { run, change } => self.change_hooks(*run, change),
             Command::ReadmitWorker { worker } => self.readmit(worker),
             Command::ClaimHost { run, host, after_epoch, at_us } => {
                 self.change_hosted(*run, |run, side| side.claim(run, host, *after_epoch, *at_us))

@@ -108,6 +108,9 @@ pub const SATURATED_INVALID_S: u32 = 30;
 /// Generator errors per thousand requests above which a run is invalid; any makes it degraded.
 pub const GENERATOR_ERRORS_INVALID_PERMILLE: u64 = 10;
 
+/// How soon a failed refresh is retried, unless its interval is shorter.
+pub const REFRESH_RETRY: Duration = Duration::from_secs(10);
+
 /// Warnings that a run keeps of one worker, or of its master side.
 pub const WARNINGS_PER_SOURCE_MAX: usize = 16;
 

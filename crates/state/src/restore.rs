@@ -28,5 +28,6 @@ impl ClusterState {
             // There is nobody to tell.
             let _ = run.end(time_ms, &missing);
         }
+        self.abandon_hooks();
     }
 }

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::{RunSpec, StopReason};
 use crate::delivery::Delivery;
 use crate::drill::DrillNote;
+use crate::hooks::HookState;
 use crate::limits;
 use crate::master_side::MasterSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
@@ -74,9 +75,12 @@ pub(super) struct Extension {
     /// From version 4 on.
     #[serde(default)]
     pub(super) search: Option<Search>,
+    /// From version 4 on.
+    #[serde(default)]
+    pub(super) hooks: Option<Box<HookState>>,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional { delivery, search });
+serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks });
 
 impl Extension {
     fn is_empty(&self) -> bool {
@@ -105,6 +109,7 @@ impl Run {
     pub(super) fn new(id: RunId, spec: RunSpec, participants: Vec<Participant>, time_ms: u64) -> Self {
         let rows = spec.distribution.unique_rows.iter().map(|unique| unique.map(FeederRows::new)).collect();
         let master_side = spec.distribution.master_side.map(|_| MasterSide::default());
+        let hooks = (!spec.hooks.is_empty()).then(Box::default);
         let mut run = Self {
             id,
             spec,
@@ -128,7 +133,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
-            extension: Extension { master_side, ..Extension::default() },
+            extension: Extension { master_side, hooks, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);
         run.deal_afresh();

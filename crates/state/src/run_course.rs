@@ -19,7 +19,7 @@ impl Run {
         if self.phase() != RunPhase::Preparing {
             return Err(Refusal::NoSuchRun);
         }
-        if self.awaits_host_setup() {
+        if self.awaits_host_setup() || self.awaits_setup() {
             return Err(Refusal::RunIsPreparing);
         }
         self.launched_unix_ms = Some(time_ms);
@@ -141,7 +141,8 @@ impl Run {
         self.burnt_rows = self.burnt_rows();
         self.rows = Vec::new();
         self.slots = Slots::default();
-        self.spec.bundle = None;
+        // A teardown still needs the scenario.
+        self.spec.bundle = self.spec.bundle.take().filter(|_| !self.is_over());
         effects.push(Effect::RunEnded);
         effects
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
+use akrida_model::hooks::HookPlan;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::search::spec::SearchSpec;
@@ -52,12 +53,15 @@ pub struct RunSpec {
     /// The custom metrics of the scenario. Written only from cluster version 4 on.
     #[serde(default)]
     pub metrics: MetricKinds,
+    /// Its setup, refresh and teardown.
+    #[serde(default)]
+    pub hooks: HookPlan,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics });
+} optional { validity, search, metrics, hooks });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -86,6 +90,7 @@ impl RunSpec {
             validity: ValidityLimits::default(),
             search: None,
             metrics: MetricKinds::new(),
+            hooks: HookPlan::default(),
         }
     }
 }

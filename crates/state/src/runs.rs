@@ -122,10 +122,10 @@ impl ClusterState {
         Ok(Vec::new())
     }
 
-    /// Whether a run has been started and has not ended.
+    /// Whether a run has been started and has not ended, teardown included.
     #[must_use]
     pub fn has_active_run(&self) -> bool {
-        self.run.as_ref().is_some_and(|run| run.phase() != RunPhase::Ended)
+        self.run.as_ref().is_some_and(|run| !run.is_over())
     }
 
     pub(super) fn unfinished_run(&mut self) -> Option<&mut Run> {

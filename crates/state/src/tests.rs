@@ -5,6 +5,7 @@ mod access;
 mod balance;
 mod delivery;
 mod history;
+mod hooks;
 mod hosting;
 mod intended;
 mod judging;

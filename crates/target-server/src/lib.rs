@@ -19,6 +19,7 @@ mod basics;
 mod behaviour;
 mod counts;
 mod echo;
+mod fixtures;
 mod gate;
 mod latency;
 mod limits;

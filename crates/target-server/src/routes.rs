@@ -5,7 +5,7 @@ use actix_web::{HttpResponse, Responder};
 
 use crate::gate::Gate;
 use crate::limits::BODY_BYTES_MAX;
-use crate::{basics, echo, shop, upload, websocket};
+use crate::{basics, echo, fixtures, shop, upload, websocket};
 
 /// The paths that are counted apart, as registered below.
 pub(super) const PATHS: &[&str] = &[
@@ -21,6 +21,9 @@ pub(super) const PATHS: &[&str] = &[
     "/echo",
     "/cookies/set/{name}/{value}",
     "/login",
+    "/token",
+    "/fixtures",
+    "/fixtures/{id}",
     "/account",
     "/products/{id}",
     "/cart",
@@ -50,6 +53,13 @@ pub(super) fn configure(config: &mut ServiceConfig) {
         .service(web::resource("/cookies/set/{name}/{value}").to(echo::set_cookie));
     config
         .service(web::resource("/login").route(web::post().to(shop::log_in)))
+        .service(web::resource("/token").route(web::post().to(shop::issue_token)))
+        .service(
+            web::resource("/fixtures")
+                .route(web::post().to(fixtures::create))
+                .route(web::delete().to(fixtures::remove)),
+        )
+        .service(web::resource("/fixtures/{id}").route(web::get().to(fixtures::get)))
         .service(web::resource("/account").route(web::get().to(shop::account)))
         .service(web::resource("/products/{id}").route(web::get().to(shop::product)))
         .service(web::resource("/cart").route(web::post().to(shop::add_to_cart)))

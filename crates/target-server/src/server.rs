@@ -14,6 +14,7 @@ use actix_web::{App, HttpServer, web};
 use crate::access_log::AccessLog;
 use crate::behaviour::Behaviour;
 use crate::counts::{Counter, Counts};
+use crate::fixtures::Fixtures;
 use crate::gate::{self, Gate};
 use crate::limits::{BACKLOG, CONNECTIONS_PER_WORKER_MAX, KEEP_ALIVE, REQUEST_HEAD_TIMEOUT, STOP_GRACE};
 use crate::options::TargetOptions;
@@ -81,8 +82,14 @@ fn serve(
 
 fn listen(options: &TargetOptions, gate: web::Data<Gate>) -> io::Result<(Server, SocketAddr)> {
     let shop = web::Data::new(Shop::default());
+    let fixtures = web::Data::new(Fixtures::default());
     let app = move || {
-        App::new().app_data(gate.clone()).app_data(shop.clone()).configure(routes::configure).wrap(from_fn(gate::pass))
+        App::new()
+            .app_data(gate.clone())
+            .app_data(shop.clone())
+            .app_data(fixtures.clone())
+            .configure(routes::configure)
+            .wrap(from_fn(gate::pass))
     };
     let workers = match options.workers {
         0 => thread::available_parallelism().map_or(1, usize::from),

@@ -24,6 +24,7 @@ const SESSION: &str = "session";
 pub(super) struct Shop {
     key: RandomState,
     carts: AtomicU64,
+    clients: AtomicU64,
 }
 
 impl Shop {
@@ -72,6 +73,12 @@ pub(super) async fn log_in(shop: web::Data<Shop>, login: web::Form<Login>) -> Ht
     let token = shop.token(&login.username);
     let cookie = Cookie::build(SESSION, token.clone()).path("/").http_only(true).finish();
     HttpResponse::Ok().cookie(cookie).json(json!({"token": token}))
+}
+
+/// `POST /token`: a new bearer token, without credentials.
+pub(super) async fn issue_token(shop: web::Data<Shop>) -> HttpResponse {
+    let client = format!("client-{}", shop.clients.fetch_add(1, Ordering::Relaxed) + 1);
+    HttpResponse::Ok().json(json!({"access_token": shop.token(&client), "token_type": "Bearer"}))
 }
 
 /// `GET /account`: who is logged in.

@@ -1,5 +1,6 @@
 import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
+import { HooksView } from "../parts/hooks";
 import { LoadView } from "../parts/load";
 import { Metrics } from "../parts/metrics";
 import { Path } from "../parts/path";
@@ -145,6 +146,7 @@ export function Statistics({ run }: { run: Run }) {
           <ValidityView validity={run.validity} />
         </section>
         <LoadView run={run} />
+        <HooksView run={run} />
         {run.thresholds.length > 0 && (
           <section class="card">
             <h2>Thresholds</h2>

@@ -128,7 +128,9 @@ impl UserContext {
     pub fn log(&self, text: impl fmt::Display) {
         match self.context.observer.as_deref() {
             Some(observer) => observer.see(&Event::Logs(&text.to_string())),
-            None => tracing::info!(user = self.index(), class = %self.class(), "{text}"),
+            None => {
+                tracing::info!(user = self.index(), class = %self.class(), "{}", self.context.mask(&text.to_string()))
+            }
         }
     }
 

@@ -297,8 +297,11 @@ impl HttpRequest<'_, &mut UserContext> {
 
     /// The line of the statistics.
     pub(super) fn endpoint(&self) -> EndpointId {
-        let name = self.name.as_deref().map_or_else(|| url_without_login(&self.url), Cow::Borrowed);
-        self.user.endpoint_named(self.method, &name)
+        match &self.name {
+            Some(name) => self.user.endpoint_named(self.method, name),
+            // A URL may hold a value of the setup.
+            None => self.user.endpoint_named(self.method, &self.user.context.mask(&url_without_login(&self.url))),
+        }
     }
 
     /// What is sent.

@@ -7,6 +7,7 @@
 //! - [`description`], [`wait`]: what a kind of user says of itself
 //! - [`context`], [`http`], [`grpc`], [`response`], [`sample`], [`rows`]: what its code may use
 //! - [`error`]: how a task ends early
+//! - `hooks`: setup and teardown, and their values
 //! - [`registry`]: all kinds of users of a program, by name
 //! - `names`, `run`: how the engine gets on with them
 
@@ -14,6 +15,7 @@ pub mod context;
 pub mod description;
 pub mod error;
 pub mod grpc;
+mod hooks;
 pub mod http;
 pub(super) mod names;
 mod parallel;

@@ -3,16 +3,20 @@
 use std::fmt;
 use std::sync::Arc;
 
+use akrida_model::hooks::Hook;
 use akrida_scenario::native::NativeClass;
 use futures_util::future::LocalBoxFuture;
 
 use super::error::TaskResult;
+use super::hooks::HookCode;
 use super::{User, UserContext};
 
 /// The code of user classes, by their names.
 #[derive(Default)]
 pub struct NativeUsers {
     classes: Vec<(Arc<str>, Arc<dyn ClassCode>)>,
+    /// In the order of [`Hook::ALL`].
+    hooks: [Option<Box<dyn HookCode>>; 3],
 }
 
 impl NativeUsers {
@@ -21,6 +25,21 @@ impl NativeUsers {
         let (class, code) = U::describe().into_parts();
         self.classes.push((class.name.as_str().into(), code));
         class
+    }
+
+    /// Sets the code of a hook.
+    pub fn set_hook(&mut self, hook: Hook, code: impl AsyncFn(&mut UserContext) -> TaskResult + Send + Sync + 'static) {
+        self.hooks[hook as usize] = Some(Box::new(code));
+    }
+
+    /// Whether a hook is code of the program.
+    #[must_use]
+    pub fn has_hook(&self, hook: Hook) -> bool {
+        self.hook(hook).is_some()
+    }
+
+    pub(super) fn hook(&self, hook: Hook) -> Option<&dyn HookCode> {
+        self.hooks[hook as usize].as_deref()
     }
 
     /// The code of a class.

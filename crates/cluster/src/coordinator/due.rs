@@ -21,6 +21,7 @@ impl Coordinator {
         self.forget_strangers(at);
         let mut outputs = self.give_up_the_silent(at);
         self.settle_clock(at);
+        outputs.extend(self.drive_hooks(at));
         outputs.extend(self.watch_host(at));
         outputs.extend(self.push_status(at));
         let Some(run) = at.run() else { return outputs };
@@ -70,7 +71,7 @@ impl Coordinator {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
             let heard_us = session.map_or(self.led_us, |session| session.heard_us);
             // Without a run nobody is harmed by it, and the next one must not wait for who is long gone.
-            let is_soon = at.run().is_none() && self.is_awaited(id, worker);
+            let is_soon = !at.state.has_active_run() && self.is_awaited(id, worker);
             let lost_after = self.settings.lost_after;
             let wait = if is_soon { lost_after.min(limits::AWAITED_WORKERS_WAIT) } else { lost_after };
             if is_over(heard_us, wait, at) {
@@ -107,7 +108,7 @@ impl Coordinator {
     }
 
     /// How long participants may take to get ready: longer if they have to get large files first.
-    fn ready_wait(&self, run: &Run) -> Duration {
+    pub(super) fn ready_wait(&self, run: &Run) -> Duration {
         let file_bytes = run.spec().bundle.as_ref().map_or(0, |bundle| bundle.large_bytes());
         self.settings.ready_wait + Duration::from_secs(file_bytes / limits::FILES_BYTES_PER_S_MIN)
     }
@@ -116,6 +117,9 @@ impl Coordinator {
         let Some(run) = at.run().filter(|run| run.phase() == RunPhase::Preparing) else { return Vec::new() };
         let is_ready = |worker: &WorkerId| self.sessions.get(worker).is_some_and(|session| session.is_ready(run.id()));
         if !run.awaits_host_setup() && run.live().all(|(_, participant)| is_ready(&participant.worker)) {
+            if run.awaits_setup() {
+                return self.assign_hook(run, at);
+            }
             return self.propose(Command::LaunchRun { run: run.id() });
         }
         Vec::new()

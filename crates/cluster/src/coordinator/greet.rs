@@ -103,7 +103,12 @@ impl Coordinator {
     }
 
     /// Has a worker generate load, unless it says that it does. Nothing as long as plan time is not known.
-    pub(super) fn launch(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Option<Output> {
+    pub(super) fn launch(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Vec<Output> {
+        let Some(launch) = self.launch_message(worker, run, at) else { return Vec::new() };
+        self.send_values(worker, run, at).into_iter().chain([launch]).collect()
+    }
+
+    fn launch_message(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Option<Output> {
         let plan_us = self.clock.plan_us(run.id(), at.now.mono_us)?;
         let session = self.sessions.get_mut(worker)?;
         if session.in_run(run.id()).is_some_and(|running| running.plan_us.is_some()) {
@@ -182,5 +187,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         segment: run.stats().segment,
         stop_timeout_ms: spec.stop_timeout_ms,
         is_hosted: run.master_side().is_some(),
+        has_hooks: run.hooks().is_some(),
     }
 }

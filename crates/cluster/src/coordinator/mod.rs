@@ -10,6 +10,7 @@ mod duplicates;
 mod effects;
 mod exhausted;
 mod greet;
+mod hooks;
 mod hosts;
 mod intent;
 mod operator_commands;
@@ -40,6 +41,7 @@ use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, ToWorker};
 use deltas::Deltas;
 use duplicates::DuplicateWorker;
+use hooks::HookTimers;
 use hosts::HostWatch;
 use intent::Intent;
 use plan_clock::PlanClock;
@@ -69,6 +71,7 @@ pub struct Coordinator {
     rows_moved_us: u64,
     /// Processes that were turned away because another one has their name.
     duplicates: BTreeMap<WorkerId, DuplicateWorker>,
+    hook_timers: HookTimers,
     hosts: HostWatch,
     work: LeaderWork,
 }
@@ -349,6 +352,7 @@ impl Coordinator {
             _ => {}
         }
         let mut outputs: Vec<_> = applied.effects.into_iter().flat_map(|effect| self.carry_out(effect, at)).collect();
+        outputs.extend(self.drive_hooks(at));
         outputs.extend(self.launch_if_all_are_ready(at));
         outputs.extend(self.resend_turned_away(at));
         outputs.extend(self.propose_batch(at));

@@ -48,8 +48,8 @@ impl Coordinator {
                 Some(_) => Ok(Command::ReadmitWorker { worker }),
                 None => Err(Refusal::NoSuchWorker { worker }),
             },
-            OperatorCommand::To(run, order) => match at.run() {
-                Some(active) if active.id() == run => self.order(*order, now, state),
+            OperatorCommand::To(run, order) => match state.run() {
+                Some(active) if active.id() == run && !active.is_over() => self.order(*order, now, state),
                 _ => Err(Refusal::NoSuchRun),
             },
         }
@@ -71,7 +71,7 @@ impl Coordinator {
 
 /// One worker is enough. To wait for more is up to whoever starts a run.
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
-    if at.run().is_some() {
+    if at.state.has_active_run() {
         return Err(Refusal::RunIsActive);
     }
     let tags = &spec.distribution.select_tags;
@@ -89,6 +89,8 @@ fn running(at: At<'_>) -> Result<&Run, Refusal> {
     match at.run() {
         Some(run) if run.phase() == RunPhase::Stopping => Err(Refusal::RunIsStopping),
         Some(run) => Ok(run),
+        // Its teardown runs.
+        None if at.state.has_active_run() => Err(Refusal::RunIsStopping),
         None => Err(Refusal::NoSuchRun),
     }
 }

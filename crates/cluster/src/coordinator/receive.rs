@@ -52,6 +52,7 @@ impl Coordinator {
             FromWorker::Ready { run } => self.ready(worker, incarnation, run, at),
             FromWorker::Delta(delta) => self.receive(*delta, at),
             FromWorker::Released { run, epoch } => self.released(worker, run, epoch, at),
+            FromWorker::Hook(report) => self.receive_hook_report(worker, report, at),
             FromWorker::Goodbye => self.lose(worker, incarnation, LossReason::Goodbye),
             other => self.hear_of_run(worker, incarnation, other, at),
         }

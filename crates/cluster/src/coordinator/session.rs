@@ -32,6 +32,10 @@ pub(super) struct Session {
     pub(super) slots_sent_us: u64,
     pub(super) plan_sent_us: u64,
     pub(super) welcomed_us: u64,
+    /// The version of the setup's values that it was sent last, and when.
+    pub(super) values_sent: Option<(u32, u64)>,
+    /// The version of them that it confirmed, and of which run.
+    pub(super) values_confirmed: Option<(RunId, u32)>,
     /// When its deltas went on last, or it was asked for them.
     pub(super) progress_us: u64,
     /// When its last delta came.
@@ -68,6 +72,8 @@ impl Session {
             slots_sent_us: 0,
             plan_sent_us: 0,
             welcomed_us: 0,
+            values_sent: None,
+            values_confirmed: None,
             progress_us: now.mono_us,
             delta_us: None,
             idle: None,

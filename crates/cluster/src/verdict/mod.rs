@@ -44,7 +44,7 @@ pub struct Verdict {
 /// Evaluates a run that has ended.
 #[must_use]
 pub fn evaluate(view: &RunView, circumstances: Circumstances) -> Verdict {
-    if let Some(reason) = without_processes(view) {
+    if let Some(reason) = fatal_failure(view) {
         return Verdict { exit: Exit::Failed { code: 1 }, reason: Some(reason) };
     }
     let Circumstances { policy, locustfile_code, may_be_stopped } = circumstances;
@@ -77,13 +77,20 @@ pub fn reason_of_others(view: &RunView) -> Option<String> {
     if view.status != Status::Stopped {
         return Some("the run has not ended yet".to_owned());
     }
-    without_processes(view).or_else(|| of_others(view))
+    fatal_failure(view).or_else(|| of_others(view))
 }
 
 fn of_others(view: &RunView) -> Option<String> {
     let mut flaws = flaws(view, false, true);
     flaws.extend(listeners(view));
     (!flaws.is_empty()).then(|| format!("the run has failed: {}", flaws.join("; ")))
+}
+
+/// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
+fn fatal_failure(view: &RunView) -> Option<String> {
+    let of_setup = view.hooks.setup_failure().map(|failure| format!("the run was not started, since {failure}"));
+    let cause = of_setup.or_else(|| without_processes(view))?;
+    Some(view.hooks.teardown_failure().map_or_else(|| cause.clone(), |failure| format!("{cause}; {failure}")))
 }
 
 /// Why a run ended that had no worker left, or no host for its master-side code.
@@ -119,9 +126,10 @@ fn flaws(view: &RunView, is_judged_by_code: bool, may_be_stopped: bool) -> Vec<S
         return search_flaw(view, search, may_be_stopped).into_iter().collect();
     }
     let of_run = [cut_short(view).filter(|_| !may_be_stopped), thresholds(view)];
+    let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
     let of_users =
         if is_judged_by_code { [None, None, None] } else { [failures(view), exceptions(view), silence(view)] };
-    of_run.into_iter().chain(of_users).flatten().collect()
+    of_run.into_iter().chain(of_users).chain([of_teardown]).flatten().collect()
 }
 
 /// A search overloads the target on purpose, so only its result counts. It may be cut short by whoever started it.

@@ -5,18 +5,33 @@
 //!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
 //! - protocol 3: load reports and client paths in deltas
-//! - protocol 4: custom metrics in deltas
+//! - protocol 4: custom metrics in deltas; setup and teardown
 
+use std::sync::Arc;
+
+use akrida_model::bundle::BundleKind;
 use akrida_model::stats::client_paths::ClientPaths;
 
 use super::frame::FrameKind;
 use super::{FromWorker, ToWorker};
+
+/// Stands in for the outline of a program with hooks, which an earlier worker would run without them.
+const OUTLINE_WITH_SETUP: &str = r#"{"classes":[],"settings":"setup: []"}"#;
 
 impl ToWorker {
     /// The message as a worker of this protocol can read it; `None` if it is not sent.
     #[must_use]
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
+            Self::Hook(_) if protocol < 4 => None,
+            // Such a worker rejects the key `setup` or `teardown`, and is excluded with that reason.
+            Self::Begin(mut assignment) if protocol < 4 && assignment.has_hooks => {
+                assignment.has_hooks = false;
+                if let Some(program) = assignment.bundle.as_mut().filter(|bundle| bundle.kind == BundleKind::Program) {
+                    Arc::make_mut(program).text = OUTLINE_WITH_SETUP.into();
+                }
+                Self::Begin(assignment).for_protocol(protocol)
+            }
             _ if protocol >= 2 => Some(self),
             Self::MasterSide { .. } => None,
             Self::Begin(mut assignment) => {
@@ -38,6 +53,7 @@ impl FromWorker {
                 delta.interval.measurements.metrics.0.clear();
                 Self::Delta(delta).for_protocol(protocol)
             }
+            Self::Hook(_) if protocol < 4 => None,
             Self::Delta(mut delta) if protocol < 3 => {
                 delta.interval.load = None;
                 delta.interval.measurements.client_paths = ClientPaths::default();

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use akrida_model::hooks::VALUES_BYTES_MAX;
 use akrida_model::limits;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
@@ -11,6 +12,7 @@ use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
 
 use super::FromWorker;
+use super::hooks::HookReport;
 use crate::limits::{USER_CLASSES_TOLD_MAX, WORKER_PROFILE_BYTES_MAX};
 
 /// What is longer than any worker makes it.
@@ -26,6 +28,9 @@ impl FromWorker {
     pub fn check_bounds(&self) -> Result<(), Excess> {
         match self {
             Self::Hello { profile, .. } if !is_short(profile) => Err(Excess("its tags and version")),
+            Self::Hook(HookReport::Ended(_, outcome)) if outcome.values.0.len() > VALUES_BYTES_MAX => {
+                Err(Excess("the values of a setup"))
+            }
             Self::Delta(delta) => check_interval(&delta.interval),
             _ => Ok(()),
         }

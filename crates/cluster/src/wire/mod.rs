@@ -5,6 +5,7 @@
 //! - [`handshake`]: who may speak at all
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
+//! - [`hooks`]: about setup and teardown
 //! - [`downgrade`]: what a peer of an earlier protocol is sent
 //! - [`excess`]: what is more than a worker says
 //! - [`refused`]: who was not let in
@@ -15,6 +16,7 @@ pub mod downgrade;
 pub mod excess;
 pub mod frame;
 pub mod handshake;
+pub mod hooks;
 pub mod master_side;
 pub mod refused;
 
@@ -32,6 +34,7 @@ use akrida_state::command::StopReason;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use serde::{Deserialize, Serialize};
 
+use self::hooks::{HookMessage, HookReport};
 use self::master_side::Segment;
 
 /// Who leads, as a master announces it to every worker that is attached to it.
@@ -148,6 +151,8 @@ pub enum ToWorker {
     /// A drill: the worker's process ends at once and without a word, as if it had been killed. One that nobody would start
     /// again stays.
     Die,
+    /// About the setup, a refresh or the teardown of a run.
+    Hook(HookMessage),
     /// A segment from the host of the run's master-side code.
     MasterSide {
         /// The run.
@@ -185,11 +190,14 @@ pub struct Assignment {
     /// Whether a host runs master-side code for the run.
     #[serde(default)]
     pub is_hosted: bool,
+    /// Whether the run has a setup or a teardown. No user starts before the worker has the values.
+    #[serde(default)]
+    pub has_hooks: bool,
 }
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted });
+} optional { is_hosted, has_hooks });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -273,6 +281,8 @@ pub enum FromWorker {
     },
     /// The worker leaves in good order: its users are stopped and its last delta is safe.
     Goodbye,
+    /// About the setup, a refresh or the teardown of a run.
+    Hook(HookReport),
     /// A segment for the host of the run's master-side code.
     MasterSide {
         /// The run.

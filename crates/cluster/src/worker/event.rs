@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_model::hooks::HookOutcome;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
@@ -10,6 +11,8 @@ use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::command::StopReason;
 
+use super::hooks::HookAction;
+use crate::wire::hooks::JobId;
 use crate::wire::{Assignment, FromWorker, Running, ToWorker};
 
 /// An input: something that happens to a worker.
@@ -32,6 +35,8 @@ pub enum Input {
     },
     /// Whether there is memory for more users. There is until this is said; what it says holds for later runs, too.
     MayStart(bool),
+    /// After [`HookAction::Start`]: the result of the hook.
+    HookEnded(JobId, HookOutcome),
     /// Something happened in a run. It is ignored if that is not the worker's run any more.
     OfRun {
         /// Which run.
@@ -104,6 +109,8 @@ pub enum Output {
         /// Its run.
         running: Option<Running>,
     },
+    /// Do something about the setup, a refresh or the teardown of a run.
+    Hook(HookAction),
     /// Get ready for a run; the answer is [`RunEvent::Prepared`].
     Prepare(Box<Assignment>),
     /// The run starts. Arrivals of an open model that are due from now on are the worker's.

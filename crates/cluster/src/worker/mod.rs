@@ -7,6 +7,7 @@
 //! - `run`: the worker's part of one run; `users` are those of its slots, `sealing` is about their statistics,
 //!   and `meter` measures how much of the plan they were
 //! - [`outbox`]: sealed deltas that are not yet known to be safe
+//! - `hooks`: the setup, refresh or teardown that it was ordered to run
 //! - `rows`: requests for rows that only one user may have
 //! - [`open_load`]: the arrivals of an open model on one arbiter, which the engine hands to its users; [`backlog`]: those
 //!   that wait for one
@@ -15,6 +16,7 @@
 
 pub mod backlog;
 mod event;
+mod hooks;
 pub mod leader;
 mod lease;
 mod meter;
@@ -34,6 +36,8 @@ use akrida_state::worker::WorkerProfile;
 use crate::limits;
 use crate::wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
+pub use hooks::HookAction;
+use hooks::HookJobs;
 use lease::Lease;
 use run::ActiveRun;
 use session::Session;
@@ -48,6 +52,7 @@ pub struct WorkerCore {
     session: Session,
     lease: Lease,
     run: Option<ActiveRun>,
+    hooks: HookJobs,
     /// The number of its last request for rows. It counts on when the worker joins a run again: a request from before may
     /// be applied only then, and a leader answers none with a lower number.
     row_requests: u64,
@@ -81,6 +86,7 @@ impl WorkerCore {
             session: Session::NONE,
             lease: Lease::ENDLESS,
             run: None,
+            hooks: HookJobs::default(),
             row_requests: 0,
             may_start: true,
             stay: Stay::Staying,
@@ -99,7 +105,8 @@ impl WorkerCore {
         let (lease, now_us) = (self.lease, self.now_us);
         self.run.iter_mut().for_each(|run| run.measure_load(now_us));
         let drain = self.run.as_mut().and_then(|run| run.check_lease(&lease, now_us));
-        let mut outputs: Vec<_> = drain.into_iter().chain(self.take(input)).collect();
+        let interrupt = self.hooks.check_lease(&lease, now_us);
+        let mut outputs: Vec<_> = drain.into_iter().chain(interrupt).chain(self.take(input)).collect();
         outputs.extend(self.leave_if_due());
         let is_heard = self.session.is_welcomed();
         outputs.retain(|output| is_heard || !matches!(output, Output::Send(message) if !is_greeting(message)));
@@ -119,7 +126,8 @@ impl WorkerCore {
             Stay::Staying | Stay::Unreachable { .. } => None,
         };
         let run = self.run.as_ref().and_then(|run| run.next_us(&self.lease, self.now_us));
-        [self.session.next_us(), run, deadline].into_iter().flatten().min().map(|next| next.max(self.now_us))
+        let hook = Some(self.lease.until_us()).filter(|until_us| self.hooks.is_running() && *until_us < u64::MAX);
+        [self.session.next_us(), run, hook, deadline].into_iter().flatten().min().map(|next| next.max(self.now_us))
     }
 
     /// Until when users may send requests; `u64::MAX` without end. Whoever sends one looks at it before: a process that
@@ -158,7 +166,7 @@ impl WorkerCore {
     #[must_use]
     pub fn may_give_up(&self) -> bool {
         let is_idle = |run: &ActiveRun| !self.lease.holds(self.now_us) && run.has_nothing_to_lose();
-        !self.is_welcomed() && self.run.as_ref().is_none_or(is_idle)
+        !self.is_welcomed() && !self.hooks.is_running() && self.run.as_ref().is_none_or(is_idle)
     }
 
     fn take(&mut self, input: Input) -> Vec<Output> {
@@ -189,6 +197,7 @@ impl WorkerCore {
                 self.run.iter_mut().for_each(|run| run.let_start(may_start));
                 Vec::new()
             }
+            Input::HookEnded(job, outcome) => self.hooks.ended(job, outcome).into_iter().collect(),
             Input::OfRun { run, event } => self.happen(run, event),
         }
     }
@@ -223,7 +232,7 @@ impl WorkerCore {
             ToWorker::Welcome { last_seq, lease_ms, heartbeat_ms, greeted_us }
                 if greeted_us == self.session.greeted_us() =>
             {
-                self.welcome(last_seq, lease_ms, heartbeat_ms)
+                self.hooks.report().into_iter().chain(self.welcome(last_seq, lease_ms, heartbeat_ms)).collect()
             }
             // Before the leader has answered, what it said to an earlier greeting may still arrive. A lease would begin
             // anew, and deltas of this run would count as safe that have the numbers of others.
@@ -254,6 +263,9 @@ impl WorkerCore {
                 self.stay = Stay::Gone;
                 self.abandon().into_iter().chain([Output::Rejected { reason }]).collect()
             }
+            ToWorker::Hook(message) => self.receive_hook_message(message),
+            // The leader repeats it, after the values.
+            ToWorker::Launch { .. } if self.hooks.awaits_values() => Vec::new(),
             ToWorker::Launch { run, plan_us } => {
                 let is_recent = self.session.is_recent(self.session.answered_us(), now_us);
                 let active = self.run.iter_mut().filter(|active| active.id == run);
@@ -303,6 +315,7 @@ impl WorkerCore {
             return active.begin_again(assignment, self.now_us);
         }
         let abandoned = self.abandon();
+        self.hooks.begin_run(assignment.has_hooks);
         // A run that it was in before as well: it has a new place in it, where deltas are numbered from 1.
         self.run = Some(ActiveRun::new(&assignment, self.may_start));
         abandoned.into_iter().chain([Output::Prepare(Box::new(assignment))]).collect()
@@ -339,6 +352,7 @@ impl WorkerCore {
         }
         if self.session.takes_say_again(now_us) {
             outputs.extend(self.session.is_greeting().then(|| self.hello()));
+            outputs.extend(self.hooks.report());
             outputs.extend(self.run.iter_mut().flat_map(|run| run.say_again(now_us)));
         }
         let lease = self.lease;
@@ -363,12 +377,13 @@ impl WorkerCore {
         match &self.stay {
             Stay::Retiring { until_us } => {
                 let is_late = self.now_us >= *until_us;
-                if self.run.is_some() && !is_late {
+                let is_done = self.run.is_none() && self.hooks.is_idle();
+                if !is_done && !is_late {
                     return Vec::new();
                 }
                 let lost_deltas = self.run.as_ref().map_or(0, |run| run.outbox.with_samples());
                 // One that stops its users only now has not left in good order.
-                let goodbye = self.run.is_none().then(|| say(FromWorker::Goodbye));
+                let goodbye = is_done.then(|| say(FromWorker::Goodbye));
                 self.stay = Stay::Gone;
                 self.abandon().into_iter().chain(goodbye).chain([Output::Retired { lost_deltas }]).collect()
             }

@@ -11,7 +11,7 @@ use akrida_os::wall_clock::now_unix_ms;
 use akrida_report::load_text::stop_reason;
 use akrida_state::ClusterState;
 use akrida_state::audit::Audited;
-use akrida_state::run::{Run, RunPhase};
+use akrida_state::run::Run;
 use akrida_state::view::line::RunLine;
 use akrida_telemetry::logging::AUDIT;
 
@@ -68,10 +68,10 @@ impl EventLog {
 
     fn tell_run(&mut self, run: &Run) {
         let is_new = self.told.begun.replace(run.id()) != Some(run.id());
-        if is_new && (run.ended_unix_ms().is_none() || self.saw(run.started_unix_ms())) {
+        if is_new && (!run.is_over() || self.saw(run.started_unix_ms())) {
             log_begin(&RunLine::of(run));
         }
-        if let Some(ended_unix_ms) = run.ended_unix_ms() {
+        if let Some(ended_unix_ms) = run.ended_unix_ms().filter(|_| run.is_over()) {
             self.told.ended = Some(run.id());
             if self.saw(ended_unix_ms) {
                 log_end(&RunLine::of(run));
@@ -89,7 +89,7 @@ impl LogCursor {
     fn news(self, state: &ClusterState) -> PendingEvents {
         let actions = state.audit().actions_after(self.action).cloned().collect();
         let untold = state.runs().take_while(|run| Some(run.id()) != self.ended);
-        let changed = untold.filter(|run| Some(run.id()) != self.begun || run.phase() == RunPhase::Ended);
+        let changed = untold.filter(|run| Some(run.id()) != self.begun || run.is_over());
         let mut runs: Vec<_> = changed.cloned().collect();
         runs.reverse();
         PendingEvents { actions, runs }

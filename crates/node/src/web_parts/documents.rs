@@ -41,6 +41,7 @@ pub(crate) fn make_document_of(read_large: ReadLarge) -> MakeDocument {
 fn without_data(scenario: Arc<Scenario>) -> Arc<Scenario> {
     let mut scenario = Arc::unwrap_or_clone(scenario);
     scenario.feeders.clear();
+    scenario.hooks.steps = Default::default();
     for class in &mut scenario.classes {
         [&mut class.on_start, &mut class.on_stop, &mut class.on_unauthorized].into_iter().for_each(Vec::clear);
         forget_steps(&mut class.tasks);

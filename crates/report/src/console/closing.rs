@@ -39,6 +39,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &line("Interrupted", &view.interrupted.to_string());
     text += &locust_client(view);
     text += &generator_errors(view);
+    text.extend(crate::hooks::lines(&view.hooks).iter().map(|(label, hook)| line(label, &printable(hook))));
     text += &left_out(view);
     text += &drills(view);
     let verdict = view.validity.verdict;

@@ -156,6 +156,7 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
         facts.push(("User classes", classes.collect::<Vec<_>>().join(", ")));
     }
     facts.extend(view.schedule_lag.as_ref().and_then(load_text::schedule_lag).map(|lag| ("Schedule lag", lag)));
+    facts.extend(crate::hooks::lines(&view.hooks));
     facts.extend(view.incidents.drills.iter().map(|drill| ("Drill", drill_text::cost(drill))));
     facts
 }

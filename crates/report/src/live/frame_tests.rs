@@ -60,6 +60,7 @@ pub(in crate::live) fn view() -> RunView {
         heat: akrida_model::stats::heat::HeatMap::default(),
         rounded_latencies: 0,
         master_side: None,
+        hooks: akrida_state::view::hooks::HooksView::default(),
         client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
         search: None,
         metrics: akrida_model::stats::metrics::Metrics::default(),

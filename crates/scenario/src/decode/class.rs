@@ -15,6 +15,7 @@ use super::data::InReach;
 use super::keys::{CLASS, SCENARIO, SETTINGS};
 use super::values::{Named, overridden};
 use crate::connection::ConnectionRules;
+use crate::hooks::Hooks;
 use crate::model::{Iterations, Load, RequestDefaults, Task, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime};
 use crate::native::Settings;
 
@@ -22,6 +23,7 @@ use crate::native::Settings;
 pub(super) struct Document {
     pub(super) host: Option<Arc<str>>,
     pub(super) classes: Vec<UserClass>,
+    pub(super) hooks: Hooks,
     pub(super) load: Load,
     pub(super) thresholds: Vec<Threshold>,
     pub(super) validity: ValidityLimits,
@@ -51,6 +53,7 @@ impl<'n> Decoder<'n> {
         let data = self.data(&object, &InReach::new());
         let defaults = self.defaults(&object, &nothing);
         self.note_default_steps(&object);
+        let hooks = self.hooks(&object);
         let load = self.optional(&object, "load", Self::load);
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
@@ -64,11 +67,12 @@ impl<'n> Decoder<'n> {
         };
         let in_reach = data.clone().unwrap_or_default();
         let classes = self.classes(&users, defaults.as_ref().unwrap_or(&nothing), &in_reach);
-        defaults?;
+        let Defaults { variables, requests, connection, .. } = defaults?;
         data?;
         Some(Document {
             host: host?,
             classes: classes?,
+            hooks: Hooks { variables, defaults: requests, connection, ..hooks? },
             load: load?.unwrap_or_default(),
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),

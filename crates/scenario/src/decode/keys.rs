@@ -23,9 +23,15 @@ macro_rules! tables {
 tables! {
     /// The document itself.
     SCENARIO = "scenario" [
-        "host" "users" "task_sets" "variables" "headers" "auth" "timeout" "redirects" "on_start" "on_stop"
-        "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "validity" "include"
+        "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
+        "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "validity" "include"
     ];
+    /// The value of `setup` when it is more than steps.
+    SETUP = "setup" ["steps" "timeout" "refresh"];
+    /// The value of `setup.refresh`.
+    REFRESH = "refresh" ["every" "steps"];
+    /// The value of `teardown` when it is more than steps.
+    TEARDOWN = "teardown" ["steps" "timeout"];
     /// An entry of `users`.
     CLASS = "user_class" [
         "weight" "fixed_count" "host" "wait_time" "variables" "headers" "auth" "timeout" "redirects" "on_start"

@@ -14,6 +14,7 @@ mod default_steps;
 mod extract;
 mod headers;
 mod hints;
+mod hooks;
 pub(crate) mod keys;
 pub(crate) mod load;
 mod metrics;
@@ -151,6 +152,7 @@ pub(super) fn decode<'n>(
         load: decoded.load,
         thresholds: decoded.thresholds,
         validity: decoded.validity,
+        hooks: decoded.hooks,
         remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,
         metrics,

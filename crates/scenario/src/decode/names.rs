@@ -34,6 +34,8 @@ pub(super) struct Names<'n> {
     feeders: BTreeSet<&'n str>,
     /// The feeders that were used since this was emptied.
     pub(super) drawn: BTreeSet<&'n str>,
+    /// Those that steps set under keys of their own, in the order of decoding.
+    pub(super) noted: Vec<&'n str>,
     used: Vec<Used>,
 }
 
@@ -54,12 +56,18 @@ impl<'n> Names<'n> {
         collect(document, &mut set);
         let feeders = feeders(document);
         set.extend(&feeders);
-        Self { set, feeders, drawn: BTreeSet::new(), used: Vec::new() }
+        Self { set, feeders, drawn: BTreeSet::new(), noted: Vec::new(), used: Vec::new() }
     }
 
     /// Notes a name that a step sets under a key of its own.
     pub(super) fn note_set(&mut self, name: &'n str) {
         self.set.insert(name);
+        self.noted.push(name);
+    }
+
+    /// How many uses of names were found so far.
+    pub(super) fn uses(&self) -> usize {
+        self.used.len()
     }
 
     /// Notes that the template of a node, which has this source, uses these names.
@@ -126,6 +134,16 @@ impl<'n> Decoder<'n> {
         Some(name.into())
     }
 
+    /// Reports the uses, from this one on, of names that only users have.
+    pub(super) fn check_names_of_hooks(&mut self, first_use: usize, in_reach: &BTreeSet<&str>) {
+        let Names { set, feeders, used, .. } = &self.names;
+        let of_users = |used: &&Used| set.contains(&*used.name) && !in_reach.contains(&*used.name);
+        for Used { at, path, name, .. } in used[first_use..].iter().filter(of_users) {
+            let kind = if feeders.contains(&**name) { "a data feeder" } else { "a variable of users" };
+            self.problems.add(*at, path, format!("`{}` is {kind}, which setup and teardown cannot read", shown(name)));
+        }
+    }
+
     /// Reports the names that are used and set nowhere, and the columns that no feeder of the name has.
     pub(super) fn check_names(&mut self) {
         let Names { set, used, .. } = &self.names;
@@ -183,7 +201,7 @@ fn feeders(document: &Node) -> BTreeSet<&str> {
     data.flat_map(|data| entries(&data.node)).map(|feeder| &*feeder.key).collect()
 }
 
-fn entries(node: &Node) -> &[Entry] {
+pub(super) fn entries(node: &Node) -> &[Entry] {
     match &node.value {
         NodeValue::Map(entries) => entries,
         _ => &[],
@@ -191,7 +209,7 @@ fn entries(node: &Node) -> &[Entry] {
 }
 
 /// Adds the keys of all objects under the keys that set variables.
-fn collect<'n>(node: &'n Node, set: &mut BTreeSet<&'n str>) {
+pub(super) fn collect<'n>(node: &'n Node, set: &mut BTreeSet<&'n str>) {
     match &node.value {
         NodeValue::List(items) => items.iter().for_each(|item| collect(item, set)),
         NodeValue::Map(entries) => {

@@ -5,6 +5,7 @@ pub(crate) mod arrivals;
 pub(crate) mod autostart;
 pub(crate) mod chunks;
 pub(crate) mod durability;
+pub(crate) mod hooks;
 pub(crate) mod hosts;
 pub(crate) mod ledger;
 pub(crate) mod load;
@@ -31,6 +32,7 @@ use actions::ActionWatch;
 use arrivals::ArrivalWatch;
 use autostart::AutostartWatch;
 use chunks::ChunkWatch;
+use hooks::HookWatch;
 use hosts::HostWatch;
 use ledger::Ledger;
 use load::LoadWatch;
@@ -75,6 +77,8 @@ pub enum Invariant {
     O,
     /// A run reports the planned load that was not delivered, and a large shortfall makes it INVALID.
     P,
+    /// A setup and a teardown run once unless a worker is lost, never twice, and users run only between them.
+    Q,
 }
 
 /// A rule was broken.
@@ -136,6 +140,8 @@ pub struct Counts {
     pub failed_verdicts: u64,
     /// Chunks that were reported durable.
     pub chunks: u64,
+    /// Setups, refreshes and teardowns that workers started.
+    pub hooks: u64,
     /// Actions of hosts that were applied.
     pub host_actions: u64,
     /// Times that a host took over from a lost one.
@@ -168,6 +174,7 @@ impl Counts {
             autostarts,
             failed_verdicts,
             chunks,
+            hooks,
             host_actions,
             takeovers,
             large_shortfalls,
@@ -191,6 +198,7 @@ impl Counts {
         self.autostarts += autostarts;
         self.failed_verdicts += failed_verdicts;
         self.chunks += chunks;
+        self.hooks += hooks;
         self.host_actions += host_actions;
         self.takeovers += takeovers;
         self.large_shortfalls += large_shortfalls;
@@ -213,6 +221,7 @@ pub(crate) struct Oracle {
     pub(crate) autostart: AutostartWatch,
     pub(crate) verdicts: VerdictWatch,
     pub(crate) chunks: ChunkWatch,
+    pub(crate) hooks: HookWatch,
     pub(crate) hosts: HostWatch,
     pub(crate) load: LoadWatch,
 }
@@ -257,6 +266,8 @@ impl Oracle {
         if let (Some(run), Ok(_)) = (state.run(), &done.applied.reply) {
             let hosted = self.hosts.applied(&done.command, run, &mut self.counts);
             self.check(hosted);
+            let hooked = self.hooks.applied(&done.command, run);
+            self.check(hooked);
             let delivered = self.load.applied(run, &self.ledger, &mut self.counts);
             self.check(delivered);
         }

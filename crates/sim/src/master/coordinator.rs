@@ -79,6 +79,7 @@ impl World {
                 record.command,
                 Command::MergeDeltas(_)
                     | Command::LeaseRows { .. }
+                    | Command::Hook { .. }
                     | Command::ClaimHost { .. }
                     | Command::HostAct { .. }
                     | Command::LoseHost { .. }

@@ -115,7 +115,7 @@ impl SimulatedHost<'_> {
     fn evaluate_ended_run(&mut self, master: &Master<Asker>) {
         let Some(run) = master.state().run().filter(|run| *self.evaluated != Some(run.id())) else { return };
         let is_hasty = self.bug == Some(Bug::EarlyVerdict) && master.coordinator().is_none();
-        if run.phase() == RunPhase::Ended || (is_hasty && run.phase() == RunPhase::Stopping) {
+        if run.is_over() || (is_hasty && run.phase() == RunPhase::Stopping) {
             *self.evaluated = Some(run.id());
             let checked = self.oracle.verdicts.evaluate(run, &mut self.oracle.counts);
             self.oracle.check(checked);

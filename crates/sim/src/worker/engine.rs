@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_cluster::worker::RunEvent;
+use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::Arrival;
 use akrida_model::plan::slots::SlotSet;
@@ -34,6 +35,8 @@ pub(crate) struct Load {
     pub(crate) arrivals: Option<OpenModel>,
     /// The rows that its users draw, if they draw any.
     pub(crate) rows: Option<Rows>,
+    /// The values of the setup that its users read.
+    pub(crate) values: HookValues,
     /// When plan time is 0, on the worker's clock; `None` before the launch.
     pub(crate) anchor_us: Option<i64>,
     /// Up to where the oracle knows its load, on the worker's clock.
@@ -79,6 +82,7 @@ impl Load {
             is_abandoned: false,
             arrivals: None,
             rows: None,
+            values: HookValues::default(),
             anchor_us: None,
             recorded_us: 0,
             slots: 0,

@@ -6,11 +6,13 @@
 
 mod arrivals;
 pub(crate) mod engine;
+mod hooks;
 pub(crate) mod masters;
 mod open_model;
 mod rows;
 mod users;
 
+use akrida_cluster::wire::hooks::JobId;
 use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::worker::{Input, Output, WorkerCore};
 use akrida_model::ids::{Incarnation, WorkerId};
@@ -47,6 +49,8 @@ pub(crate) struct Process {
     /// The load of the current run, and what is left of others.
     pub(crate) loads: Vec<Load>,
     preparations: u64,
+    /// The job of the hook that it runs.
+    hook: Option<JobId>,
     /// Until when users may send requests, by its own clock; as all users see it.
     permit_until_us: u64,
     /// The number of the timer that counts, and when it goes off.
@@ -102,6 +106,7 @@ impl World {
             masters: Masters::default(),
             loads: Vec::new(),
             preparations: 0,
+            hook: None,
             permit_until_us: u64::MAX,
             timer: 0,
             timer_due_us: u64::MAX,
@@ -149,6 +154,7 @@ impl World {
             WorkerEvent::Arrived(link) => self.worker_reads(at, link),
             WorkerEvent::Prepared(preparation) => self.prepared(at, preparation),
             WorkerEvent::OfRun(run, event) => self.step_worker(at, Input::OfRun { run, event }),
+            WorkerEvent::HookEnded(job, completed) => self.end_hook(at, job, completed),
             WorkerEvent::Collect(preparation) => self.collect(at, preparation),
             WorkerEvent::Sample(token) => self.sample(at, token),
             WorkerEvent::Arrivals { preparation, timer } => self.arrivals_are_due(at, preparation, timer),
@@ -195,6 +201,7 @@ impl World {
     pub(crate) fn step_worker(&mut self, at: usize, input: Input) {
         let now_us = self.schedule.now_us();
         self.check_confirmed(at, &input);
+        self.plant_repeated_hook(at, &input);
         self.record_load(at);
         let Some(process) = &mut self.workers[at].process else { return };
         let outputs = process.core.step(input, process.mono.at(now_us));

@@ -32,6 +32,7 @@ impl World {
                 }
                 self.launch_arrivals(at, anchor_us, &slots);
             }
+            Output::Hook(action) => self.carry_out_hook(at, action),
             Output::Resume => self.resume_arrivals(at),
             Output::ChangeArrivals { arrivals, at_us } => self.change_arrivals(at, &arrivals, at_us),
             Output::GiveRows { rows, .. } => {
@@ -141,7 +142,8 @@ impl World {
         let (token, now_us) = (self.next_token(), self.schedule.now_us());
         let load = self.load_at(at)?;
         load.start(token, index);
-        let run = load.run;
+        let (run, values) = (load.run, load.values.clone());
+        self.oracle.check(self.oracle.hooks.user_starts(run, &values));
         self.oracle.slots.started(run, index, at);
         self.check_alone(at, run, index, now_us);
         Some(token)

@@ -20,6 +20,7 @@ fn hold(part: u64) {
     let decisions = [counts.acknowledged_changes, counts.autostarts, counts.failed_verdicts, counts.chunks];
     assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
+    assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
@@ -159,6 +160,11 @@ fn a_run_that_starts_without_its_chunks_is_caught() {
 #[test]
 fn an_action_of_a_lost_host_is_caught() {
     is_caught(Bug::StaleHost);
+}
+
+#[test]
+fn a_hook_that_runs_again_for_a_new_leader_is_caught() {
+    is_caught(Bug::RepeatHook);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::Metrics;
 
+use super::hooks::HooksView;
 use super::validity::{Validity, Verdict};
 use super::{EndpointView, Incidents, RunInfo, RunView, Status};
 
@@ -56,6 +57,7 @@ impl RunView {
             heat: HeatMap::default(),
             rounded_latencies: 0,
             master_side: None,
+            hooks: HooksView::default(),
             client_paths: ClientPaths::default(),
             search: None,
             metrics: Metrics::default(),

@@ -7,6 +7,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
 
+use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
 use super::search::SearchView;
 use super::shortfall::{self, Shortfall};
@@ -59,6 +60,7 @@ impl RunView {
             heat: stats.heat.clone(),
             rounded_latencies: stats.total.rounded_latencies,
             master_side: run.master_side().map(MasterSideView::of),
+            hooks: HooksView::of(run),
             client_paths: stats.total.client_paths.clone(),
             search: SearchView::of(run),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
@@ -73,6 +75,8 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
+    let hooks = HooksView::of(run);
+    let stop_reason = stop_reason.filter(|_| hooks.setup_failure().is_none());
     let silence = silence(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
@@ -84,6 +88,7 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
         .with_silence(silence)
         .with_reasons(no_requests.into_iter().collect())
         .with_reasons(master_side::reasons(run))
+        .with_reasons(hooks.reasons())
         .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
 }
 
@@ -105,7 +110,7 @@ pub(super) fn info(run: &Run) -> RunInfo {
         profile: spec.profile.clone(),
         notes: Arc::clone(run.notes()),
         started_unix_ms: run.started_unix_ms(),
-        ended_unix_ms: run.ended_unix_ms(),
+        ended_unix_ms: run.ended_unix_ms().filter(|_| run.is_over()),
         statistics_since_unix_ms: unix_ms(run, run.stats().since_us),
         target_users: target_users(run),
         users_max: spec.plan.users_max(),
@@ -138,7 +143,8 @@ pub(super) fn status(run: &Run) -> Status {
         RunPhase::Active if at_us < run.plan().last_target_reached_us() => Status::Spawning,
         RunPhase::Active => Status::Running,
         RunPhase::Stopping => Status::Stopping,
-        RunPhase::Ended => Status::Stopped,
+        RunPhase::Ended if run.is_over() => Status::Stopped,
+        RunPhase::Ended => Status::Stopping,
     }
 }
 

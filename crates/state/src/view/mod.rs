@@ -5,6 +5,7 @@
 mod before;
 pub mod build;
 mod history;
+pub mod hooks;
 mod idle;
 pub mod line;
 pub mod master_side;
@@ -32,6 +33,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::StopReason;
 use crate::drill::DrillNote;
 use crate::worker::LossReason;
+use hooks::HooksView;
 use master_side::{LostHostView, MasterSideView};
 use shortfall::Shortfall;
 use validity::Validity;
@@ -87,6 +89,9 @@ pub struct RunView {
     /// Its master-side code; `None` unless the run is hosted.
     #[serde(default)]
     pub master_side: Option<MasterSideView>,
+    /// Its setup, refreshes and teardown.
+    #[serde(default, skip_serializing_if = "HooksView::is_empty")]
+    pub hooks: HooksView,
     /// How the requests of a locustfile's `self.client` were sent.
     #[serde(default, skip_serializing_if = "ClientPaths::is_empty")]
     pub client_paths: ClientPaths,

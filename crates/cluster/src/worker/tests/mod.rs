@@ -3,6 +3,7 @@
 mod ending;
 mod following;
 mod held_back;
+mod hooks;
 mod leaders;
 mod leases;
 mod load_reports;
@@ -43,6 +44,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        has_hooks: false,
         is_hosted: false,
     }
 }
@@ -176,6 +178,7 @@ impl Rig {
             }
             Output::Finished(_) | Output::Abandon { .. } => self.live.clear(),
             Output::Resume
+            | Output::Hook(_)
             | Output::ChangeArrivals { .. }
             | Output::GiveRows { .. }
             | Output::Retired { .. }

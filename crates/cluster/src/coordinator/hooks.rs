@@ -1,0 +1,176 @@
+//! Assigns the setup, refreshes and teardown of a run to workers, and distributes their values.
+
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::one_line::one_line;
+use akrida_state::command::Command;
+use akrida_state::hooks::{HookChange, HookJob, HookState};
+use akrida_state::participant::ParticipantState;
+use akrida_state::run::{Run, RunPhase};
+
+use super::due::is_over;
+use super::{At, Coordinator, Output, to};
+use crate::limits;
+use crate::wire::ToWorker;
+use crate::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
+
+/// The timers of what the hooks currently wait for.
+#[derive(Debug, Default)]
+pub(super) struct HookTimers {
+    /// The last job, its worker while it runs, and whether the run has ended. A change restarts the timers.
+    stage: Option<(JobId, Option<WorkerId>, bool)>,
+    since_us: u64,
+    sent_us: Option<u64>,
+}
+
+impl Coordinator {
+    /// Everything that is due for the hooks, except the assignment of the setup, which precedes the launch.
+    pub(super) fn drive_hooks(&mut self, at: At<'_>) -> Vec<Output> {
+        let Some((run, hooks)) = at.state.run().and_then(|run| Some((run, run.hooks()?))) else { return Vec::new() };
+        let last = JobId { run: run.id(), seq: hooks.last_seq };
+        let stage = Some((last, hooks.job.as_ref().map(|job| job.worker.clone()), run.phase() == RunPhase::Ended));
+        let mut outputs = Vec::new();
+        if self.hook_timers.stage != stage {
+            let timers = HookTimers { stage, since_us: at.now.mono_us, sent_us: None };
+            if let Some((job, Some(worker), _)) = std::mem::replace(&mut self.hook_timers, timers).stage
+                && hooks.job.is_none()
+            {
+                outputs.push(to(&worker, ToWorker::Hook(HookMessage::Settled(job))));
+            }
+        }
+        let is_refresh_due = self.plan_now_us(run.id(), at).is_some_and(|now_us| now_us >= hooks.refresh_due_us);
+        outputs.extend(match (&hooks.job, run.next_hook()) {
+            (Some(job), _) => self.supervise(run, hooks, job, at),
+            (None, Some(Hook::Refresh)) if is_refresh_due => self.assign_hook(run, at),
+            (None, Some(Hook::Teardown)) => self.assign_hook(run, at),
+            (None, _) => Vec::new(),
+        });
+        outputs.extend(self.distribute_values(run, hooks, at));
+        outputs
+    }
+
+    /// Assigns the next hook: to the worker of the setup, else to another one of the run, else, for the teardown, to any.
+    pub(super) fn assign_hook(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        let (Some(hooks), Some(hook)) = (run.hooks(), run.next_hook()) else { return Vec::new() };
+        let of_setup = hooks.setup.as_ref().and_then(|setup| setup.worker.as_ref());
+        let selected = at.state.selected(&run.spec().distribution.select_tags);
+        let ranked = selected.filter_map(|(id, worker)| {
+            let rank = match run.participant(id, worker.incarnation).map(|(_, participant)| &participant.state) {
+                Some(ParticipantState::Live) => u8::from(of_setup != Some(id)),
+                _ if hook != Hook::Teardown => return None,
+                Some(ParticipantState::Finished) => u8::from(of_setup != Some(id)),
+                Some(ParticipantState::Excluded(_)) => return None,
+                _ => 2,
+            };
+            Some((rank, id, worker.incarnation))
+        });
+        let candidates: Vec<_> = ranked.collect();
+        let best = candidates.iter().filter(|(_, id, incarnation)| self.is_responsive(id, *incarnation, at)).min();
+        let has_waited = is_over(self.hook_timers.since_us.max(self.led_us), limits::TEARDOWN_WORKER_WAIT, at);
+        let change = match best {
+            Some(&(_, worker, incarnation)) => {
+                let at_us = self.plan_now_us(run.id(), at).unwrap_or(0);
+                HookChange::Assign(HookJob {
+                    seq: hooks.last_seq + 1,
+                    hook,
+                    worker: worker.clone(),
+                    incarnation,
+                    at_us,
+                })
+            }
+            // A silent candidate is either heard or lost in the end.
+            None if hook == Hook::Teardown && candidates.is_empty() && has_waited => HookChange::SkipTeardown,
+            None => return Vec::new(),
+        };
+        self.propose(Command::Hook { run: run.id(), change })
+    }
+
+    fn is_responsive(&self, worker: &WorkerId, incarnation: Incarnation, at: At<'_>) -> bool {
+        let session = self.sessions.get(worker).filter(|session| session.incarnation == incarnation);
+        let silence_max = self.settings.heartbeat.saturating_mul(3);
+        session.is_some_and(|session| session.is_linked && !is_over(session.heard_us, silence_max, at))
+    }
+
+    /// Sends a job to its worker until its result is there, and cancels it if the run has ended meanwhile.
+    fn supervise(&mut self, run: &Run, hooks: &HookState, job: &HookJob, at: At<'_>) -> Vec<Output> {
+        let id = JobId { run: run.id(), seq: job.seq };
+        if job.hook == Hook::Setup {
+            // A worker that reconnects during a long setup is not late.
+            self.preparing_since_us = at.now.mono_us;
+        }
+        // The worker enforces the timeout itself, unless code blocks its thread.
+        let deadline = run.spec().hooks.timeout(job.hook).unwrap_or_default().saturating_add(self.ready_wait(run));
+        if is_over(self.hook_timers.since_us.max(self.led_us), deadline, at) {
+            let reason = format!("worker {} reported no result within {} s", job.worker, deadline.as_secs());
+            return self.finish_job(id, HookEnd::Failed(reason.into()).into());
+        }
+        let session = self.sessions.get(&job.worker).filter(|session| session.incarnation == job.incarnation);
+        let Some(session) = session.filter(|session| session.is_linked) else { return Vec::new() };
+        let is_stale = |sent_us| session.welcomed_us > sent_us || is_over(sent_us, limits::SEND_SCENARIO_AGAIN, at);
+        if !self.hook_timers.sent_us.is_none_or(is_stale) {
+            return Vec::new();
+        }
+        self.hook_timers.sent_us = Some(at.now.mono_us);
+        let message = if run.phase() == RunPhase::Ended && job.hook != Hook::Teardown {
+            HookMessage::Cancel(id)
+        } else {
+            let (bundle, values) = (run.spec().bundle.clone(), hooks.values.clone());
+            HookMessage::Run(HookOrder { job: id, hook: job.hook, bundle, values })
+        };
+        vec![to(&job.worker, ToWorker::Hook(message))]
+    }
+
+    /// Sends refreshed values to the workers that have not confirmed them.
+    fn distribute_values(&mut self, run: &Run, hooks: &HookState, at: At<'_>) -> Vec<Output> {
+        if hooks.refreshes == 0 || run.phase() == RunPhase::Ended {
+            return Vec::new();
+        }
+        let current = Some((run.id(), hooks.version));
+        let mut outputs = Vec::new();
+        for (_, participant) in run.live() {
+            let session = self.sessions.get(&participant.worker).filter(|session| session.is_linked);
+            let Some(session) = session.filter(|session| session.values_confirmed != current) else { continue };
+            let is_stale = |(version, sent_us)| version != hooks.version || is_over(sent_us, limits::REMIND_EVERY, at);
+            if session.values_sent.is_none_or(is_stale) {
+                outputs.extend(self.send_values(&participant.worker, run, at));
+            }
+        }
+        outputs
+    }
+
+    /// The current values for a worker; nothing in a run without hooks.
+    pub(super) fn send_values(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Option<Output> {
+        let HookState { version, values, .. } = run.hooks()?;
+        self.sessions.get_mut(worker)?.values_sent = Some((*version, at.now.mono_us));
+        let values = HookMessage::Values { run: run.id(), version: *version, values: values.clone() };
+        Some(to(worker, ToWorker::Hook(values)))
+    }
+
+    pub(super) fn receive_hook_report(&mut self, worker: &WorkerId, report: HookReport, at: At<'_>) -> Vec<Output> {
+        match report {
+            HookReport::HasValues { run, version } => {
+                self.sessions.entry(worker.clone()).and_modify(|known| known.values_confirmed = Some((run, version)));
+                Vec::new()
+            }
+            HookReport::Ended(id, mut outcome) if job_of(id.run, at).is_some_and(|job| is_job(job, id, worker)) => {
+                if let HookEnd::Failed(reason) = &mut outcome.end {
+                    *reason = one_line(reason);
+                }
+                self.finish_job(id, outcome)
+            }
+            HookReport::Ended(id, _) => vec![to(worker, ToWorker::Hook(HookMessage::Settled(id)))],
+        }
+    }
+
+    fn finish_job(&mut self, id: JobId, outcome: HookOutcome) -> Vec<Output> {
+        self.propose(Command::Hook { run: id.run, change: HookChange::Finish { seq: id.seq, outcome } })
+    }
+}
+
+fn job_of(id: RunId, at: At<'_>) -> Option<&HookJob> {
+    at.state.run().filter(|run| run.id() == id)?.hooks()?.job.as_ref()
+}
+
+fn is_job(job: &HookJob, id: JobId, worker: &WorkerId) -> bool {
+    job.seq == id.seq && job.worker == *worker
+}

@@ -1,0 +1,64 @@
+//! Messages about the setup, refreshes and teardown of a run. All of them may be repeated.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::hooks::{Hook, HookOutcome, HookValues};
+use akrida_model::ids::RunId;
+use serde::{Deserialize, Serialize};
+
+/// Identifies one execution of a hook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobId {
+    /// The run.
+    pub run: RunId,
+    /// 1, 2, 3, … within the run.
+    pub seq: u32,
+}
+
+/// All that a worker needs for a hook. It may have left the run, or never have been in it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookOrder {
+    /// The job.
+    pub job: JobId,
+    /// Which hook.
+    pub hook: Hook,
+    /// The scenario; `None` where workers have their own.
+    pub bundle: Option<Arc<Bundle>>,
+    /// The values so far.
+    pub values: HookValues,
+}
+
+/// From the leader to a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HookMessage {
+    /// Run a hook, unless this job is known.
+    Run(HookOrder),
+    /// Interrupt a job, or never start it, and report its result.
+    Cancel(JobId),
+    /// The result of a job is applied, or no longer wanted.
+    Settled(JobId),
+    /// The values that users read. Answered by [`HookReport::HasValues`].
+    Values {
+        /// The run.
+        run: RunId,
+        /// A higher version replaces a lower one.
+        version: u32,
+        /// The values.
+        values: HookValues,
+    },
+}
+
+/// From a worker to the leader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HookReport {
+    /// The result of a job. Repeated until it is [settled](HookMessage::Settled).
+    Ended(JobId, HookOutcome),
+    /// The worker's users read this version of the values.
+    HasValues {
+        /// The run.
+        run: RunId,
+        /// The version.
+        version: u32,
+    },
+}

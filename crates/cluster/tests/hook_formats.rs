@@ -1,0 +1,55 @@
+//! Setup and teardown keep their bytes, and builds that do not know them get none.
+
+use akrida_cluster::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
+use akrida_cluster::wire::{FromWorker, ToWorker};
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookPlan, HookValues};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_state::command::Command;
+use akrida_state::hooks::{HookChange, HookJob, HookRecord, HookState};
+use akrida_state::view::hooks::HookStatus;
+
+use crate::golden::compare;
+use crate::golden::variants::{sample_of, samples_of};
+
+const JOB: JobId = JobId { run: RunId(7), seq: 2 };
+
+pub(crate) fn command() -> Command {
+    Command::Hook { run: JOB.run, change: HookChange::SkipTeardown }
+}
+
+#[test]
+fn hooks_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
+    let (values, worker) = (HookValues(r#"{"token":"abc"}"#.into()), WorkerId("w1".into()));
+    let outcome = HookOutcome { end: HookEnd::Succeeded, values: values.clone() };
+    let job = HookJob { seq: 2, hook: Hook::Refresh, worker: worker.clone(), incarnation: Incarnation(3), at_us: 9 };
+    let order = HookOrder { job: JOB, hook: Hook::Refresh, bundle: None, values: values.clone() };
+    let shared = HookMessage::Values { run: JOB.run, version: 1, values: values.clone() };
+    let messages = [HookMessage::Run(order), HookMessage::Cancel(JOB), HookMessage::Settled(JOB), shared];
+    let reports = [HookReport::Ended(JOB, outcome.clone()), HookReport::HasValues { run: JOB.run, version: 1 }];
+    let changes = [HookChange::Assign(job.clone()), HookChange::Finish { seq: 2, outcome }, HookChange::SkipTeardown];
+    let setup = Some(HookRecord { worker: Some(worker), end: HookEnd::Succeeded });
+    let state = HookState { last_seq: 2, job: Some(job), setup, values, version: 1, ..HookState::default() };
+    let plan = HookPlan { setup_timeout_ms: Some(1), refresh_every_ms: Some(2), teardown_timeout_ms: Some(3) };
+    let statuses = {
+        use HookStatus::{Failed, Interrupted, Pending, Running, Skipped, Succeeded};
+        [Pending, Running, Succeeded, Failed, Interrupted, Skipped]
+    };
+    let samples = [
+        samples_of("hook", &Hook::ALL),
+        samples_of("end", &[HookEnd::Succeeded, HookEnd::Failed("no".into()), HookEnd::Interrupted, HookEnd::Lost]),
+        samples_of("message", &messages),
+        samples_of("report", &reports),
+        samples_of("change", &changes),
+        samples_of("status", &statuses),
+        vec![sample_of("command", &command()), sample_of("state", &state), sample_of("plan", &plan)],
+    ];
+    compare("hooks", &samples.concat());
+}
+
+#[test]
+fn earlier_protocols_get_no_message_about_hooks() {
+    let down = |protocol| ToWorker::Hook(HookMessage::Cancel(JOB)).for_protocol(protocol).is_some();
+    let up = |protocol| FromWorker::Hook(HookReport::HasValues { run: JOB.run, version: 1 }).for_protocol(protocol);
+    assert_eq!([1, 2, 3, 4].map(down), [false, false, false, true]);
+    assert_eq!([1, 2, 3, 4].map(|protocol| up(protocol).is_some()), [false, false, false, true]);
+}

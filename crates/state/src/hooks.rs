@@ -1,0 +1,225 @@
+//! The setup, refreshes and teardown of a run: one job at a time, each assigned to one incarnation of a worker.
+//!
+//! They outlive the end of the run: its statistics are final when the teardown starts, and the next run waits for it.
+
+use std::sync::Arc;
+
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use serde::{Deserialize, Serialize};
+
+use crate::command::{Refusal, StopReason};
+use crate::run::{Run, RunPhase};
+use crate::worker::LossReason;
+use crate::{ClusterState, Effect, limits};
+
+/// The progress of a run's hooks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookState {
+    /// The number of the last job that was assigned; 0 before the first.
+    pub last_seq: u32,
+    /// The job that has no result yet.
+    pub job: Option<HookJob>,
+    /// The result of the setup.
+    pub setup: Option<HookRecord>,
+    /// The result of the teardown.
+    pub teardown: Option<HookRecord>,
+    /// Refreshes that succeeded.
+    pub refreshes: u64,
+    /// Refreshes that failed or were lost.
+    pub failed_refreshes: u64,
+    /// When the next refresh is due, in plan time.
+    pub refresh_due_us: u64,
+    /// The current values; erased when the hooks are over.
+    pub values: HookValues,
+    /// The number of the job that produced them.
+    pub version: u32,
+    /// Whether the run has ended and no hook is left to run.
+    pub is_over: bool,
+}
+
+/// A hook that one incarnation of a worker is to run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookJob {
+    /// 1, 2, 3, … within the run.
+    pub seq: u32,
+    /// Which hook.
+    pub hook: Hook,
+    /// The worker.
+    pub worker: WorkerId,
+    /// Its incarnation.
+    pub incarnation: Incarnation,
+    /// When it was assigned, in plan time.
+    pub at_us: u64,
+}
+
+/// The result of a setup or a teardown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookRecord {
+    /// Where it ran; `None` if no worker was left for it.
+    pub worker: Option<WorkerId>,
+    /// How it ended.
+    pub end: HookEnd,
+}
+
+/// A change of a run's hooks. Applied a second time, it is rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HookChange {
+    /// Assigns the next job.
+    Assign(HookJob),
+    /// Records the result of the current job.
+    Finish {
+        /// Its number.
+        seq: u32,
+        /// Its result.
+        outcome: HookOutcome,
+    },
+    /// Gives up the teardown, because no worker is left for it.
+    SkipTeardown,
+}
+
+impl Run {
+    /// The progress of its hooks; `None` if it has none.
+    #[must_use]
+    pub fn hooks(&self) -> Option<&HookState> {
+        self.extension.hooks.as_deref()
+    }
+
+    /// Whether it has ended, teardown included.
+    #[must_use]
+    pub fn is_over(&self) -> bool {
+        self.phase() == RunPhase::Ended && self.hooks().is_none_or(|hooks| hooks.is_over)
+    }
+
+    /// Whether its launch waits for a setup that has not succeeded.
+    #[must_use]
+    pub fn awaits_setup(&self) -> bool {
+        let setup = self.hooks().and_then(|hooks| hooks.setup.as_ref());
+        self.spec.hooks.timeout(Hook::Setup).is_some() && setup.is_none_or(|setup| setup.end != HookEnd::Succeeded)
+    }
+
+    /// The hook that may be assigned next. A refresh also waits for [`HookState::refresh_due_us`].
+    #[must_use]
+    pub fn next_hook(&self) -> Option<Hook> {
+        let hooks = self.hooks().filter(|hooks| hooks.job.is_none() && !hooks.is_over)?;
+        let next = match self.phase() {
+            RunPhase::Preparing => hooks.setup.is_none().then_some(Hook::Setup),
+            RunPhase::Active | RunPhase::Stopping => Some(Hook::Refresh),
+            // A setup that failed half-way may have left fixtures behind.
+            RunPhase::Ended => {
+                (hooks.teardown.is_none() && (hooks.setup.is_some() || self.was_launched())).then_some(Hook::Teardown)
+            }
+        };
+        next.filter(|hook| self.spec.hooks.timeout(*hook).is_some())
+    }
+
+    fn finish_job(&mut self, HookOutcome { end, values }: HookOutcome) {
+        let Some(hooks) = &mut self.extension.hooks else { return };
+        let Some(HookJob { seq, hook, worker, at_us, .. }) = hooks.job.take() else { return };
+        let every_us = self.spec.hooks.refresh_every_ms.unwrap_or(0).saturating_mul(1_000);
+        if hook == Hook::Setup || (hook == Hook::Refresh && end == HookEnd::Succeeded) {
+            (hooks.values, hooks.version, hooks.refresh_due_us) = (values, seq, at_us.saturating_add(every_us));
+        }
+        match (hook, end) {
+            (Hook::Setup, end) => hooks.setup = Some(HookRecord { worker: Some(worker), end }),
+            (Hook::Teardown, end) => hooks.teardown = Some(HookRecord { worker: Some(worker), end }),
+            (Hook::Refresh, HookEnd::Succeeded) => hooks.refreshes += 1,
+            (Hook::Refresh, HookEnd::Interrupted) => {}
+            (Hook::Refresh, end) => {
+                hooks.failed_refreshes += 1;
+                hooks.refresh_due_us = at_us.saturating_add(every_us.min(limits::REFRESH_RETRY.as_micros() as u64));
+                let failure = HookRecord { worker: Some(worker), end }.failure(hook).unwrap_or_default();
+                self.warn(None, &format!("{failure}; users keep the previous values").into());
+            }
+        }
+    }
+
+    fn skip_teardown(&mut self) -> bool {
+        let is_due = self.next_hook() == Some(Hook::Teardown);
+        if let Some(hooks) = self.extension.hooks.as_mut().filter(|_| is_due) {
+            hooks.teardown = Some(HookRecord { worker: None, end: HookEnd::Lost });
+        }
+        is_due
+    }
+}
+
+impl HookRecord {
+    /// What went wrong, as one line; `None` if the hook succeeded or was interrupted.
+    #[must_use]
+    pub fn failure(&self, hook: Hook) -> Option<String> {
+        let hook = hook.as_str();
+        match (&self.end, &self.worker) {
+            (HookEnd::Succeeded | HookEnd::Interrupted, _) => None,
+            (HookEnd::Failed(reason), _) => Some(format!("the {hook} failed: {reason}")),
+            (HookEnd::Lost, Some(worker)) => {
+                Some(format!("the {hook} may be incomplete: its worker {worker} was lost"))
+            }
+            (HookEnd::Lost, None) => Some(format!("the {hook} did not run: no worker was left")),
+        }
+    }
+}
+
+impl ClusterState {
+    pub(super) fn change_hooks(&mut self, id: RunId, change: &HookChange) -> Result<Vec<Effect>, Refusal> {
+        if let HookChange::Assign(HookJob { worker, incarnation, .. }) = change
+            && !self.workers.get(worker).is_some_and(|known| known.is_present && known.incarnation == *incarnation)
+        {
+            return Err(Refusal::UnknownWorker { worker: worker.clone() });
+        }
+        let run = self.run_with_hooks().filter(|run| run.id == id).ok_or(Refusal::NoSuchRun)?;
+        let next = run.next_hook();
+        let hooks = run.extension.hooks.as_mut().ok_or(Refusal::NoSuchRun)?;
+        match change {
+            HookChange::Assign(job) if next == Some(job.hook) && job.seq == hooks.last_seq + 1 => {
+                (hooks.last_seq, hooks.job) = (job.seq, Some(job.clone()));
+            }
+            HookChange::Finish { seq, outcome } if hooks.job.as_ref().is_some_and(|job| job.seq == *seq) => {
+                run.finish_job(outcome.clone());
+            }
+            HookChange::SkipTeardown if next == Some(Hook::Teardown) => _ = run.skip_teardown(),
+            _ => return Err(Refusal::NoSuchRun),
+        }
+        Ok(Vec::new())
+    }
+
+    /// Ends the job of a lost worker. A worker says goodbye only when all of its results are applied, so it has never
+    /// started the job, and another may.
+    pub(super) fn lose_hook_worker(&mut self, worker: &WorkerId, incarnation: Incarnation, reason: LossReason) {
+        let Some(run) = self.run_with_hooks() else { return };
+        let is_its_job = |job: &HookJob| job.worker == *worker && job.incarnation == incarnation;
+        match run.extension.hooks.as_mut().filter(|hooks| hooks.job.as_ref().is_some_and(is_its_job)) {
+            Some(hooks) if reason == LossReason::Goodbye => hooks.job = None,
+            Some(_) => run.finish_job(HookEnd::Lost.into()),
+            None => {}
+        }
+    }
+
+    /// Follows every command: stops a run whose setup failed, and erases the values once no hook is left.
+    pub(super) fn advance_hooks(&mut self) -> Vec<Effect> {
+        let time_ms = self.clock_ms;
+        let Some(run) = self.run_with_hooks() else { return Vec::new() };
+        let has_failed = run.awaits_setup() && run.hooks().is_some_and(|hooks| hooks.setup.is_some());
+        let mut effects = Vec::new();
+        if has_failed && run.phase() == RunPhase::Preparing {
+            // Clients of 0.1.0 decode the reason, and take this one for a run that failed to start.
+            effects = run.stop(0, StopReason::NoWorkerReady, time_ms);
+        }
+        let is_last = run.phase() == RunPhase::Ended && run.next_hook().is_none();
+        if let Some(hooks) = run.extension.hooks.as_mut().filter(|hooks| is_last && hooks.job.is_none()) {
+            (hooks.values, hooks.is_over, run.spec.bundle) = (HookValues::default(), true, None);
+        }
+        effects
+    }
+
+    /// A restored cluster runs no teardown: the lost one may have run it after the backup.
+    pub(super) fn abandon_hooks(&mut self) {
+        if let Some(run) = self.run_with_hooks() {
+            run.skip_teardown();
+        }
+        self.advance_hooks();
+    }
+
+    fn run_with_hooks(&mut self) -> Option<&mut Run> {
+        self.run.as_mut().filter(|run| run.hooks().is_some_and(|hooks| !hooks.is_over)).map(Arc::make_mut)
+    }
+}
