@@ -7,6 +7,7 @@ use akrida_locust::python::controller::InitError;
 use akrida_node::master;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
+use akrida_run::locustfile::client;
 use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::runnable::Origin;
 
@@ -35,15 +36,16 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
         _ => Purpose::Inspect,
     };
     let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };
-    // The process needs its client from the start, before the file can say whether the option is its own.
+    // The process needs its client from the start, before the file can say whether the options are its own.
     if let Ok(Some(unclaimed)) =
         cli::parse_with_claims(arguments.clone(), environment, &[]).as_mut().map(Invocation::options_mut)
     {
         options.locust_client = unclaimed.locust_client;
+        options.pinned_addresses.clone_from(&unclaimed.pinned_addresses);
     }
-    let (client, (claimed, preloaded)) = (options.locust_client, loading::preload(options, purpose)?);
+    let (client, (claimed, preloaded)) = (client::options_of(options), loading::preload(options, purpose)?);
     let mut invocation = cli::parse_with_claims(arguments, environment, &claimed)?;
-    if let Some(options) = invocation.options_mut().filter(|options| options.locust_client == client) {
+    if let Some(options) = invocation.options_mut().filter(|options| client::options_of(options) == client) {
         options.preloaded = preloaded;
     }
     Ok(invocation)

@@ -30,7 +30,7 @@ fn counts_are_the_targets_through_a_change_of_leader_and_a_restricted_worker_ref
     .map(|(name, value)| ["worker-1", name, value].map(str::to_owned));
     let mut cluster = Cluster::start(&Options { variables: variables.into(), ..Options::default() }, &["worker-1"]);
     let (masters, scenario, load) =
-        (cluster.addresses(), SCENARIO.replace("PORT", port), ["-u", "4", "-r", "100", "-t", "5m", "-s", "1m"]);
+        (cluster.addresses(), SCENARIO.replace("PORT", port), ["-u", "4", "-r", "100", "-s", "1m"]);
 
     let socket = cluster.folder().join("app.sock");
     let listener = UnixListener::bind(&socket).expect("a socket");

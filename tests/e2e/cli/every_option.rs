@@ -25,7 +25,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "cacert" | "client-cert" | "client-key" | "tls-cert" | "tls-key" => "some.pem",
         "debug-body" => "2MB",
         "dns" => "ttl",
-        "resolve" => "[a.test:443:127.0.0.1, b.test:80:127.0.0.2]",
+        "resolve" => "a.test:443:127.0.0.1,127.0.0.2",
         "unix-socket" => "/run/app.sock",
         "locust-client" => "stock",
         "threshold" => "p95 < 300ms",
