@@ -11,7 +11,9 @@ export function HooksView({ run: { hooks } }: { run: Run }) {
   }
   const { setup, refreshes, teardown } = hooks;
   const counts: Fact[] =
-    refreshes === null ? [] : [["Refreshes", `${count(refreshes.succeeded)} succeeded, ${count(refreshes.failed)} failed`]];
+    refreshes === null
+      ? []
+      : [["Refreshes", `${count(refreshes.succeeded)} succeeded, ${count(refreshes.failed)} failed`]];
   return (
     <section class="card">
       <h2>Setup and teardown</h2>
