@@ -1,4 +1,4 @@
-"""Resident memory of Akrida for each idle user, and at the top of a steep ramp. See docs/performance.md.
+"""Resident memory of Akrida for each idle user and open stream, and at the top of a ramp. See docs/performance.md.
 
 Started by memory.sh.
 """
@@ -16,12 +16,15 @@ from measure.generators import Load
 from measure.nginx import Nginx
 from measure.process import BenchError, Process
 from measure.script import Goal, show_goals
+from measure.target import Target
 
 USERS_PER_S = 2000
 FEW_USERS = 10
 IDLE_USERS = 10_000
 RAMP_USERS = 15_000
 IDLE_KIB_PER_USER_MAX = 5.0
+STREAMS = 10_000
+KB_PER_STREAM_MAX = 20.0
 RAMP_MIB_MAX = 250.0
 CONNECT_TIME_MAX_S = 60.0
 # After the last connection: the users' first answers have come, and the statistics have been sealed a few times.
@@ -31,13 +34,14 @@ RAMP_S = 15.0
 
 
 def run(options: argparse.Namespace) -> int:
-    """Measures both and shows them beside their goals."""
+    """Measures all three and shows them beside their goals."""
     setup.install(["nginx"])
     akrida = script.akrida_of(options)
     with tempfile.TemporaryDirectory(prefix="akrida-bench-") as folder, Nginx(Path(folder), None) as nginx:
         few, many = (idle_rss_bytes(akrida, nginx, users) for users in (FEW_USERS, IDLE_USERS))
         peak = ramp_peak_bytes(akrida, nginx)
-    return show_goals("Resident memory", goals(few, many, peak))
+        streams = stream_goal(*(streaming_rss_bytes(akrida, Path(folder), users) for users in (FEW_USERS, STREAMS)))
+    return show_goals("Resident memory", [*goals(few, many, peak), streams])
 
 
 def goals(few_bytes: int, many_bytes: int, peak_bytes: int) -> list[Goal]:
@@ -59,6 +63,29 @@ def idle_rss_bytes(akrida: Path, nginx: Nginx, users: int) -> int:
         await_connections(nginx, users, process)
         time.sleep(SETTLE_S)
         return process.rss_bytes()
+
+
+def stream_goal(few_bytes: int, many_bytes: int) -> Goal:
+    """The figure from the resident memory with few open streams and with many, their users included."""
+    per_stream_kb = (many_bytes - few_bytes) / (STREAMS - FEW_USERS) / 1000
+    return Goal(f"each of {STREAMS} open streams with its user ({many_bytes / 1024**2:.1f} MiB with all)",
+                f"{per_stream_kb:.2f} KB", f"≤ {KB_PER_STREAM_MAX:g} KB", per_stream_kb <= KB_PER_STREAM_MAX)
+
+
+def streaming_rss_bytes(akrida: Path, directory: Path, users: int) -> int:
+    """Resident memory once so many users have a stream open. Raises BenchError unless each has opened exactly one."""
+    with Target(akrida, directory, [], nice=0) as target:
+        load = Load(target.url, users, seconds=120, connections_per_s=USERS_PER_S)
+        command = generators.akrida(akrida, generators.BENCHES / "streams.yml", load).command
+        with Process(command, directory / "akrida.log") as process:
+            deadline = time.monotonic() + CONNECT_TIME_MAX_S
+            while target.received() < users and time.monotonic() < deadline and not process.has_ended():
+                time.sleep(0.1)
+            # Each stream gets a second event meanwhile.
+            time.sleep(2 * SETTLE_S)
+            if (opened := target.received()) != users or process.has_ended():
+                raise BenchError(f"{users} users have opened {opened} streams: {process.last_words()}")
+            return process.rss_bytes()
 
 
 def ramp_peak_bytes(akrida: Path, nginx: Nginx) -> int:

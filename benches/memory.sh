@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Shows Akrida's resident memory for each of 10 000 idle users, and its peak while 15 000 users start at 2000/s.
+# Shows Akrida's resident memory for each of 10 000 idle users and of 10 000 open streams, and its peak while 15 000
+# users start at 2000/s.
 #
 #   benches/memory.sh [--akrida PATH]
 #

@@ -87,11 +87,14 @@ pub mod prelude {
     pub use akrida_actors::user::native::grpc::{
         GrpcCode, GrpcMessage, GrpcReply, GrpcRequest, GrpcStream, ProtoError, Protos,
     };
+    pub use akrida_actors::user::native::http::stream::EventStream;
     pub use akrida_actors::user::native::http::{Http, HttpRequest};
     pub use akrida_actors::user::native::response::Response;
     pub use akrida_actors::user::native::rows::DataRow;
     pub use akrida_actors::user::native::sample::{Content, Sample};
     pub use akrida_actors::user::native::{User, UserContext, wait};
+    pub use akrida_http::events::StreamEvent;
+    pub use akrida_scenario::stream::StreamFormat;
 
     pub use crate::App;
 }

@@ -61,3 +61,6 @@ pub const WORKER_SEGMENTS_MAX: usize = 64;
 
 /// How often a worker repeats its warnings to a leader.
 pub const WORKER_WARNINGS_EVERY: Duration = Duration::from_secs(5);
+
+/// How long the end of a body is awaited after the last event of a stream, to keep the connection.
+pub const STREAM_END_WAIT: Duration = Duration::from_millis(50);

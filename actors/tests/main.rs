@@ -12,6 +12,7 @@ mod metrics;
 mod native;
 mod parallel;
 mod request_headers;
+mod streams;
 mod support;
 mod templated_wait;
 mod tls;

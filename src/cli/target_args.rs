@@ -3,8 +3,9 @@
 use std::net::IpAddr;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::time::Duration;
 
-use super::values;
+use super::{duration, values};
 
 /// What `akrida target` was asked for. The texts of `latency` and `stall` are read by the target itself.
 #[derive(clap::Args, Clone, Debug, PartialEq)]
@@ -27,6 +28,12 @@ pub struct TargetArgs {
     /// Serve at most this many requests, such as `300/s`; further ones queue, and get status 503 beyond 10s
     #[arg(long, value_name = "RATE", value_parser = values::arrival_rate, allow_negative_numbers = true)]
     pub capacity: Option<f64>,
+    /// Time to the first token of a chat completion, or the first event of a stream; 200ms by default
+    #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+    pub first_token: Option<Duration>,
+    /// Time from one token or event to the next; 20ms by default
+    #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+    pub token_gap: Option<Duration>,
     /// Threads that serve
     #[arg(long, value_name = "N", default_value = "1", value_parser = values::threads, allow_negative_numbers = true)]
     pub workers: NonZeroUsize,

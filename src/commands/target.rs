@@ -7,7 +7,7 @@ use akrida_os::stdio::print_all;
 use akrida_os::{preflight, shutdown};
 use akrida_run::logging;
 use akrida_run::options::Log;
-use akrida_target_server::{Latency, Stall, TargetOptions, start};
+use akrida_target_server::{EventTiming, Latency, Stall, TargetOptions, start};
 use anyhow::Context;
 
 use crate::cli::TargetArgs;
@@ -29,12 +29,17 @@ pub(super) fn serve(arguments: &TargetArgs) -> anyhow::Result<()> {
 fn options(arguments: &TargetArgs) -> anyhow::Result<TargetOptions> {
     let latency = arguments.latency.as_deref().map(Latency::from_str).transpose().context("--latency")?;
     let stall = arguments.stall.as_deref().map(Stall::from_str).transpose().context("--stall")?;
+    let usual = EventTiming::default();
     Ok(TargetOptions {
         address: SocketAddr::new(arguments.host, arguments.port),
         latency: latency.unwrap_or_default(),
         stall,
         error_rate: arguments.error_rate,
         capacity_per_s: arguments.capacity,
+        events: EventTiming {
+            first: arguments.first_token.unwrap_or(usual.first),
+            gap: arguments.token_gap.unwrap_or(usual.gap),
+        },
         workers: arguments.workers.get(),
         access_log: arguments.access_log.clone(),
     })

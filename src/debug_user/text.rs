@@ -59,6 +59,10 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
         }
         Event::SendsMessage(content) => format!("\n> message\n{}", body(content, false, '>', shown)),
         Event::ReceivesMessage(content) => format!("< message\n{}", body(content, false, '<', shown)),
+        Event::ReceivesEvent(event) => {
+            format!("< event {}\n{}", event.name(), body(event.data().as_bytes(), false, '<', shown))
+        }
+        Event::SkipsEvent => "  skipped by the filter\n".to_owned(),
         Event::Records { metric, value } => format!("  record  {metric} = {value}\n"),
         Event::Waits(pause) => format!("  wait    {pause:?}\n"),
         Event::Logs(text) => format!("  log     {text}\n"),

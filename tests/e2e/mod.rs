@@ -30,6 +30,7 @@ mod raft;
 mod roles;
 mod scenarios;
 mod search;
+mod streams;
 mod target;
 mod thresholds;
 mod validity;

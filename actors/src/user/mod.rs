@@ -16,6 +16,7 @@
 //! - [`functions`]: what templates may call
 //! - [`metrics`]: records custom metrics
 //! - [`hook`]: a setup, a refresh or a teardown; [`setup_values`]: what they share with users
+//! - `stream`, `stream_step`: responses that are read as events
 //! - [`watched`]: the life of a user that is debugged
 
 pub mod actor;
@@ -41,6 +42,8 @@ pub mod setup_values;
 pub mod step_kinds;
 mod steps;
 mod stop;
+mod stream;
+mod stream_step;
 mod tasks;
 mod variables;
 mod wait;

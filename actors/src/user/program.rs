@@ -21,6 +21,7 @@ use super::native::names::NativeNames;
 use super::parallel::ParallelProgram;
 use super::request_program::RequestProgram;
 use super::step_kinds::{self, StepProgram};
+use super::stream_step::StreamProgram;
 use super::tasks::WeightTable;
 use super::websocket_program::WebSocketProgram;
 
@@ -84,6 +85,7 @@ pub(super) enum TaskProgram {
 #[derive(Debug)]
 pub(super) enum Action {
     Request(Box<RequestProgram>),
+    Stream(Box<StreamProgram>),
     WebSocket(Box<WebSocketProgram>),
     Registered(Box<dyn StepProgram>),
     Wait(WaitTime),
@@ -226,6 +228,7 @@ impl Compiler<'_> {
     pub(super) fn step(&mut self, step: &Step) -> Action {
         match step {
             Step::Request(request) => Action::Request(Box::new(RequestProgram::compile(self, request))),
+            Step::Stream(stream) => Action::Stream(Box::new(StreamProgram::compile(self, stream))),
             Step::WebSocket(conversation) => Action::WebSocket(Box::new(WebSocketProgram::compile(self, conversation))),
             Step::Registered(step) => Action::Registered(step_kinds::compile(self, step)),
             Step::Wait(wait) => Action::Wait(*wait),

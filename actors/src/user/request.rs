@@ -29,10 +29,10 @@ pub(super) struct Answer {
 }
 
 /// What a response amounts to.
-struct Verdict {
+pub(super) struct Verdict {
     /// Why the sample failed.
-    failure: Option<String>,
-    flow: Flow,
+    pub(super) failure: Option<String>,
+    pub(super) flow: Flow,
 }
 
 impl Runner {
@@ -139,7 +139,7 @@ impl Runner {
     }
 
     /// Holds a response against the checks and takes the variables out of it. The first failure is the sample's.
-    fn examine(&mut self, request: &RequestProgram, response: &Response, outcome: &Outcome) -> Verdict {
+    pub(super) fn examine(&mut self, request: &RequestProgram, response: &Response, outcome: &Outcome) -> Verdict {
         let mut verdict = Verdict { failure: None, flow: Flow::Continue };
         if !request.has_status_check && response.status >= 400 {
             verdict.failure = Some(format!("status was {}", response.status));

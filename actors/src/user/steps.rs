@@ -27,6 +27,7 @@ impl Runner {
             }
             let flow = match step {
                 Action::Request(request) => self.request(request).await,
+                Action::Stream(stream) => Box::pin(self.stream_step(stream)).await,
                 Action::WebSocket(conversation) => Box::pin(self.websocket(conversation)).await,
                 Action::Registered(step) => step.run(self).await,
                 Action::Wait(wait) => self.pause_within(wait).await,

@@ -1,5 +1,7 @@
 //! A user's HTTP client: the part that does not depend on the implementation of HTTP underneath.
 
+mod streamed;
+
 use std::pin::pin;
 use std::rc::Rc;
 use std::time::{Duration, Instant};

@@ -17,7 +17,7 @@ pub(crate) struct Decoded {
     pub(crate) is_truncated: bool,
 }
 
-const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
+pub(crate) const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const BROTLI_BUFFER_BYTES: usize = 4_096;
 
 /// Removes codings, the last first. `None` when the body is not what they declare.
@@ -94,7 +94,7 @@ fn gunzip(mut input: &[u8], output: &mut Decoded) -> io::Result<()> {
 }
 
 /// RFC 1950, section 2.2.
-fn has_zlib_header(body: &[u8]) -> bool {
+pub(crate) fn has_zlib_header(body: &[u8]) -> bool {
     body.first_chunk().is_some_and(|header| header[0] & 0x8f == 8 && u16::from_be_bytes(*header).is_multiple_of(31))
 }
 

@@ -77,6 +77,9 @@ pub enum HttpError {
     /// The body is not what its `Content-Encoding` says.
     #[error("response body cannot be decoded")]
     UndecodableBody,
+    /// An event of a stream, or a line of it, exceeds the limit.
+    #[error("an event is longer than {} MiB", limits::EVENT_BYTES_MAX >> 20)]
+    EventTooLong,
     /// More redirects than the request follows.
     #[error("more than {0} redirects")]
     TooManyRedirects(u32),

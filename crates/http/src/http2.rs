@@ -4,6 +4,7 @@
 //! A user has one connection to a server. Requests in parallel are streams on it.
 
 pub mod duplex;
+pub(crate) mod streamed;
 
 use std::future::poll_fn;
 use std::io;
@@ -18,7 +19,7 @@ use h2::{Reason, RecvStream, SendStream};
 use crate::connect::UserConnector;
 use crate::error::{HttpError, ResponseDefect};
 use crate::header_name::{CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
-use crate::http2_pool::{Connection, Pool};
+use crate::http2_pool::{Connection, Lease, Pool};
 use crate::lean::content::Content;
 use crate::lean::{self, LeanTransport};
 use crate::meter::Meter;
@@ -69,33 +70,48 @@ impl Http2Transport {
         });
         Ok(Connection::new(target, requests, driver))
     }
+
+    fn is_plain_http1(&self, target: &Target) -> bool {
+        !target.https() && !self.connector.rules.http2_only
+    }
+
+    /// A kept or new connection to a server that may speak HTTP/2.
+    async fn route(&self, target: &Target) -> Result<Route, HttpError> {
+        // None but a kept one: on a new connection the server may choose HTTP/2.
+        if let Some(kept) = self.lean.kept_connection(target) {
+            return Ok(Route::Http1(kept));
+        }
+        let _opening = match self.pool.lease(target, &self.connector).await {
+            Ok(lease) => return Ok(Route::Http2(lease)),
+            Err(opening) => opening,
+        };
+        let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
+        if target.https() && !stream.is_http2() {
+            if self.connector.rules.http2_only {
+                return Err(not_negotiated());
+            }
+            return Ok(Route::Http1(lean::Connection::new(target, stream)));
+        }
+        Ok(Route::Http2(self.pool.add(self.begin(stream, target).await?, &self.connector)))
+    }
+}
+
+/// The connection that an exchange takes.
+enum Route {
+    Http1(Box<lean::Connection>),
+    Http2(Lease),
 }
 
 impl Transport for Http2Transport {
     async fn exchange(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError> {
         let (target, meter) = (exchange.target, &*self.connector.meter);
-        let http2_only = self.connector.rules.http2_only;
-        if !target.https() && !http2_only {
+        if self.is_plain_http1(target) {
             return self.lean.exchange(exchange).await;
         }
-        // None but a kept one: on a new connection the server may choose HTTP/2.
-        if let Some(kept) = self.lean.kept_connection(target) {
-            return self.lean.exchange_on(kept, exchange).await;
-        }
         // Dropped with this future, as by a timeout, the lease retires the connection.
-        let mut lease = match self.pool.lease(target, &self.connector).await {
-            Ok(lease) => lease,
-            Err(opening) => {
-                let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
-                if target.https() && !stream.is_http2() {
-                    if http2_only {
-                        return Err(not_negotiated());
-                    }
-                    drop(opening);
-                    return self.lean.exchange_on(lean::Connection::new(target, stream), exchange).await;
-                }
-                self.pool.add(self.begin(stream, target).await?, &self.connector)
-            }
+        let mut lease = match self.route(target).await? {
+            Route::Http1(connection) => return self.lean.exchange_on(connection, exchange).await,
+            Route::Http2(lease) => lease,
         };
         let result = converse(lease.requests(), exchange, meter).await;
         // Streams that are reset leave their connection alone; whatever else is wrong is wrong with the connection.
@@ -115,18 +131,19 @@ enum Upload {
     Abandoned,
 }
 
-async fn converse(
+/// Sends the head of a request. Returns its response, and the future that sends its body.
+async fn send<'a>(
     requests: SendRequest<Bytes>,
-    exchange: &Exchange<'_>,
-    meter: &Meter,
-) -> Result<(Response, Upload), HttpError> {
+    exchange: &'a Exchange<'a>,
+    meter: &'a Meter,
+) -> Result<(ResponseFuture, impl Future<Output = ()> + 'a), HttpError> {
     let failed = |error: h2::Error| failure(&error, meter);
     let body = exchange.request.body.as_ref().filter(|body| exchange.with_body && !body.is_empty());
     let head = head(exchange).map_err(|error| HttpError::InvalidRequest(error.to_string().into()))?;
     let mut requests = requests.ready().await.map_err(failed)?;
     let (response, stream) = requests.send_request(head, body.is_none()).map_err(failed)?;
     meter.on_write(1);
-    let upload = async {
+    let upload = async move {
         let is_sent = match body {
             Some(body) => send_body(stream, body.clone()).await,
             None => true,
@@ -135,6 +152,15 @@ async fn converse(
             meter.on_flushed();
         }
     };
+    Ok((response, upload))
+}
+
+async fn converse(
+    requests: SendRequest<Bytes>,
+    exchange: &Exchange<'_>,
+    meter: &Meter,
+) -> Result<(Response, Upload), HttpError> {
+    let (response, upload) = send(requests, exchange, meter).await?;
     // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
     let mut download = pin!(receive(response, exchange.request.keep_body, meter));
     tokio::select! {
@@ -147,6 +173,15 @@ async fn converse(
 async fn receive(response: ResponseFuture, keep_body: bool, meter: &Meter) -> Result<Response, HttpError> {
     let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
+    let mut content = Content::new(keep_body, None);
+    let content_bytes = read_body(body, &mut content, meter).await?;
+    meter.on_read(1);
+    let mut response = Response::new(head.status.as_u16(), headers_of(&head), content, content_bytes);
+    response.decode_body();
+    Ok(response)
+}
+
+fn headers_of(head: &http::response::Parts) -> ResponseHeaders {
     let mut headers = HeaderMap::new();
     for (name, value) in &head.headers {
         let name = HeaderName::from_bytes(name.as_str().as_bytes());
@@ -155,12 +190,7 @@ async fn receive(response: ResponseFuture, keep_body: bool, meter: &Meter) -> Re
             headers.append(name, value);
         }
     }
-    let mut content = Content::new(keep_body, None);
-    let content_bytes = read_body(body, &mut content, meter).await?;
-    meter.on_read(1);
-    let mut response = Response::new(head.status.as_u16(), ResponseHeaders::new(headers), content, content_bytes);
-    response.decode_body();
-    Ok(response)
+    ResponseHeaders::new(headers)
 }
 
 /// Request line and headers. What speaks of the connection has no place in HTTP/2 (RFC 9113, section 8.2.2).

@@ -11,6 +11,7 @@
 //! - [`connect`], [`stream`], [`connection`]: connections
 //! - [`http2`]: HTTP/2, and its [duplex streams](http2::duplex) for gRPC
 //! - [`websocket`]: WebSockets, on connections of their own
+//! - [`events`]: responses that are read as server-sent events or NDJSON
 //! - [`proxy`]: tunnels through a proxy
 //! - [`raw`]: connections for callers that render and parse HTTP themselves
 //! - [`counts`]: what all clients of the process have done, for monitoring
@@ -47,6 +48,7 @@ pub mod counts;
 mod decompress;
 pub mod dns;
 pub mod error;
+pub mod events;
 mod handshake_error;
 pub mod header_name;
 pub mod http2;

@@ -6,6 +6,9 @@ pub const WEBSOCKET_MESSAGES_KEPT_MAX: usize = 1_024;
 /// Bytes of a response body kept for checks and extractions; the rest is read, counted and dropped.
 pub const BODY_KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
 
+/// Bytes of one event of a stream, and of one line.
+pub const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;
+
 /// Bytes of a response that a raw connection reads before it waits for its caller to take them.
 pub const RAW_PIECE_BYTES_MAX: usize = 8 * 1024 * 1024;
 

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use minijinja::Value;
 
 use crate::error::HttpError;
+use crate::events::StreamEvent;
 use crate::lean::request_bytes;
 use crate::meter::Meter;
 use crate::response::Response;
@@ -61,6 +62,10 @@ pub enum Event<'a> {
     SendsMessage(&'a [u8]),
     /// A message has come over a WebSocket or in a call.
     ReceivesMessage(&'a [u8]),
+    /// An event of a streamed response has come.
+    ReceivesEvent(&'a StreamEvent),
+    /// It does not pass the filter.
+    SkipsEvent,
     /// A value of a custom metric was recorded.
     Records {
         /// The name of the metric.

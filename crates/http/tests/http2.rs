@@ -14,6 +14,7 @@ use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
 use akrida_model::ids::UserIndex;
 use akrida_scenario::connection::ConnectionRules;
+use akrida_scenario::stream::StreamFormat;
 use akrida_tls::client::{TlsOptions, build};
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -391,4 +392,30 @@ async fn a_connection_that_has_died_is_left_with_the_first_time_out() {
     }
     assert_eq!(found, ["200 GET /path 0 x1", "timed out after 200ms x1", "200 GET /path 0 x1"]);
     assert_eq!(server.connections.get(), 2);
+}
+
+#[actix_rt::test]
+async fn streams_of_events_leave_their_connection_to_the_next_request() {
+    let server = Server::start(vec![Mirror, Mirror, Early(404), CancelBody]).await;
+    let mut client = client(ConnectionRules::default());
+    // Longer than the first window, so that the head comes during the upload.
+    let body = Some(format!("data: {}\n\n", "x".repeat(992)).repeat(100).into());
+    let events = Outgoing { body, ..request(&server.url(), Method::POST, None) };
+    for wanted in [1, usize::MAX] {
+        let (outcome, reader) = client.open_stream(&events, StreamFormat::Sse).await;
+        let (mut reader, mut count) = (reader.unwrap(), 0);
+        while count < wanted && reader.next().await.unwrap().is_some_and(|event| event.data().len() == 992) {
+            count += 1;
+        }
+        assert_eq!((line_of(&outcome).as_str(), count), ("200  x1", wanted.min(100)));
+        client.release_stream(reader);
+    }
+    let get = request(&server.url(), Method::GET, None);
+    let (outcome, reader) = client.open_stream(&get, StreamFormat::Sse).await;
+    assert_eq!((line_of(&outcome).as_str(), reader.is_none()), ("404 early x1", true));
+    let error = match client.open_stream(&get, StreamFormat::Sse).await {
+        (_, Some(mut reader)) => reader.next().await.unwrap_err(),
+        (outcome, None) => outcome.result.unwrap_err(),
+    };
+    assert_eq!((error.to_string().as_str(), server.connections.get()), ("HTTP/2: stream reset (CANCEL)", 1));
 }

@@ -37,6 +37,7 @@ pub mod schema;
 pub mod select;
 mod signature;
 pub mod step_kind;
+pub mod stream;
 pub mod template;
 mod template_size;
 pub mod threshold_names;

@@ -77,6 +77,12 @@ pub const REDIRECTS_LIMIT_MAX: u32 = 1_000;
 /// Largest `repeat` count or `iterations` of a task set.
 pub const REPEAT_MAX: u64 = 1_000_000;
 
+/// Largest `count` of a stream.
+pub const STREAM_EVENTS_MAX: u64 = 1_000_000_000;
+
+/// Bytes of the events of one stream that `all: true` collects values from.
+pub const STREAM_EXTRACTED_BYTES_MAX: usize = 8 * 1024 * 1024;
+
 /// Thresholds of one scenario, and of one run.
 pub const THRESHOLDS_MAX: usize = 200;
 

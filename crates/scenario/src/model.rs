@@ -20,6 +20,7 @@ use crate::extract::Extract;
 use crate::hooks::Hooks;
 use crate::limits;
 use crate::metrics::Recording;
+use crate::stream::StreamedRequest;
 use crate::template::{Condition, Template, Templates};
 use crate::websocket::WebSocket;
 
@@ -270,6 +271,8 @@ pub enum WaitTime {
 pub enum Step {
     /// Sends an HTTP request and follows its redirects.
     Request(Box<Request>),
+    /// Sends an HTTP request and reads its response as events.
+    Stream(Box<StreamedRequest>),
     /// Talks over a WebSocket.
     WebSocket(Box<WebSocket>),
     /// Does what a registered kind of step does, such as a gRPC call.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::document::closest;
+use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::threshold::Threshold;
 
 use crate::model::{Scenario, Step, TaskBody, TaskSet, UserClass};
@@ -65,6 +66,12 @@ impl Known {
         for step in steps {
             match step {
                 Step::Request(request) => self.names.push((request.method.0.clone(), request.name.clone())),
+                Step::Stream(stream) => {
+                    // `first_event /chat` has the form of `POST /chat`.
+                    let words = StreamMetric::ALL.map(|metric| metric.as_str().into());
+                    let words = words.into_iter().chain([stream.request.method.0.clone()]);
+                    self.names.extend(words.map(|word| (word, stream.request.name.clone())));
+                }
                 Step::WebSocket(socket) => {
                     self.names.push((METHOD.into(), socket.opening.name.clone()));
                     self.conversation(&socket.steps);

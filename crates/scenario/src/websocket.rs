@@ -94,6 +94,9 @@ impl WebSocketStep {
             Self::Repeat { steps, .. } | Self::Group { steps, .. } => steps.iter().any(Self::sets_variables),
             Self::Other(Step::Request(request)) => !request.extracts.is_empty(),
             Self::Other(Step::Parallel(parallel)) => parallel.requests.iter().any(|one| !one.extracts.is_empty()),
+            Self::Other(Step::Stream(stream)) => {
+                !stream.request.extracts.is_empty() || !stream.rules.extracts.is_empty()
+            }
             Self::Other(Step::WebSocket(inner)) => inner.sets_variables(),
             Self::Other(Step::Registered(step)) => !step.variables.is_empty(),
             Self::Other(step) => matches!(step, Step::Set(_)),

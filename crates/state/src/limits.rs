@@ -119,3 +119,6 @@ pub const WARNINGS_MAX: usize = 200;
 
 /// How long a hosted run waits for a host before its launch.
 pub const HOST_CLAIM_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long before the end of a run the last event of any stream may have come, for its target to count as answering.
+pub const STREAM_SILENCE_MAX: Duration = Duration::from_secs(10);

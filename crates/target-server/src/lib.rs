@@ -6,7 +6,7 @@
 //! fails. It counts every request that it received, so what a load generator claims can be compared with what
 //! arrived. It runs on threads of its own and can live in the process that generates the load.
 //!
-//! - [`TargetOptions`], [`Latency`], [`Stall`]: how it behaves
+//! - [`TargetOptions`], [`Latency`], [`Stall`], [`EventTiming`]: how it behaves
 //! - [`start`], [`Target`]: running it
 //! - [`Counts`]: what it received
 //!
@@ -29,6 +29,7 @@ mod routes;
 mod server;
 mod shop;
 mod stall;
+mod streams;
 mod upload;
 mod websocket;
 
@@ -37,3 +38,4 @@ pub use latency::{Latency, LatencyProblem};
 pub use options::TargetOptions;
 pub use server::{Target, start};
 pub use stall::{Stall, StallProblem};
+pub use streams::EventTiming;

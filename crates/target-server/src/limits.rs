@@ -14,6 +14,9 @@ pub(super) const REDIRECTS_MAX: u32 = 100;
 /// Any latency, and each time of a stall.
 pub(super) const DELAY_MAX: Duration = Duration::from_secs(600);
 
+/// Tokens of a chat completion.
+pub(super) const TOKENS_MAX: u64 = 100_000;
+
 /// Parts of one multipart body.
 pub(super) const PARTS_MAX: usize = 10_000;
 

@@ -5,8 +5,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use crate::latency::Latency;
-use crate::limits::WORKERS_MAX;
+use crate::limits::{DELAY_MAX, WORKERS_MAX};
 use crate::stall::Stall;
+use crate::streams::EventTiming;
 
 /// Where a target listens and how it treats requests.
 #[derive(Debug, Clone)]
@@ -21,6 +22,8 @@ pub struct TargetOptions {
     pub error_rate: f64,
     /// Requests served per second, at most; further ones queue. `None` for no limit.
     pub capacity_per_s: Option<f64>,
+    /// When streams send their events, and chat completions their tokens.
+    pub events: EventTiming,
     /// Threads that serve; 0 takes one a core.
     pub workers: usize,
     /// File to which a line is added for each answered request: time (Unix, ms), method, path, status, duration (µs).
@@ -36,6 +39,7 @@ impl Default for TargetOptions {
             stall: None,
             error_rate: 0.0,
             capacity_per_s: None,
+            events: EventTiming::default(),
             workers: 0,
             access_log: None,
         }
@@ -51,6 +55,9 @@ impl TargetOptions {
         }
         if let Some(capacity) = self.capacity_per_s.filter(|capacity| !(0.1..=1e7).contains(capacity)) {
             return invalid(format!("capacity {capacity}/s is not between 0.1/s and 10000000/s"));
+        }
+        if self.events.first.max(self.events.gap) > DELAY_MAX {
+            return invalid(format!("the time to a token is at most {DELAY_MAX:?}"));
         }
         if self.workers > WORKERS_MAX {
             return invalid(format!("{} worker threads are more than {WORKERS_MAX}", self.workers));

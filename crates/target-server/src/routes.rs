@@ -5,7 +5,7 @@ use actix_web::{HttpResponse, Responder};
 
 use crate::gate::Gate;
 use crate::limits::BODY_BYTES_MAX;
-use crate::{basics, echo, fixtures, shop, upload, websocket};
+use crate::{basics, echo, fixtures, shop, streams, upload, websocket};
 
 /// The paths that are counted apart, as registered below.
 pub(super) const PATHS: &[&str] = &[
@@ -30,6 +30,9 @@ pub(super) const PATHS: &[&str] = &[
     "/cart/{id}",
     "/upload",
     "/ws",
+    "/sse",
+    "/ndjson",
+    "/v1/chat/completions",
 ];
 
 /// Registers every path. Those that only show something answer any method.
@@ -66,6 +69,9 @@ pub(super) fn configure(config: &mut ServiceConfig) {
         .service(web::resource("/cart/{id}").route(web::get().to(shop::cart)))
         .service(web::resource("/upload").route(web::post().to(upload::upload)))
         .service(web::resource("/ws").to(websocket::echo))
+        .service(web::resource("/sse").to(streams::sse))
+        .service(web::resource("/ndjson").to(streams::ndjson))
+        .service(web::resource("/v1/chat/completions").route(web::post().to(streams::chat)))
         .default_service(web::to(basics::missing));
 }
 

@@ -83,11 +83,13 @@ fn serve(
 fn listen(options: &TargetOptions, gate: web::Data<Gate>) -> io::Result<(Server, SocketAddr)> {
     let shop = web::Data::new(Shop::default());
     let fixtures = web::Data::new(Fixtures::default());
+    let events = web::Data::new(options.events);
     let app = move || {
         App::new()
             .app_data(gate.clone())
             .app_data(shop.clone())
             .app_data(fixtures.clone())
+            .app_data(events.clone())
             .configure(routes::configure)
             .wrap(from_fn(gate::pass))
     };
@@ -101,6 +103,8 @@ fn listen(options: &TargetOptions, gate: web::Data<Gate>) -> io::Result<(Server,
         .backlog(BACKLOG)
         .max_connections(CONNECTIONS_PER_WORKER_MAX)
         .keep_alive(KEEP_ALIVE)
+        // An event of a stream must not wait for the acknowledgement of the one before.
+        .tcp_nodelay(true)
         .client_request_timeout(REQUEST_HEAD_TIMEOUT)
         // A client that closes has gone: its request ends at once and counts as abandoned.
         .h1_allow_half_closed(false)

@@ -59,6 +59,8 @@ fn the_target_has_defaults() {
         latency: None,
         stall: None,
         error_rate: 0.0,
+        first_token: None,
+        token_gap: None,
         capacity: None,
         workers: 1.try_into().unwrap(),
         access_log: None,

@@ -1,5 +1,7 @@
 //! HTTP requests of code: the client, the recording and the rules are those of requests in scenario files.
 
+pub mod stream;
+
 use std::borrow::Cow;
 use std::fmt;
 use std::sync::atomic::Ordering;

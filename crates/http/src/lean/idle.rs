@@ -87,6 +87,12 @@ impl IdleConnections {
         Some(kept).filter(|kept| !kept.usage.is_worn(rules))
     }
 
+    /// Keeps a connection in place of any other to its server.
+    pub(super) fn replace(&mut self, connection: Box<Connection>, count_max: usize) {
+        self.0.retain(|idle| idle.https != connection.https || idle.authority != connection.authority);
+        self.put(connection, count_max);
+    }
+
     /// Keeps a connection. If there are `count_max` already, the one that has been unused for longest is closed.
     pub(super) fn put(&mut self, connection: Box<Connection>, count_max: usize) {
         connection.counted.set_idle(true);

@@ -1,5 +1,7 @@
 //! Reads a response from bytes, whatever pieces they come in.
 
+pub(super) mod streamed;
+
 use std::cell::RefCell;
 
 use super::chunked::Chunked;

@@ -1,5 +1,7 @@
 //! Writes a request and reads a response on a connection, and tells the [`Meter`] about it.
 
+pub(crate) mod streamed;
+
 use std::cell::RefCell;
 use std::fmt;
 use std::future::poll_fn;

@@ -10,7 +10,7 @@ use super::histogram::{Exact, Histogram};
 use super::measurements::{
     Arrivals, EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
 };
-use super::metrics::MetricRecorder;
+use super::metrics::{MetricId, MetricRecorder, StreamMetric};
 use super::text::error_text;
 use crate::limits;
 
@@ -95,6 +95,12 @@ impl Recorder {
         self.endpoints.push(Slot::new(key.clone()));
         self.ids.insert(key.clone(), id);
         id
+    }
+
+    /// The handles of the trends of a streamed request, in the order of [`StreamMetric::ALL`].
+    pub fn stream_metrics(&mut self, endpoint: EndpointId) -> [MetricId; 3] {
+        let name = self.endpoints.get(endpoint.0 as usize).map_or(limits::OTHER, |slot| &slot.key.name);
+        StreamMetric::ALL.map(|metric| self.metrics.metric(&metric.name(name), metric.kind()))
     }
 
     /// Records a request or transaction.

@@ -45,8 +45,12 @@ tables! {
     /// A step that sends a request.
     REQUEST_STEP = "request_step" [
         "get" "post" "put" "patch" "delete" "head" "options" "request" "name" "headers" "query" "json" "form"
-        "multipart" "body" "auth" "timeout" "redirects" "check" "extract"
+        "multipart" "body" "auth" "timeout" "redirects" "stream" "check" "extract"
     ];
+    /// The value of `stream` when it gives more than the format.
+    STREAM = "stream" ["format" "filter" "until" "count" "for" "idle_timeout"];
+    /// A condition on an event of a stream.
+    EVENT_MATCH = "event_match" ["event" "equals" "contains" "regex" "json"];
     /// The value of `request`.
     REQUEST_LINE = "request_line" ["method" "url"];
     /// A step that talks over a WebSocket.

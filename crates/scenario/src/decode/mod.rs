@@ -25,6 +25,7 @@ mod request;
 pub(super) mod scalars;
 mod search;
 mod steps;
+mod stream;
 mod tasks;
 mod thresholds;
 mod validity;

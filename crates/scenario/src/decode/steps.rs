@@ -91,7 +91,7 @@ impl<'n> Decoder<'n> {
             "websocket" => return self.websocket_step(cursor).map(|socket| Step::WebSocket(Box::new(socket))),
             "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "record" | "fail" | "interrupt"
             | "stop_user" => {}
-            _ => return self.request_step(cursor, kind).map(|request| Step::Request(Box::new(request))),
+            _ => return self.request_or_stream(cursor, kind),
         }
         let object = self.object(cursor, keys)?;
         let at = object.get(kind)?;

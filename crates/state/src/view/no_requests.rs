@@ -27,6 +27,7 @@ fn may_have_had_requests(run: &Run) -> bool {
     let is_program = run.spec().bundle.as_ref().is_some_and(|bundle| bundle.kind == BundleKind::Program);
     run.exchanges_merged() > 0
         || stats.total.requests() > 0
+        || stats.total.metrics.last_event_us().is_some()
         || stats.series.points().any(|(_, point)| point.requests > 0)
         || (is_program && stats.series_since_segment > 0)
 }

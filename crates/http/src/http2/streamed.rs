@@ -1,0 +1,98 @@
+//! An exchange over HTTP/2 that ends with the head of the response, and leaves its body to be read.
+
+use std::pin::pin;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use h2::RecvStream;
+use h2::client::ResponseFuture;
+
+use super::{Http2Transport, Route, failure, headers_of, read_body, send};
+use crate::error::HttpError;
+use crate::events::{self, is_streamed};
+use crate::http2_pool::Lease;
+use crate::lean::content::Content;
+use crate::meter::Meter;
+use crate::response::Response;
+use crate::transport::Exchange;
+
+/// A body that is still coming. Dropped, it resets its stream and retires the connection.
+pub(crate) struct OpenBody {
+    stream: RecvStream,
+    lease: Lease,
+    meter: Rc<Meter>,
+}
+
+impl Http2Transport {
+    /// As `exchange`, but a response that has events comes without its body.
+    pub(crate) async fn open(
+        &self,
+        exchange: &Exchange<'_>,
+    ) -> Result<(Response, Option<events::OpenBody>), HttpError> {
+        if self.is_plain_http1(exchange.target) {
+            return self.lean.open(exchange).await;
+        }
+        let mut lease = match self.route(exchange.target).await? {
+            Route::Http1(connection) => return self.lean.open_on(connection, exchange).await,
+            Route::Http2(lease) => lease,
+        };
+        let meter = &self.connector.meter;
+        let (response, upload) = send(lease.requests(), exchange, meter).await?;
+        let (mut upload, mut download) =
+            (pin!(upload), pin!(receive_head(response, exchange.request.keep_body, meter)));
+        let ((response, stream), is_uploaded) = tokio::select! {
+            biased;
+            () = &mut upload => (download.await?, true),
+            early = &mut download => (early?, false),
+        };
+        let Some(stream) = stream else {
+            if is_uploaded {
+                lease.keep_connection();
+            }
+            return Ok((response, None));
+        };
+        if !is_uploaded {
+            // A server may send the head of a stream before it reads the request.
+            upload.await;
+        }
+        Ok((response, Some(events::OpenBody::Http2(OpenBody { stream, lease, meter: Rc::clone(meter) }))))
+    }
+
+    /// Keeps the connection of a stream, which need not have ended.
+    pub(crate) fn release(&self, body: events::OpenBody) {
+        match body {
+            events::OpenBody::Http1(body) => self.lean.release(body),
+            events::OpenBody::Http2(mut body) => body.lease.keep_connection(),
+        }
+    }
+}
+
+/// The head of a response with events, or all of another.
+async fn receive_head(
+    response: ResponseFuture,
+    keep_body: bool,
+    meter: &Meter,
+) -> Result<(Response, Option<RecvStream>), HttpError> {
+    let (head, stream) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
+    meter.on_read(1);
+    let (status, headers) = (head.status.as_u16(), headers_of(&head));
+    if is_streamed(status) {
+        return Ok((Response::new(status, headers, Content::default(), 0), Some(stream)));
+    }
+    let mut content = Content::new(keep_body, None);
+    let content_bytes = read_body(stream, &mut content, meter).await?;
+    meter.on_read(1);
+    let mut response = Response::new(status, headers, content, content_bytes);
+    response.decode_body();
+    Ok((response, None))
+}
+
+impl OpenBody {
+    /// The next piece of the body; `None` at its end.
+    pub(crate) async fn read(&mut self) -> Result<Option<Bytes>, HttpError> {
+        let piece = self.stream.data().await.transpose().map_err(|error| failure(&error, &self.meter))?;
+        // This fails only if the stream has ended.
+        let _ = self.stream.flow_control().release_capacity(piece.as_ref().map_or(0, Bytes::len));
+        Ok(piece)
+    }
+}
