@@ -62,6 +62,10 @@ fn of_thresholds() -> Vec<Sample> {
         Metric::Requests,
         Metric::Failures,
         Metric::MissedArrivals,
+        Metric::Count,
+        Metric::Sum,
+        Metric::Value,
+        Metric::Rate,
     ];
     let operators =
         [Operator::Less, Operator::LessOrEqual, Operator::Greater, Operator::GreaterOrEqual, Operator::Equal];
@@ -71,7 +75,13 @@ fn of_thresholds() -> Vec<Sample> {
         samples_of("threshold-operator", &operators),
         samples_of(
             "threshold-unit",
-            &[Unit::Microseconds, Unit::PartsPerMillion, Unit::MillionthsPerSecond, Unit::Count],
+            &[
+                Unit::Microseconds,
+                Unit::PartsPerMillion,
+                Unit::MillionthsPerSecond,
+                Unit::Count,
+                Unit::Decimal { is_negative: true, places: 6 },
+            ],
         ),
         samples_of("threshold-verdict", &[Verdict::Passed, Verdict::Failed, Verdict::Aborted, Verdict::NoData]),
     ]
