@@ -162,7 +162,7 @@ impl Runner {
         action: &Action,
         keeps_messages: bool,
     ) -> Result<(), Ended> {
-        if matches!(action, Action::Request(_) | Action::Parallel(_)) {
+        if matches!(action, Action::Request(_) | Action::Stream(_) | Action::Parallel(_)) {
             // What it brings about may be told here before it is answered itself.
             conversation.asked.get_or_insert_with(Instant::now);
         }
