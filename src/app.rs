@@ -79,7 +79,8 @@ impl App {
     }
 
     /// What a scenario file says about the run as a whole: YAML with the keys `host`, `connection`, `load`, `data`,
-    /// `metrics`, `thresholds` and `validity`. Names of data files are relative to the working directory.
+    /// `metrics`, `thresholds` and `validity`, and `users: { NAME: { load: … } }` for classes with a load of their own. Names
+    /// of data files are relative to the working directory.
     pub fn settings(mut self, yaml: impl Into<String>) -> Self {
         self.settings = Some(yaml.into());
         self

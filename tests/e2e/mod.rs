@@ -20,6 +20,7 @@ mod hosted_run;
 mod hostile_target;
 mod import_oracles;
 mod live_terminal;
+mod loads;
 mod login;
 mod metrics;
 mod native;

@@ -10,6 +10,7 @@ const WORDS: Record<string, string> = {
   search_ended: "search ended",
   setup_failed: "its setup failed",
   quit: "ended by its locustfile",
+  iterations: "iterations over",
 };
 
 export function endingOf(reason: string): string {

@@ -98,7 +98,9 @@ export interface RunHead {
   profile: string | null;
   notes: string;
   /** Whether users decide when the next request is made, or arrivals come at a rate. */
-  model: "closed" | "open";
+  model: "closed" | "open" | "mixed";
+  /** Only in a run with iterations, a delayed start or loads by class, which cannot be edited. */
+  loads?: ClassLoad[];
   status: RunStatus;
   stop_reason: string | null;
   started_unix_ms: number;
@@ -144,6 +146,17 @@ export interface SearchStep {
 export interface Search {
   conclusion: string;
   steps: SearchStep[];
+}
+
+/** One load of a run that has several, or counts iterations. */
+export interface ClassLoad {
+  classes: string[];
+  peak_rate_per_s: number | null;
+  users_max: number;
+  from_s: number | null;
+  to_s: number | null;
+  after: string | null;
+  iterations: Record<"planned" | "completed" | "interrupted" | "unaccounted" | "remaining", number> | null;
 }
 
 /** What became of the arrivals of an open model. */

@@ -7,6 +7,7 @@
 //! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
 //!   run them, too, with the help of `services`
 //! - `hooks`: runs a setup, a refresh or a teardown
+//! - `loads`: a plan of several loads has such users for each
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
 //!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
 
@@ -16,6 +17,7 @@ mod hooks;
 mod host;
 mod host_arrivals;
 mod host_orders;
+mod loads;
 mod options;
 mod running;
 mod services;
@@ -45,6 +47,7 @@ use crate::user::remote::RemoteUsers;
 use crate::worker::{MasterSideLink, RunWarning};
 use hooks::RunHooks;
 use host::UserHost;
+use loads::{LoadPlace, LoadPools};
 pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
 pub use services::EngineServices;
@@ -86,6 +89,8 @@ struct Preparation {
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
     remote_users: Option<Arc<dyn RemoteUsers>>,
+    /// Which load, if the plan has several. The assignment is then that of this load.
+    load: Option<LoadPlace>,
 }
 
 impl Engine {
@@ -122,21 +127,25 @@ impl Engine {
             let feeders = Arc::new(feeders(&prepared, &assignment, options.row_origin, &links));
             let slots = assignment.slots.clone();
             let (permit, shared) = (Arc::clone(&links.permit), Arc::clone(&feeders));
-            let preparation =
-                Preparation { options, prepared, hooks, assignment, feeders: shared, permit, remote_users: None };
+            let preparation = Preparation {
+                options,
+                prepared,
+                hooks,
+                assignment,
+                feeders: shared,
+                permit,
+                remote_users: None,
+                load: None,
+            };
             if let Some(external_runner) = &preparation.prepared.external_runner {
                 let services = EngineServices { preparation: preparation.clone(), arbiter: arbiters[0].clone() };
                 let Preparation { prepared, assignment, .. } = &preparation;
                 return external_runner.prepare(&prepared.scenario, assignment, &links, services).await;
             }
-            let ready = join_all(arbiters.iter().enumerate().map(|(at, arbiter)| {
-                let place = ArbiterPosition { arbiter: at as u64, arbiters: arbiters.len() as u64 };
-                preparation.clone().on(arbiter, place)
-            }));
-            let arbiters: Vec<_> = ready.await.into_iter().flatten().collect();
-            if arbiters.is_empty() {
-                return Err("no arbiter is left".into());
+            if !preparation.assignment.plan.loads().is_empty() {
+                return LoadPools::prepare(&preparation, &arbiters, &links).await;
             }
+            let arbiters = preparation.on_all(&arbiters).await?;
             Ok(Box::new(RunningUsers::new(arbiters, feeders, slots)) as Box<dyn UserPool>)
         })
     }
@@ -156,6 +165,16 @@ fn feeders(prepared: &Prepared, assignment: &Assignment, origin: RowOrigin, link
 }
 
 impl Preparation {
+    /// Gets all arbiters ready.
+    async fn on_all(&self, arbiters: &[ArbiterHandle]) -> Result<Vec<ArbiterActors>, Arc<str>> {
+        let ready = join_all(arbiters.iter().enumerate().map(|(at, arbiter)| {
+            let place = ArbiterPosition { arbiter: at as u64, arbiters: arbiters.len() as u64 };
+            self.clone().on(arbiter, place)
+        }));
+        let actors: Vec<_> = ready.await.into_iter().flatten().collect();
+        if actors.is_empty() { Err("no arbiter is left".into()) } else { Ok(actors) }
+    }
+
     /// Gets an arbiter ready, on its thread.
     fn on(self, arbiter: &ArbiterHandle, place: ArbiterPosition) -> oneshot::Receiver<ArbiterActors> {
         let (sender, ready) = oneshot::channel();
@@ -170,16 +189,20 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, hooks, assignment, feeders, permit, remote_users } = self;
+        let Self { options, prepared, hooks, assignment, feeders, permit, remote_users, load: among } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, options.seed).sharing(feeders);
         let context = ArbiterContext { remote_users, ..context.with_natives(options.natives).permitted_by(permit) };
         let setup_values = hooks.and_then(|hooks| hooks.values.get(place.arbiter as usize).cloned());
         let context = ArbiterContext { setup_values, ..context };
+        let (iterations, has_arrivals) =
+            among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
+        let context = ArbiterContext { iterations, has_arrivals, ..context };
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));
+        let load = load.map(|load| among.iter().fold(load, |load, among| load.numbered(among.number)));
         let collector = StatsCollector::new(Rc::clone(&context)).start();
         ArbiterActors { host: UserHost::new(context, load).start(), collector }
     }

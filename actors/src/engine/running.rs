@@ -31,7 +31,7 @@ pub(super) struct RunningUsers {
 }
 
 /// The two actors of an arbiter in a run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct ArbiterActors {
     pub(super) host: Addr<UserHost>,
     pub(super) collector: Addr<StatsCollector>,

@@ -5,7 +5,7 @@ use std::future::ready;
 use std::sync::Arc;
 
 use akrida_cluster::wire::Assignment;
-use akrida_cluster::worker::Sealed;
+use akrida_cluster::worker::{LoadOrder, Sealed};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
@@ -40,6 +40,12 @@ pub trait UserPool: fmt::Debug {
     /// stop. Who knows no arrivals has nothing to change.
     fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
         drop((arrivals, at_us, mode));
+        Box::pin(ready(()))
+    }
+
+    /// Changes one load of a plan that has several. Only the engine runs such plans.
+    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Taken {
+        drop((load, order, mode));
         Box::pin(ready(()))
     }
 

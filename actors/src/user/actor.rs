@@ -114,6 +114,9 @@ async fn live_out(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
         context.recorder.borrow_mut().record_schedule_lag(lag_us);
     }
     stop.unless(Phase::Dead, pin!(lives(context, &program, spec, &stop))).await;
+    if let Some(iterations) = &context.iterations {
+        iterations.change(|stock| stock.end_user(spec.index.0, stop.phase() == Phase::Running, context.clock.now_us()));
+    }
 }
 
 /// Lives, and lives again after a panic.

@@ -17,6 +17,7 @@ use akrida_scenario::model::Scenario;
 use super::dispatcher::ArrivalDispatcher;
 use super::feeders::source::LocalLeases;
 use super::feeders::{DrawPosition, RunFeeders};
+use super::iterations::SharedIterations;
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
 use super::remote::RemoteUsers;
@@ -42,6 +43,11 @@ pub struct ArbiterContext {
     pub live: Vec<Cell<u64>>,
     /// Where users wait for arrivals; `None` in the closed model.
     pub dispatcher: Option<ArrivalDispatcher>,
+    /// Whether the run has arrivals, here or in another load. Then all samples go into the corrected latencies, since
+    /// those stand for all requests of an endpoint.
+    pub has_arrivals: bool,
+    /// Where users take their iterations from, if their load counts them.
+    pub iterations: Option<Arc<SharedIterations>>,
     /// Who runs the users of an open model, if other processes do.
     pub remote_users: Option<Arc<dyn RemoteUsers>>,
     /// The values of the run's setup; `None` in a run without hooks.
@@ -72,6 +78,8 @@ impl ArbiterContext {
             http,
             live,
             dispatcher: None,
+            has_arrivals: false,
+            iterations: None,
             remote_users: None,
             setup_values: None,
             hook: None,
@@ -103,7 +111,7 @@ impl ArbiterContext {
     #[must_use]
     pub fn open(self) -> Self {
         let dispatcher = Some(ArrivalDispatcher::new(self.live.len()));
-        Self { dispatcher, ..self }
+        Self { dispatcher, has_arrivals: true, ..self }
     }
 
     /// The same with somebody who watches its users.

@@ -8,6 +8,7 @@
 //!   `variables` what templates see of that
 //! - [`step_kinds`]: kinds of steps that are one module each, such as gRPC
 //! - [`dispatcher`]: where the arrivals of an open model meet the users that serve them
+//! - [`iterations`]: what users take turns from when their load counts iterations
 //! - [`permit`]: until when requests may be sent
 //! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
 //! - [`native`]: users that are code of the program; `recording` is what their requests share with those of steps
@@ -26,6 +27,7 @@ pub mod exhausted;
 pub mod feeders;
 pub mod functions;
 pub mod hook;
+pub mod iterations;
 pub mod metrics;
 pub mod native;
 mod parallel;

@@ -1,5 +1,7 @@
 //! One life of a user: its variables, `on_start`, tasks and pauses, `on_stop`.
 
+mod iterate;
+
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -61,6 +63,8 @@ pub struct UserContext {
     pub(super) authorizing: bool,
     /// Whether `on_stop` runs, which a stop no longer cuts short.
     ending: bool,
+    /// The iteration that it runs next, if its load counts them.
+    iteration: Option<Box<iterate::Iteration>>,
 }
 
 impl Runner {
@@ -71,7 +75,7 @@ impl Runner {
         let session = session.with_setup_values(context.setup_values.clone());
         let rows = HeldRows::none(&context, spec.class);
         let polls = stop.polls();
-        let (task_due, lag_us) = (Instant::now(), context.dispatcher.as_ref().map(|_| 0));
+        let (task_due, lag_us) = (Instant::now(), context.has_arrivals.then_some(0));
         Self {
             context,
             program,
@@ -86,6 +90,7 @@ impl Runner {
             polls,
             authorizing: false,
             ending: false,
+            iteration: None,
         }
     }
 
@@ -93,6 +98,9 @@ impl Runner {
     pub(super) async fn run(&mut self) {
         let program = Rc::clone(&self.program);
         let class = &program.classes[self.spec.class];
+        if self.context.iterations.is_some() && !Box::pin(self.reserve_iteration()).await {
+            return;
+        }
         match self.draw_rows().await {
             Flow::Continue => {}
             Flow::StopUser => {
@@ -120,6 +128,8 @@ impl Runner {
         self.task_due = Instant::now();
         if self.context.dispatcher.is_some() {
             self.serve(tasks).await;
+        } else if self.iteration.is_some() {
+            Box::pin(self.iterate(tasks)).await;
         } else {
             self.run_set(tasks, false).await;
         }

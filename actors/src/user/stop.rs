@@ -35,6 +35,8 @@ pub(super) struct StopSignal {
     polls: Cell<u64>,
     /// The requests that are under way, which a cut lets end.
     under_way: Cell<u32>,
+    /// Whether a counted iteration runs. All its tasks may use the time until the cut, so it skips `Finishing`.
+    in_iteration: Cell<bool>,
 }
 
 impl StopSignal {
@@ -61,6 +63,8 @@ impl StopSignal {
             Phase::Dead
         } else if now >= cut_at {
             Phase::Cut
+        } else if self.in_iteration.get() {
+            Phase::Running
         } else {
             Phase::Finishing
         }
@@ -108,6 +112,11 @@ impl StopSignal {
         self.under_way.set(if under_way { self.under_way.get() + 1 } else { self.under_way.get() - 1 });
     }
 
+    /// A counted iteration begins or is over.
+    pub(super) fn set_in_iteration(&self, in_iteration: bool) {
+        self.in_iteration.set(in_iteration);
+    }
+
     /// A count that changes whenever the user's future gave way to others.
     pub(super) fn polls(&self) -> u64 {
         self.polls.get()
@@ -120,8 +129,8 @@ impl StopSignal {
         }
         drop(waker);
         let phase = self.phase();
-        if let (Some(cut_at), Phase::Finishing | Phase::Cut) = (self.cut_at.get(), phase) {
-            let next = if phase == Phase::Finishing { cut_at } else { cut_at + limits::STOP_GRACE };
+        if let (Some(cut_at), Phase::Running | Phase::Finishing | Phase::Cut) = (self.cut_at.get(), phase) {
+            let next = if phase < Phase::Cut { cut_at } else { cut_at + limits::STOP_GRACE };
             let mut timer = self.timer.borrow_mut();
             let timer = timer.get_or_insert_with(|| Box::pin(tokio::time::sleep_until(next)));
             if timer.deadline() != next {

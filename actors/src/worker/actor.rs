@@ -277,6 +277,8 @@ impl WorkerActor {
             Output::Start(starts) => Self::wait(load.start(&starts), context),
             Output::Stop(users) => Self::wait(load.stop(users), context),
             Output::ChangeArrivals { arrivals, at_us } => Self::wait(load.change_arrivals(arrivals, at_us), context),
+            // Not waited for: the end of a load lasts until its users are gone.
+            Output::OfLoad { load: number, order } => drop(actix::spawn(load.order_load(number, order))),
             Output::Resume => Self::wait(load.resume(), context),
             Output::MoveSlots { epoch, slots } => {
                 let (run, moved) = (load.run, load.move_slots(slots));
@@ -348,6 +350,7 @@ impl WorkerActor {
             return self.of_run(assignment.run, RunEvent::Prepared(Err(reason.into())), context);
         }
         let (run, stop_timeout_ms) = (assignment.run, assignment.stop_timeout_ms);
+        let counts_iterations = assignment.plan.loads().iter().any(|load| load.iterations.is_some());
         let links = RunLinks {
             exhausted: context.address().recipient(),
             rows: context.address().recipient(),
@@ -375,7 +378,8 @@ impl WorkerActor {
                 return actor.leaving.send_modify(|runs| *runs -= 1);
             };
             actor.preparing = None;
-            let outcome = ready.map(|users| actor.load = Some(Load::new(run, users, stop_timeout_ms)));
+            let outcome =
+                ready.map(|users| actor.load = Some(Load::new(run, users, stop_timeout_ms, counts_iterations)));
             if let Err(reason) = &outcome {
                 tracing::error!(%run, %reason, "the run cannot be prepared");
             }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_cluster::worker::open_load::{handover_us, served_from_us};
-use akrida_cluster::worker::{Sealed, UserStart};
+use akrida_cluster::worker::{LoadOrder, Sealed, UserStart};
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
@@ -21,6 +21,8 @@ pub(super) struct Load {
     pub(super) run: RunId,
     users: Box<dyn UserPool>,
     stop_mode: StopMode,
+    /// Whether users get all the time there is when their worker must stop, since a cut iteration is not repeated.
+    counts_iterations: bool,
     clock: PlanClock,
 }
 
@@ -29,12 +31,12 @@ pub(super) type Done<T = ()> = LocalBoxFuture<'static, T>;
 
 impl Load {
     /// A run that is ready.
-    pub(super) fn new(run: RunId, users: Box<dyn UserPool>, stop_timeout_ms: u64) -> Self {
+    pub(super) fn new(run: RunId, users: Box<dyn UserPool>, stop_timeout_ms: u64, counts_iterations: bool) -> Self {
         let stop_mode = match stop_timeout_ms {
             0 => StopMode::Now,
             timeout_ms => StopMode::AfterTask(Duration::from_millis(timeout_ms)),
         };
-        Self { run, users, stop_mode, clock: PlanClock::anchored_at(Instant::now()) }
+        Self { run, users, stop_mode, counts_iterations, clock: PlanClock::anchored_at(Instant::now()) }
     }
 
     /// Starts its clock: plan time is 0 so long after the origin.
@@ -64,6 +66,10 @@ impl Load {
         self.users.change_arrivals(arrivals, at_us, self.stop_mode)
     }
 
+    pub(super) fn order_load(&self, load: usize, order: LoadOrder) -> Done {
+        self.users.order_load(load, order, self.stop_mode)
+    }
+
     /// Stops all users so that none is left within this time.
     pub(super) fn suspend(&self, within_us: u64) -> Done {
         self.users.suspend(self.stop_mode_within(within_us))
@@ -86,6 +92,7 @@ impl Load {
         // The last of it is for requests in flight.
         let after = Duration::from_micros(within_us).saturating_sub(limits::STOP_GRACE);
         match self.stop_mode {
+            _ if self.counts_iterations && !after.is_zero() => StopMode::AfterTask(after),
             StopMode::AfterTask(timeout) if !after.is_zero() => StopMode::AfterTask(timeout.min(after)),
             StopMode::AfterTask(_) | StopMode::Now => StopMode::Now,
         }

@@ -139,6 +139,9 @@ pub const PLAN_TIME_GUESS_AFTER: Duration = Duration::from_secs(10);
 /// arbiters. A worker that hears of it later keeps the old rate of arrivals for longer than others.
 pub const EDIT_AHEAD: Duration = LAUNCH_AHEAD.saturating_add(HANDOVER_AHEAD);
 
+/// How long before a load with iterations is due the leader begins it, so that workers start it on time.
+pub const BEGIN_LOAD_AHEAD: Duration = Duration::from_secs(1);
+
 /// How soon a leader says something again that a worker has not confirmed.
 pub const REMIND_EVERY: Duration = Duration::from_secs(2);
 

@@ -22,7 +22,11 @@ const RUN: RunId = RunId(7);
 /// Four and a half seconds in which one of two users ran.
 fn delta() -> Delta {
     let time = LoadTime { delivered_us: 4_500_000, suspended_us: 4_500_000 };
-    let load = Some(LoadReport { time, users_out_of_rows: UsersOutOfRows([("ids".into(), 1)].into()) });
+    let load = Some(LoadReport {
+        time,
+        users_out_of_rows: UsersOutOfRows([("ids".into(), 1)].into()),
+        ..LoadReport::default()
+    });
     let interval = Interval { to_us: 4_500_000, users: vec![1], load, ..Interval::default() };
     let (worker, incarnation) = (WorkerId("w1".into()), Incarnation(1));
     Delta { run: RUN, worker, incarnation, seq: Seq(1), interval, last: false, exchanges_so_far: 0 }

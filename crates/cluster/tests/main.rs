@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod class_load_formats;
 mod client_path_formats;
 mod golden;
 mod hook_formats;

@@ -307,7 +307,15 @@ fn records() -> Vec<Record> {
 
 #[test]
 fn an_earlier_log_gives_the_same_state() {
-    assert_complete(&[commands(), commands_of_version_2(), vec![crate::hook_formats::command()]].concat());
+    assert_complete(
+        &[
+            commands(),
+            commands_of_version_2(),
+            vec![crate::hook_formats::command()],
+            crate::class_load_formats::new_commands(),
+        ]
+        .concat(),
+    );
     let records = records();
     let written: Vec<_> = records
         .iter()

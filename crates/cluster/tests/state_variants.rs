@@ -97,6 +97,7 @@ fn of_runs() -> Vec<Sample> {
         StopReason::WorkerLost,
         StopReason::NoWorkerReady,
         StopReason::Quit,
+        StopReason::Iterations,
     ];
     let participants = [
         ParticipantState::Joining,
@@ -176,6 +177,7 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::NoWorkerHasTags { tags: "zone:a".to_owned(), connected: 2 },
         Refusal::WrongHostEpoch,
         Refusal::HostActionOutOfOrder,
+        Refusal::PlanIsFixed,
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }

@@ -44,6 +44,15 @@ pub const EXCERPT_CHARS_MAX: usize = 3_000;
 /// Rows leased to a worker at once.
 pub const ROW_LEASE_MAX: u64 = 1_000_000;
 
+/// Loads of one run.
+pub const LOADS_MAX: usize = 32;
+
+/// Iterations of one load, in all or for each user.
+pub const ITERATIONS_MAX: u64 = 1_000_000_000_000;
+
+/// For how many intervals a worker leases iterations, at the rate at which it used them lately.
+pub const ITERATION_LEASE_INTERVALS: u64 = 10;
+
 /// Ranges in which rows are leased or settled at once.
 pub const ROW_LEASE_RANGES_MAX: usize = 1_000;
 

@@ -39,6 +39,7 @@ pub mod latencies;
 pub mod live;
 pub mod live_run;
 pub mod load_text;
+mod loads;
 mod metrics;
 pub mod milliseconds;
 pub mod numbers;

@@ -13,10 +13,15 @@ pub const LATENCY_FROM_DUE: &str = "Latency counts from when a request was due";
 /// The title of the percentiles that count from when a request was sent.
 pub const SERVICE_TIME: &str = "Service time (from when it was sent)";
 
-/// The model: "closed" when users decide about the next request, "open" when arrivals come at a rate.
+/// The model: "closed" when users decide about the next request, "open" when arrivals come at a rate, "mixed"
+/// when a run has loads of both kinds.
 #[must_use]
 pub fn model(view: &RunView) -> &'static str {
-    if view.arrivals.is_some() { "open" } else { "closed" }
+    match view.arrivals {
+        Some(_) if view.loads.iter().any(|load| load.peak.is_none()) => "mixed",
+        Some(_) => "open",
+        None => "closed",
+    }
 }
 
 /// "closed: up to 100 users, spawned at 10 per second, for 1 minute".
@@ -29,6 +34,7 @@ pub fn model_in_words(view: &RunView) -> String {
     };
     let users = format!("{} {}", grouped(run.users_max), if run.users_max == 1 { "user" } else { "users" });
     match &view.arrivals {
+        _ if !view.loads.is_empty() => format!("{}: up to {users}{limit}", model(view)),
         Some(arrivals) => {
             let peak = arrivals.peak.as_per_second();
             let distribution = arrivals.distribution.as_str();
@@ -81,6 +87,7 @@ pub fn stop_reason(reason: StopReason) -> &'static str {
         StopReason::WorkerLost => "worker_lost",
         StopReason::NoWorkerReady => "no_worker_ready",
         StopReason::Quit => "quit",
+        StopReason::Iterations => "iterations",
         StopReason::SearchEnded => "search_ended",
     }
 }

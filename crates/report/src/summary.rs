@@ -69,6 +69,9 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
     if !view.hooks.is_empty() {
         summary["hooks"] = json!(view.hooks);
     }
+    if !view.loads.is_empty() {
+        summary["run"]["loads"] = view.loads.iter().map(crate::loads::to_json).collect();
+    }
     if !view.client_paths.is_empty() {
         summary["locust_client"] = client_paths::to_json(&view.client_paths);
     }
@@ -138,7 +141,7 @@ fn incidents(incidents: &Incidents) -> Value {
     summary
 }
 
-fn shortfall(shortfall: &Shortfall) -> Value {
+pub(crate) fn shortfall(shortfall: &Shortfall) -> Value {
     let intervals = shortfall.intervals.iter().map(|interval| {
         json!({"from_s": finite(interval.from_s), "to_s": finite(interval.to_s), "missing": finite(interval.missing)})
     });

@@ -23,6 +23,7 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     let rate = arrival_rate(per_s).with_context(|| {
         format!("the arrival rate {per_s} is out of range; allowed: more than 0, up to {ARRIVAL_RATE_MAX_PER_S}/s")
     })?;
+    ensure!(own.iterations.is_none(), "--arrival-rate conflicts with the iterations under `load`; remove one");
     let (distribution, users_max, late) = match &own.model {
         LoadModel::CommandLine => (Distribution::default(), ARRIVAL_USERS_MAX_DEFAULT, LatePolicy::default()),
         LoadModel::Arrivals(plan) => (plan.distribution, plan.users_max, plan.late),
@@ -33,7 +34,7 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     ensure!((1..=USERS_MAX).contains(&users_max), "max_users is out of range; allowed: 1 to {USERS_MAX}");
     let length_us = own.length().map(|length| length.as_micros() as u64);
     let plan = ArrivalPlan::new(vec![RateStage { from: rate, to: rate, length_us }], distribution, users_max, late);
-    Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), warm_up: own.warm_up, search: None })
+    Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), search: None, ..own.clone() })
 }
 
 /// Rejects an arrival rate for a locustfile that decides by itself when tasks run.

@@ -15,7 +15,8 @@ use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
-use akrida_scenario::model::{LoadModel, Scenario};
+use akrida_scenario::loads::StartAfter;
+use akrida_scenario::model::Scenario;
 use akrida_scenario::select::select;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
@@ -38,11 +39,16 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         threshold.check_metric(&scenario.metrics).map_err(|reason| anyhow!("threshold `{threshold}`: {reason}"))?;
     }
     let (shares, load) = (shares(scenario), open_model::load(&scenario.load, params)?);
-    let users = classes::users_max(&shares).map_or(params.users, |most| most.min(params.users));
-    let run_time = [params.run_time, scenario.load.length()].into_iter().flatten().min();
+    ensure!(
+        params.arrival_rate_per_s.is_none() || scenario.has_shared_load(),
+        "--arrival-rate conflicts with the `load` that every selected class has; remove one"
+    );
+    let plan = scenario.plan(&load, params.users, rate, params.run_time);
+    ensure!(plan.users_max() <= limits::USERS_MAX, "all loads together have more than {} users", limits::USERS_MAX);
+    let has_arrivals = plan.distribution().is_some();
     Ok(RunSpec {
-        plan: load.plan(users, rate, params.run_time),
-        run_time_ms: run_time.map(|run_time| run_time.as_millis() as u64),
+        run_time_ms: plan.ends_at_us().map(|end_us| end_us / 1_000),
+        plan,
         scenario: Arc::clone(&scenario.name),
         host: one_host(scenario),
         profile: params.profile.as_deref().map(Arc::from),
@@ -54,7 +60,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         thresholds,
         bundle: None,
         distribution: WorkerPolicy {
-            unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, &load.model)).collect(),
+            unique_rows: scenario.feeders.iter().map(|feeder| unique_rows(feeder, has_arrivals)).collect(),
             ..WorkerPolicy::default()
         },
         validity: scenario.validity,
@@ -92,20 +98,21 @@ pub fn for_cluster(
 pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> Vec<String> {
     let params = &options.params;
     let mut warnings = scenario.remarks.clone();
-    let most = classes::users_max(&shares(scenario));
-    if let Some(most) = most.filter(|most| *most < params.users) {
+    let most = classes::users_max(&scenario.shared_shares());
+    if let Some(most) = most.filter(|most| *most < params.users && scenario.has_shared_load()) {
         warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", params.users));
     }
     if params.arrival_rate_per_s.is_some() {
         let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
         warnings.extend(has_spawn_rate.then(|| "no effect of --spawn-rate: arrivals start the users".to_owned()));
-    } else if scenario.load.model != LoadModel::CommandLine && !heeds_load && !options.load_flags.is_empty() {
+    } else if !scenario.takes_users() && !heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
         warnings.push(format!("no effect of {flags}: the scenario says itself how much load it makes"));
-    } else if scenario.load.model == LoadModel::CommandLine {
+    } else if scenario.takes_users() {
         let users = most.map_or(params.users, |most| most.min(params.users));
         warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }
+    warnings.extend(too_late_loads(scenario, params.run_time));
     // The flag has rejected invalid ones.
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
     warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
@@ -118,6 +125,16 @@ fn too_slow_start(users: u64, rate_per_s: f64, run_time: Option<Duration>) -> Op
     let started = SpawnRate::per_second(rate_per_s)?.steps_by(last_moment_us);
     (started < users).then(|| {
         format!("only {started} of {users} users will start before the run ends: --spawn-rate is {rate_per_s} a second")
+    })
+}
+
+/// Names the classes whose load would begin after the run time.
+fn too_late_loads(scenario: &Scenario, run_time: Option<Duration>) -> impl Iterator<Item = String> {
+    scenario.classes.iter().filter_map(move |class| {
+        let Some(StartAfter::Time(start)) = class.load.as_ref().unwrap_or(&scenario.load).start_after else {
+            return None;
+        };
+        (start >= run_time?).then(|| format!("{} will not run: its start_after is not within --run-time", class.name))
     })
 }
 
@@ -204,10 +221,10 @@ fn shares(scenario: &Scenario) -> Vec<ClassShare> {
     scenario.classes.iter().map(share).collect()
 }
 
-fn unique_rows(feeder: &Feeder, model: &LoadModel) -> Option<UniqueFeeder> {
+fn unique_rows(feeder: &Feeder, has_arrivals: bool) -> Option<UniqueFeeder> {
     // A row for the whole life of a user is drawn as soon as it is leased. An open model waits for no other worker: the
     // arrivals of one without rows would be dropped meanwhile.
-    let is_drawn_late = feeder.per == Per::Iteration && !matches!(model, LoadModel::Arrivals(_));
+    let is_drawn_late = feeder.per == Per::Iteration && !has_arrivals;
     match feeder.pick {
         Pick::Unique(exhausted) => Some(UniqueFeeder {
             rows: feeder.table.rows(),

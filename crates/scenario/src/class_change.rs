@@ -18,6 +18,11 @@ pub(crate) fn apply(change: &ClassChange, class: &mut UserClass, of_all: Option<
         let allowed = "weight, fixed_count, host and tasks";
         return Err(format!("{name:?} cannot be changed; allowed: {allowed}, and attributes in a locustfile"));
     }
+    let is_other_share = change.weight_milli.is_some_and(|weight| weight != class.weight_milli)
+        || change.fixed_count.is_some_and(|count| count != class.fixed_count);
+    if class.load.is_some() && is_other_share {
+        return Err(crate::loads::SHARE_CONFLICT.to_owned());
+    }
     class.weight_milli = change.weight_milli.unwrap_or(class.weight_milli);
     class.fixed_count = change.fixed_count.unwrap_or(class.fixed_count);
     if class.fixed_count > limits::USERS_MAX {

@@ -24,6 +24,7 @@ mod json_document;
 mod json_outline;
 pub mod json_query;
 pub mod limits;
+pub mod loads;
 pub mod markup;
 pub mod metrics;
 pub mod model;

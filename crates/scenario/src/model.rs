@@ -7,6 +7,7 @@ use std::time::Duration;
 use akrida_model::bundle::FileContent;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::loads::IterationCount;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::threshold::Threshold;
@@ -19,6 +20,7 @@ use crate::data::Feeder;
 use crate::extract::Extract;
 use crate::hooks::Hooks;
 use crate::limits;
+use crate::loads::StartAfter;
 use crate::metrics::Recording;
 use crate::stream::StreamedRequest;
 use crate::template::{Condition, Template, Templates};
@@ -58,6 +60,10 @@ pub struct Load {
     pub model: LoadModel,
     /// Time at the start that does not count.
     pub warm_up: Duration,
+    /// The iterations after which it ends.
+    pub iterations: Option<IterationCount>,
+    /// What it waits for; `None` if it begins with the run.
+    pub start_after: Option<StartAfter>,
     /// The capacity search, of which `model` is the first step.
     pub search: Option<akrida_model::search::spec::SearchSpec>,
 }
@@ -128,6 +134,8 @@ pub struct UserClass {
     pub weight_milli: u32,
     /// Exactly this many users of the class, spawned before the weighted ones; 0 for none.
     pub fixed_count: u64,
+    /// Its own load; `None` if it takes part in that of the scenario.
+    pub load: Option<Load>,
     /// Base URL of this class.
     pub host: Option<Arc<str>>,
     /// Pause between tasks.

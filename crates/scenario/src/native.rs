@@ -18,6 +18,7 @@ use crate::decode::class::tagged;
 use crate::decode::scalars::{check_address, check_name};
 use crate::hooks::Hooks;
 use crate::limits::USER_RATE_MAX_PER_S;
+use crate::loads::{SHARE_CONFLICT, conflicts};
 use crate::model::{
     Iterations, Load, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
 };
@@ -33,6 +34,8 @@ pub struct Settings {
     pub connection: ConnectionRules,
     /// How much of the scenario is run.
     pub load: Load,
+    /// The classes that have a load of their own.
+    pub class_loads: Vec<(Arc<str>, Load)>,
     /// The tables that the code of users takes rows from.
     pub feeders: Vec<Feeder>,
     /// The custom metrics that it records.
@@ -76,7 +79,7 @@ pub struct NativeTask {
 }
 
 /// Reads settings, and the data files that they name: a part of a scenario file with the keys `host`, `connection`, `load`,
-/// `data`, `metrics`, `thresholds` and `validity`.
+/// `data`, `metrics`, `thresholds` and `validity`, and `users` with the `load` of classes.
 ///
 /// # Errors
 /// Every problem, in the order of the lines. What is wrong with a data file is said where it is named.
@@ -108,7 +111,8 @@ pub fn scenario(
     problems.extend(wrong_host.map(|reason| format!("host: {reason}")));
     let connection = &settings.connection;
     let built = classes.iter().filter_map(|class| user_class(class, connection, &mut problems));
-    let built: Vec<UserClass> = built.collect();
+    let mut built: Vec<UserClass> = built.collect();
+    problems.extend(give_loads(&settings, &mut built));
     if classes.is_empty() {
         problems.push("expected at least one user class".to_owned());
     }
@@ -136,6 +140,26 @@ pub fn scenario(
     })
 }
 
+/// Gives classes the loads that the settings have for them. Returns what is wrong with those.
+fn give_loads(settings: &Settings, classes: &mut [UserClass]) -> Vec<String> {
+    let mut problems = Vec::new();
+    let names = classes.iter().map(|class| &*class.name).collect::<Vec<_>>().join(", ");
+    for (name, load) in &settings.class_loads {
+        match classes.iter_mut().find(|class| class.name == *name) {
+            None => problems.push(format!("settings: users: no user class {name:?} (there are {names})")),
+            Some(class) if (class.weight_milli, class.fixed_count) != (1_000, 0) => {
+                problems.push(format!("user class {name}: {SHARE_CONFLICT}"));
+            }
+            Some(class) => class.load = Some(load.clone()),
+        }
+    }
+    for conflict in conflicts(&settings.load, classes) {
+        let class = conflict.class.map(|name| format!("users.{name}.")).unwrap_or_default();
+        problems.push(format!("settings: {class}load: {}", conflict.message));
+    }
+    problems
+}
+
 /// A class in the form of the model; `None` with a wrong weight, as only then there is none to go on with.
 fn user_class(class: &NativeClass, connection: &ConnectionRules, problems: &mut Vec<String>) -> Option<UserClass> {
     let mut found = Vec::new();
@@ -160,6 +184,7 @@ fn user_class(class: &NativeClass, connection: &ConnectionRules, problems: &mut 
         name: class.name.as_str().into(),
         weight_milli: weight_milli?,
         fixed_count: class.fixed_count,
+        load: None,
         host: class.host.as_deref().map(|host| host.trim_end_matches('/').into()),
         wait_time: class.wait_time,
         variables: Vec::new(),

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_model::plan::rate::SpawnRate;
 use serde_json::{Map, Value, json};
 
-use crate::model::{LoadModel, Scenario, TaskBody, TaskSet, UserClass};
+use crate::model::{Load, LoadModel, Scenario, TaskBody, TaskSet, UserClass};
 
 /// The ratio of a class or a task.
 #[derive(Clone, Debug, PartialEq)]
@@ -73,6 +74,9 @@ pub fn shares_by_weight(scenario: &Scenario) -> Vec<f64> {
 /// most users that they reach, and arrivals are shared by weight.
 #[must_use]
 pub fn shares_in_run(scenario: &Scenario, users: u64) -> Vec<f64> {
+    if scenario.classes.iter().any(|class| class.load.is_some()) {
+        return shares_of_loads(scenario, users);
+    }
     match &scenario.load.model {
         LoadModel::CommandLine => shares_of_users(scenario, users),
         LoadModel::Users(stages) => {
@@ -80,6 +84,18 @@ pub fn shares_in_run(scenario: &Scenario, users: u64) -> Vec<f64> {
         }
         LoadModel::Arrivals(_) => shares_by_weight(scenario),
     }
+}
+
+/// Loads by class count with the most users that each may have.
+fn shares_of_loads(scenario: &Scenario, users: u64) -> Vec<f64> {
+    let users_of = |load: &Load| load.plan(users, SpawnRate::ONE_PER_SECOND, None).users_max() as f64;
+    let mut shared = scenario.clone();
+    shared.classes.retain(|class| class.load.is_none());
+    let shares = shares_in_run(&shared, users);
+    let sum = shares.iter().sum::<f64>().max(1.0);
+    let mut shares = shares.into_iter().map(|share| share / sum * users_of(&scenario.load));
+    let share = |class: &UserClass| class.load.as_ref().map(users_of).or_else(|| shares.next());
+    scenario.classes.iter().filter_map(share).collect()
 }
 
 /// Fixed counts in full, as in Locust, also if there are fewer users; the others share the rest by weight.

@@ -12,6 +12,7 @@ mod scenario_grammar;
 mod scenario_hooks;
 mod scenario_include;
 mod scenario_invalid;
+mod scenario_loads;
 mod scenario_markup;
 mod scenario_properties;
 mod scenario_search;

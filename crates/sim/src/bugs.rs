@@ -55,11 +55,13 @@ pub enum Bug {
     RepeatHook,
     /// A worker reports the time without a lease as delivered load.
     HideOutage,
+    /// A worker runs iterations that it has given back.
+    KeepReturnedIterations,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 22] = [
+    pub const ALL: [Self; 23] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::EarlyRelease,
@@ -82,6 +84,7 @@ impl Bug {
         Self::SecondSetup,
         Self::RepeatHook,
         Self::HideOutage,
+        Self::KeepReturnedIterations,
     ];
 
     /// Its name on the command line.
@@ -110,6 +113,7 @@ impl Bug {
             Self::SecondSetup => "second-setup",
             Self::RepeatHook => "repeat-hook",
             Self::HideOutage => "hide-outage",
+            Self::KeepReturnedIterations => "keep-returned-iterations",
         }
     }
 
@@ -135,6 +139,7 @@ impl Bug {
             Self::RepeatHook => &[Invariant::Q],
             Self::StaleHost | Self::SecondSetup => &[O],
             Self::HideOutage => &[P],
+            Self::KeepReturnedIterations => &[Invariant::R],
         }
     }
 }

@@ -207,6 +207,10 @@ impl World {
             RunPhase::Stopping | RunPhase::Ended => return true,
             RunPhase::Active => {}
         }
+        if !run.plan().loads().is_empty() {
+            // All but the first end by themselves, whatever was lost.
+            return run.plan().loads()[1..].iter().all(|load| load.is_over_at(run.stats().until_us));
+        }
         if run.spec().distribution.on_loss != LossPolicy::Replace || run.plan().ends_at_us().is_some() {
             return true;
         }

@@ -1,8 +1,9 @@
-//! The kind of load of a seed. Most seeds have closed plans; some have arrivals, and in some users draw rows that are
+//! The kind of load of a seed. Most seeds have closed plans; some have arrivals or several loads, and in some users draw rows that are
 //! theirs alone.
 
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_model::plan::loads::{ClassLoad, IterationCount, Start};
 use akrida_state::command::{RunSpec, UniqueFeeder};
 use fastrand::Rng;
 
@@ -16,6 +17,8 @@ pub(crate) struct LoadKind {
     late: Option<LatePolicy>,
     /// Rows of a `unique` feeder, if there is one.
     rows: Option<u64>,
+    /// If runs have several loads: how many iterations one of them has.
+    iterations: Option<u64>,
 }
 
 impl LoadKind {
@@ -26,7 +29,8 @@ impl LoadKind {
         let late = if random.bool() { LatePolicy::Queue } else { LatePolicy::Drop };
         let late = (random.u32(..5) == 0).then_some(late);
         let rows = (random.u32(..4) == 0).then(|| random.u64(300..5_000));
-        Self { late, rows }
+        let iterations = (random.u32(..4) == 0 && late.is_none()).then(|| random.u64(10..150));
+        Self { late, rows, iterations }
     }
 
     /// Whether users draw rows.
@@ -41,10 +45,29 @@ impl LoadKind {
             // Without a number of users that is reached there is nothing to begin afresh at.
             spec.reset_when_spawned = false;
         }
+        if let Some(iterations) = self.iterations {
+            (spec.plan, spec.run_time_ms) = (mixed(&spec.plan, iterations), None);
+        }
         let feeder = |rows| Some(UniqueFeeder { rows, recycles: false, ends_with_last_row: false });
         spec.distribution.unique_rows = self.rows.map(feeder).into_iter().collect();
         spec
     }
+}
+
+/// The plan as one load, beside a total of iterations, iterations for each user, and arrivals after the total.
+fn mixed(plan: &Plan, iterations: u64) -> Plan {
+    let load = |plan, start, count| ClassLoad::new(vec![0], plan, start, count);
+    let users = |count| Plan::new(count, plan.rate_at(0), None);
+    let rate = ArrivalRate::from(plan.rate_at(0));
+    let stages = vec![RateStage { from: rate, to: rate, length_us: Some(3_000_000) }];
+    let open = ArrivalPlan::new(stages, Distribution::Uniform, 8, LatePolicy::Queue).expect("one short stage");
+    let loads = vec![
+        load(plan.clone(), Start::At(0), None),
+        load(users(1 + iterations % 7), Start::At(0), Some(IterationCount::Total(iterations))),
+        load(users(5), Start::At(iterations % 3 * 1_000_000), Some(IterationCount::PerUser(iterations / 5))),
+        load(Plan::open(open, None), Start::After(1), None),
+    ];
+    Plan::of_loads(loads, None)
 }
 
 /// As many arrivals a second as users were to start, for as many users as there were to be.

@@ -121,7 +121,7 @@ impl World {
             _ => Strategy::RoundRobin,
         };
         let mut spec = self.load_kind.shape(spec);
-        if self.features.has_hosts && spec.plan.arrivals().is_none() {
+        if self.features.has_hosts && spec.plan.distribution().is_none() {
             spec.distribution.master_side = Some(if self.random.bool() { HostKind::Client } else { HostKind::Master });
         }
         if self.features.has_hooks && spec.distribution.master_side.is_none() {

@@ -136,7 +136,7 @@ impl Run {
         self.note_idle_users();
         let here = concerned.into_iter().filter(|at| self.participants.get(*at).is_some_and(Participant::is_live));
         let here: Vec<usize> = here.collect();
-        if here.is_empty() { Vec::new() } else { vec![Effect::Slots(here)] }
+        (!here.is_empty()).then_some(Effect::Slots(here)).into_iter().chain(self.replace_homes()).collect()
     }
 
     pub(super) fn note_idle_users(&mut self) {

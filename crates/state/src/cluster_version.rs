@@ -49,6 +49,8 @@ impl Command {
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,
             Self::StartRun { spec, .. } if !spec.hooks.is_empty() => TEST_PLANS,
+            Self::StartRun { spec, .. } if !spec.plan.loads().is_empty() => TEST_PLANS,
+            Self::BeginLoad { .. } => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
             Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
             Self::MergeDeltas(batch) if batch.intervals.has_client_paths() => CLIENT_PATHS,

@@ -288,6 +288,15 @@ pub enum Command {
         /// One line.
         text: Arc<str>,
     },
+    /// Begins a load that counts iterations, or follows one that does.
+    BeginLoad {
+        /// The run.
+        run: RunId,
+        /// The number of the load.
+        load: usize,
+        /// When, in plan time.
+        at_us: u64,
+    },
 }
 
 /// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
@@ -317,6 +326,8 @@ pub enum StopReason {
     NoWorkerReady,
     /// The code of its locustfile has ended the users of all workers.
     Quit,
+    /// Its iterations are over: none is left, or no user that would run one.
+    Iterations,
     /// Its capacity search has ended.
     SearchEnded,
 }

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use akrida_model::limits::INTERVAL;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes;
+use akrida_model::plan::loads::{ClassLoad, IterationCount};
 use akrida_model::plan::slots::SLOTS_U64;
 use akrida_model::stats::load_report::{LoadSpan, LoadTime, UsersOutOfRows, scale};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
@@ -85,22 +86,35 @@ impl Run {
         if let Some(delivery) = &mut self.extension.delivery {
             intervals.seconds.values().for_each(|interval| delivery.add(interval));
         }
+        for reports in intervals.seconds.values().filter_map(|interval| interval.load.as_ref()) {
+            let loads = self.extension.loads.iter_mut().zip(&reports.loads);
+            loads.for_each(|(load, spans)| load.delivery.add_spans(spans));
+        }
     }
 
     /// Compares the seconds that every worker of the run has reported.
     pub(super) fn compare_load(&mut self, complete_s: u64) {
-        if let Some(delivery) = &mut self.extension.delivery {
-            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, &self.spec);
+        for (delivery, load, spec) in self.deliveries() {
+            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, spec, load);
         }
+    }
+
+    /// That of the run, and that of each load if it has several.
+    fn deliveries(&mut self) -> impl Iterator<Item = (&mut Delivery, Option<&ClassLoad>, &RunSpec)> {
+        let (spec, extension) = (&self.spec, &mut self.extension);
+        let of_loads = extension.loads.iter_mut().zip(spec.plan.loads());
+        let of_loads = of_loads.map(move |(state, load)| (&mut state.delivery, Some(load), spec));
+        extension.delivery.iter_mut().map(move |delivery| (delivery, None, spec)).chain(of_loads)
     }
 
     /// Compares the rest when the run ends. One that lost its workers ends early, and owes no load after that.
     pub(super) fn compare_last_load(&mut self) {
-        let Some(delivery) = &mut self.extension.delivery else { return };
         let is_cut_short = self.stop_reason == Some(StopReason::WorkerLost);
         let end_us = self.spec.plan.ends_at_us().filter(|_| !is_cut_short).unwrap_or(self.stats.until_us);
-        delivery.extend_to(end_us);
-        delivery.compare_until(u64::MAX, end_us, &self.spec);
+        for (delivery, load, spec) in self.deliveries() {
+            delivery.extend_to(end_us);
+            delivery.compare_until(u64::MAX, end_us, spec, load);
+        }
     }
 }
 
@@ -118,7 +132,11 @@ impl Delivery {
         }
         let Some(reports) = reports else { return };
         self.users_out_of_rows.merge(&reports.users_out_of_rows);
-        for reported in reports.spans.iter().filter(|span| span.to_us > span.from_us) {
+        self.add_spans(&reports.spans);
+    }
+
+    fn add_spans(&mut self, spans: &[LoadSpan]) {
+        for reported in spans.iter().filter(|span| span.to_us > span.from_us) {
             self.extend_to(reported.to_us);
             let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
             for span in self.pending.range_mut(first..).take_while(|span| span.from_us < reported.to_us) {
@@ -148,13 +166,15 @@ impl Delivery {
         }
     }
 
-    fn compare_until(&mut self, complete_us: u64, end_us: u64, spec: &RunSpec) {
-        let end_us = spec.plan.ends_at_us().map_or(end_us, |planned_us| planned_us.min(end_us));
+    fn compare_until(&mut self, complete_us: u64, end_us: u64, spec: &RunSpec, load: Option<&ClassLoad>) {
+        let ends = [spec.plan.ends_at_us(), load.and_then(|load| load.plan().ends_at_us())];
+        let end_us = ends.into_iter().flatten().fold(end_us, u64::min);
+        let start_us = load.map_or(0, |load| load.starts_at_us().unwrap_or(u64::MAX));
         while let Some(span) = self.pending.pop_front_if(|span| span.to_us <= complete_us) {
             self.compared_until_us = span.to_us;
             let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
-            if span.from_us >= self.reset_us.max(self.measured_since_us) && span.from_us < span.to_us {
-                self.compare(span, &Demand::of(span, spec));
+            if span.from_us >= self.reset_us.max(self.measured_since_us) && span.from_us.max(start_us) < span.to_us {
+                self.compare(span, &Demand::of(span, spec, load));
             }
         }
     }
@@ -194,15 +214,21 @@ impl Gap {
 }
 
 impl Demand {
-    fn of(LoadSpan { from_us, to_us, .. }: LoadSpan, spec: &RunSpec) -> Self {
-        let (plan, width_us) = (&spec.plan, to_us - from_us);
+    fn of(LoadSpan { from_us, to_us, time }: LoadSpan, spec: &RunSpec, load: Option<&ClassLoad>) -> Self {
+        let (plan, width_us) = (load.map_or(&spec.plan, ClassLoad::plan), to_us - from_us);
+        if load.is_some_and(|load| matches!(load.iterations, Some(IterationCount::PerUser(_)))) {
+            // The users of a lost worker may have been done. What they owed is counted in iterations.
+            let full_us = time.delivered_us.saturating_add(time.suspended_us);
+            return Self { amount_milli: full_us / 1_000, full_us, least_us: full_us };
+        }
         if plan.arrivals().is_some() {
             let full_us = SLOTS_U64.saturating_mul(width_us);
             let least_us = SLOTS_U64.saturating_mul(to_us.saturating_sub(from_us.max(SECOND_US)));
             return Self { amount_milli: plan.arrivals_due(from_us, to_us).saturating_mul(1_000), full_us, least_us };
         }
         // Classes with fixed counts alone may have fewer users than the plan.
-        let users_max = classes::users_max(&spec.shares).unwrap_or(u64::MAX);
+        let shares = load.map(|load| load.shares(&spec.shares));
+        let users_max = classes::users_max(shares.as_ref().unwrap_or(&spec.shares)).unwrap_or(u64::MAX);
         let users = |from_us, to_us| sample_users(plan, from_us, to_us).map(move |users| users.min(users_max));
         let full_us = scale(users(from_us, to_us).sum(), width_us, SAMPLES);
         let before = from_us.checked_sub(SECOND_US).and_then(|before_us| users(before_us, from_us).min());

@@ -124,7 +124,8 @@ impl Run {
     /// A worker is missing after the run time. It may have been gone for long, and its silence has only now lasted long
     /// enough.
     pub(super) fn fail_by_late_loss(&mut self) {
-        let is_over = matches!(self.stop_reason, Some(StopReason::RunTime | StopReason::DataExhausted));
+        let is_over =
+            matches!(self.stop_reason, Some(StopReason::RunTime | StopReason::DataExhausted | StopReason::Iterations));
         if is_over && matches!(self.spec.distribution.on_loss, LossPolicy::Fail) {
             self.stop_reason = Some(StopReason::WorkerLost);
         }

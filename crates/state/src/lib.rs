@@ -22,6 +22,7 @@ pub mod hooks;
 mod hosting;
 pub mod intended;
 pub mod limits;
+mod loads;
 pub mod master_side;
 mod measured_span;
 pub mod member;
@@ -296,6 +297,7 @@ impl ClusterState {
             Command::TimeOutHostClaim { run, epoch } => {
                 self.change_hosted(*run, |run, side| side.time_out(run, *epoch, time_ms))
             }
+            Command::BeginLoad { run, load, at_us } => Ok(self.active_run(*run)?.begin_load(*load, *at_us)),
             Command::NoteWarning { run, worker, text } => {
                 self.active_run(*run)?.warn(Some(worker), text);
                 Ok(Vec::new())

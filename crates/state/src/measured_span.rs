@@ -3,6 +3,7 @@
 use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::series::Point;
 
+use crate::command::StopReason;
 use crate::run::{Run, RunPhase};
 
 impl Run {
@@ -15,6 +16,10 @@ impl Run {
         let Some(plan_end_us) = self.plan().ends_at_us().filter(|end_us| *end_us < stats.until_us) else {
             return stats.until_us;
         };
+        if self.stop_reason() == Some(StopReason::Iterations) {
+            // The plan ends with the last iteration, which the leader learns of up to a second later.
+            return plan_end_us.max(stats.since_us);
+        }
         let last = stats.series.points().map(|(_, point)| point).rfind(|point| point.requests > 0);
         let last_us = last.map_or(0, |point| self.last_request_us(point, plan_end_us));
         last_us.max(plan_end_us).max(stats.since_us)

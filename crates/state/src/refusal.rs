@@ -98,6 +98,11 @@ pub enum Refusal {
     /// An earlier action of the host is not applied.
     #[error("an earlier action of the host is missing")]
     HostActionOutOfOrder,
+    /// An edit of a run whose plan has several loads, or counts iterations.
+    #[error(
+        "a run with iterations, start_after or a load for a class cannot be edited; stop it and change its scenario"
+    )]
+    PlanIsFixed,
     /// An edit or a reset of a capacity search.
     #[error("the run is a capacity search, which sets the load and measures each step itself; it can only be stopped")]
     RunIsSearching,

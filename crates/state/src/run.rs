@@ -17,6 +17,7 @@ use crate::delivery::Delivery;
 use crate::drill::DrillNote;
 use crate::hooks::HookState;
 use crate::limits;
+use crate::loads::LoadState;
 use crate::master_side::MasterSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::rows::FeederRows;
@@ -78,9 +79,12 @@ pub(super) struct Extension {
     /// From version 4 on.
     #[serde(default)]
     pub(super) hooks: Option<Box<HookState>>,
+    /// One for each load of the plan. From version 4 on.
+    #[serde(default)]
+    pub(super) loads: Vec<LoadState>,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks });
+serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks, loads });
 
 impl Extension {
     fn is_empty(&self) -> bool {
@@ -110,6 +114,7 @@ impl Run {
         let rows = spec.distribution.unique_rows.iter().map(|unique| unique.map(FeederRows::new)).collect();
         let master_side = spec.distribution.master_side.map(|_| MasterSide::default());
         let hooks = (!spec.hooks.is_empty()).then(Box::default);
+        let loads = vec![LoadState::default(); spec.plan.loads().len()];
         let mut run = Self {
             id,
             spec,
@@ -133,7 +138,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
-            extension: Extension { master_side, hooks, ..Extension::default() },
+            extension: Extension { master_side, hooks, loads, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);
         run.deal_afresh();
@@ -257,7 +262,7 @@ impl Run {
     /// that are; those of a Poisson process are counted as they come.
     #[must_use]
     pub fn arrivals_due(&self) -> u64 {
-        match self.spec.plan.arrivals().map(|arrivals| arrivals.distribution) {
+        match self.spec.plan.distribution() {
             Some(Distribution::Uniform) => self.planned_arrivals(),
             Some(Distribution::Poisson) => self.stats.total.arrivals.due,
             None => 0,

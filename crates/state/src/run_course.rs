@@ -24,6 +24,7 @@ impl Run {
         }
         self.launched_unix_ms = Some(time_ms);
         self.note_idle_users();
+        self.begin_first_loads();
         Ok(vec![Effect::LaunchRun(self.live().map(|(position, _)| position).collect())])
     }
 
@@ -32,6 +33,9 @@ impl Run {
             return Err(Refusal::RunIsStopping);
         }
         self.refuse_if_searching()?;
+        if !self.spec.plan.loads().is_empty() {
+            return Err(Refusal::PlanIsFixed);
+        }
         self.spec.plan = self.spec.plan.edited(at_us, users, rate);
         self.edited_at_us = at_us;
         Ok(self.plan_changed())
@@ -65,6 +69,7 @@ impl Run {
         if let Some(delivery) = &mut self.extension.delivery {
             delivery.reset(at_us);
         }
+        self.extension.loads.iter_mut().for_each(|load| load.delivery.reset(at_us));
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
@@ -92,6 +97,7 @@ impl Run {
     pub(super) fn merge(&mut self, intervals: &MergedIntervals) -> Vec<Effect> {
         self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
         self.add_load(intervals);
+        self.add_iterations(intervals);
         self.stats.merge(intervals);
         self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
@@ -100,8 +106,11 @@ impl Run {
         if self.search().is_some() {
             return self.advance_search(intervals, complete_s);
         }
-        if self.phase() != RunPhase::Active || self.watch.aborting(&self.spec.thresholds).is_none() {
+        if self.phase() != RunPhase::Active {
             return Vec::new();
+        }
+        if self.watch.aborting(&self.spec.thresholds).is_none() {
+            return self.finish_loads();
         }
         self.stop(self.stats.until_us, StopReason::Threshold, 0)
     }
@@ -143,6 +152,7 @@ impl Run {
         self.slots = Slots::default();
         // A teardown still needs the scenario.
         self.spec.bundle = self.spec.bundle.take().filter(|_| !self.is_over());
+        self.spec.plan.loads_mut().iter_mut().for_each(|load| load.homes = Vec::new());
         effects.push(Effect::RunEnded);
         effects
     }

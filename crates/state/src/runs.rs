@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::rows::iterations::IterationPool;
 use akrida_model::rows::ranges::RowRange;
 
 use crate::command::{Refusal, RunSpec, RunWords};
@@ -99,6 +100,9 @@ impl ClusterState {
     pub(super) fn lease_rows(&mut self, wish: &RowRequest<'_>) -> Result<Vec<Effect>, Refusal> {
         let RowRequest { run, worker, incarnation, feeder, request, used, want } = *wish;
         let active = self.active_run(run)?;
+        if let Some(pool) = IterationPool::of_feeder(feeder) {
+            return active.lease_iterations(pool, wish);
+        }
         active.position_of(worker, incarnation, Participant::is_live)?;
         let rows = active.rows.get_mut(feeder as usize).and_then(Option::as_mut).ok_or(Refusal::NoSuchFeeder)?;
         let answer = rows.lease(worker, request, used, want)?;

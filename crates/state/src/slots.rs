@@ -172,7 +172,7 @@ impl Slots {
     }
 
     /// Who has a slot, or is to have it.
-    fn holder(&self, slot: u16) -> u16 {
+    pub(super) fn holder(&self, slot: u16) -> u16 {
         match self.heir(slot) {
             STAYS => self.owner(slot),
             heir => heir,

@@ -11,6 +11,13 @@ export function EditForm({ run, done }: { run: RunHead; done: () => void }) {
     await act(`api/v1/runs/${run.id}/edit`, body);
     done();
   });
+  if (run.loads !== undefined || run.model === "mixed") {
+    return (
+      <Notice kind="hint">
+        A run with iterations, start_after or a load for a class cannot be edited. Stop it and change its scenario.
+      </Notice>
+    );
+  }
   return (
     <form onSubmit={submit}>
       <LoadFields

@@ -1,5 +1,4 @@
 import { Field } from "../parts/form";
-import type { RunHead } from "../types";
 
 interface Props {
   /** At least so many users. */
@@ -7,7 +6,7 @@ interface Props {
   users: number;
   rate: number;
   /** In an open model users serve arrivals, and these have the rate. */
-  model?: RunHead["model"];
+  model?: "closed" | "open";
 }
 
 /** Users or arrivals per second. */

@@ -44,7 +44,7 @@ interface Props {
 /** The run over time, and how its latencies are spread. */
 export function Charts({ run, points, theme }: Props) {
   const { run: head, incidents, thresholds } = run;
-  const times = head.model === "open" ? "Response times from when requests were due (ms)" : "Response times (ms)";
+  const times = head.model !== "closed" ? "Response times from when requests were due (ms)" : "Response times (ms)";
   const shown = useMemo(() => settled(head, points), [head.status, points]);
   const shared = { run: head, points: shown, incidents, theme };
   return (

@@ -155,7 +155,7 @@ function RunCard({ run: { run, validity, thresholds }, number, changed, repeat }
         </a>
       </p>
       {/* How an open model loads a target is up to its scenario. */}
-      {mayAct && run.model === "closed" && (
+      {mayAct && run.model === "closed" && run.loads === undefined && (
         <button type="button" onClick={() => repeat(run)}>
           Same load again…
         </button>

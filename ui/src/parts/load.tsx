@@ -1,5 +1,5 @@
 import { count, ms, wholeDuration } from "../format";
-import type { Arrivals, Distribution, Run, RunHead } from "../types";
+import type { Arrivals, ClassLoad, Distribution, Run, RunHead } from "../types";
 import { Facts } from "./facts";
 
 /**
@@ -7,7 +7,12 @@ import { Facts } from "./facts";
  * that is not known, as of users that Locust runs.
  */
 export function LoadView({ run: { run, arrivals, schedule_lag_us } }: { run: Run }) {
-  const facts = [...warmUp(run), ...ofArrivals(arrivals), ...lag(schedule_lag_us)];
+  const facts = [
+    ...(run.loads ?? []).flatMap(ofLoad),
+    ...warmUp(run),
+    ...ofArrivals(arrivals),
+    ...lag(schedule_lag_us),
+  ];
   return facts.length === 0 ? null : (
     <section class="card">
       <h2>Load</h2>
@@ -25,6 +30,25 @@ function warmUp(run: RunHead): Fact[] {
   const isOver = !run.is_warming_up;
   const length = wholeDuration(run.warm_up_s * 1_000);
   return [["Warm-up", isOver ? `the first ${length} do not count` : `not over: these are figures of its ${length}`]];
+}
+
+function ofLoad({ classes, peak_rate_per_s, users_max, from_s, to_s, after, iterations }: ClassLoad): Fact[] {
+  const name = classes.join(", ");
+  const users = `${count(users_max)} ${users_max === 1 ? "user" : "users"}`;
+  const amount = peak_rate_per_s === null ? users : `up to ${peak_rate_per_s} arrivals per second`;
+  const from = from_s === null ? `after ${after}` : `from ${from_s.toFixed(1)} s`;
+  const load: Fact = [`Load of ${name}`, `${amount}, ${from}${to_s === null ? "" : ` to ${to_s.toFixed(1)} s`}`];
+  if (iterations === null) {
+    return [load];
+  }
+  const counts = [`${count(iterations.completed)} of ${count(iterations.planned)} completed`];
+  if (iterations.interrupted > 0) {
+    counts.push(`${count(iterations.interrupted)} interrupted`);
+  }
+  if (iterations.unaccounted > 0) {
+    counts.push(`${count(iterations.unaccounted)} unaccounted for`);
+  }
+  return [load, [`Iterations of ${name}`, counts.join(", ")]];
 }
 
 function ofArrivals(arrivals: Arrivals | null): Fact[] {

@@ -233,6 +233,11 @@ fn due_while_active(run: &Run, now_us: u64) -> Option<Command> {
     if let Some(at_us) = run.plan().ends_at_us().filter(|end| now_us >= *end) {
         return Some(Command::StopRun { run: run.id(), at_us, reason: StopReason::RunTime });
     }
+    let soon_us = now_us.saturating_add(limits::BEGIN_LOAD_AHEAD.as_micros() as u64);
+    if let Some((load, due_us)) = run.plan().next_load_due().filter(|(_, due_us)| *due_us <= soon_us) {
+        let at_us = due_us.max(now_us.saturating_add(limits::EDIT_AHEAD.as_micros() as u64));
+        return Some(Command::BeginLoad { run: run.id(), load, at_us });
+    }
     let is_due = run.fresh_start_us(now_us).is_some_and(|at_us| now_us >= at_us);
     let keep_series = run.spec().warm_up_ms > 0;
     is_due.then_some(Command::ResetStatistics { run: run.id(), at_us: now_us, keep_series })

@@ -5,7 +5,7 @@
 //!   [`Assignment::is_hosted`](super::Assignment::is_hosted) and
 //!   [`FrameKind::MasterSide`]
 //! - protocol 3: load reports and client paths in deltas
-//! - protocol 4: custom metrics in deltas; setup and teardown
+//! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 
 use std::sync::Arc;
 
@@ -32,6 +32,12 @@ impl ToWorker {
                 }
                 Self::Begin(assignment).for_protocol(protocol)
             }
+            // Such a worker rejects the keys of `load` that made these loads, and is excluded with that reason.
+            Self::Begin(mut assignment) if protocol < 4 && !assignment.plan.loads().is_empty() => {
+                assignment.plan = assignment.plan.without_loads();
+                Self::Begin(assignment).for_protocol(protocol)
+            }
+            Self::Update { plan, .. } if protocol < 4 && !plan.loads().is_empty() => None,
             _ if protocol >= 2 => Some(self),
             Self::MasterSide { .. } => None,
             Self::Begin(mut assignment) => {

@@ -7,6 +7,7 @@ use akrida_model::hooks::VALUES_BYTES_MAX;
 use akrida_model::limits;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
 use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
@@ -46,6 +47,8 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     let Measurements { endpoints, errors, exceptions, generator_errors, .. } = &interval.measurements;
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
     holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
+    let has_few = |report: &LoadReport| report.loads.len().max(report.iterations.len()) <= limits::LOADS_MAX;
+    holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
     holds(endpoints.keys().all(is_short_name), "the name of a request")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     holds(interval.measurements.metrics.0.keys().all(is_short_metric), "the name of a metric")?;

@@ -6,11 +6,13 @@ use akrida_model::hooks::HookOutcome;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::iterations::IterationTally;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::command::StopReason;
 
+use super::LoadOrder;
 use super::hooks::HookAction;
 use crate::wire::hooks::JobId;
 use crate::wire::{Assignment, FromWorker, Running, ToWorker};
@@ -95,6 +97,8 @@ pub struct Sealed {
     pub users_out_of_rows: UsersOutOfRows,
     /// Users that were to start in another program, and that none of its processes is there for.
     pub users_without_process: u64,
+    /// For each load of a plan that has several: what became of its iterations, if it counts them.
+    pub iterations: Vec<Option<IterationTally>>,
 }
 
 /// An output: something that a worker has to do.
@@ -140,6 +144,13 @@ pub enum Output {
         /// From when on, in plan time: the instant of the last edit, or a later one if not all arbiters can hear of it
         /// by then. It is the same for all of them, since the edit decides which one serves an arrival.
         at_us: u64,
+    },
+    /// Something changes in one load of a plan that has several.
+    OfLoad {
+        /// Its number.
+        load: usize,
+        /// What.
+        order: LoadOrder,
     },
     /// The lease has ended: stop all users so that none is left within this time, let no arrivals in, and say
     /// [`RunEvent::Drained`]. The run goes on.

@@ -4,7 +4,8 @@
 //! - `session`: the conversation with the leader that is there
 //! - [`leader`]: which of the masters is listened to
 //! - `lease`: how long users may go on without word from a leader
-//! - `run`: the worker's part of one run; `users` are those of its slots, `sealing` is about their statistics,
+//! - `run`: the worker's part of one run; `users` are those of its slots in one of its `loads`,
+//!   `sealing` is about their statistics,
 //!   and `meter` measures how much of the plan they were
 //! - [`outbox`]: sealed deltas that are not yet known to be safe
 //! - `hooks`: the setup, refresh or teardown that it was ordered to run
@@ -19,6 +20,7 @@ mod event;
 mod hooks;
 pub mod leader;
 mod lease;
+mod loads;
 mod meter;
 pub mod open_load;
 pub mod outbox;
@@ -39,6 +41,7 @@ pub use event::{Input, Output, RunEvent, Sealed, UserStart};
 pub use hooks::HookAction;
 use hooks::HookJobs;
 use lease::Lease;
+pub use loads::LoadOrder;
 use run::ActiveRun;
 use session::Session;
 

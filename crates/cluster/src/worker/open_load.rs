@@ -114,6 +114,15 @@ impl OpenLoad {
         })
     }
 
+    /// The same as the load of this number among several, whose users have indexes that no other load has.
+    #[must_use]
+    pub fn numbered(mut self, load: usize) -> Self {
+        let load = load as u64 + 1;
+        self.users.next += load << 34;
+        self.random = Rng::with_seed(self.random.u64(..) ^ mixed(load));
+        self
+    }
+
     /// From an instant of plan time on the worker has these slots.
     pub fn move_to(&mut self, slots: SlotSet, at_us: u64) {
         self.change(Change { at_us, to: Changed::Slots(slots) });
@@ -198,6 +207,9 @@ impl OpenLoad {
             Changed::Slots(slots) => self.slots = slots,
             Changed::Plan(arrivals) => {
                 self.all_users_max = arrivals.users_max;
+                // A load that waited for another one learns its end with its start.
+                let end_us = arrivals.length().map_or(u64::MAX, |length| length.as_micros() as u64);
+                self.ends_at_us = self.ends_at_us.min(end_us);
                 self.source.take_plan(*arrivals);
             }
         }

@@ -9,16 +9,15 @@ use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
-use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::slots::SlotSet;
 use akrida_state::command::StopReason;
 use akrida_state::limits::HANDOVER_AHEAD;
 
 use super::lease::Lease;
+use super::loads::Loads;
 use super::outbox::Outbox;
 use super::rows::RowRequests;
 use super::sealing::{Pressure, Sealing};
-use super::users::Users;
 use super::{Output, Sealed};
 use crate::limits;
 use crate::wire::{Assignment, FromWorker, Running, ToWorker};
@@ -30,7 +29,7 @@ pub(super) struct ActiveRun {
     plan: Plan,
     /// Whether the engine knows other arrivals than the plan has.
     has_new_arrivals: bool,
-    users: Users,
+    users: Loads,
     phase: Phase,
     /// Since when the leader that is there wants load.
     pub(super) to_launch_since_us: Option<u64>,
@@ -87,8 +86,7 @@ enum Release {
 impl ActiveRun {
     /// A run that is to be prepared, in which users may start or not.
     pub(super) fn new(assignment: &Assignment, may_start: bool) -> Self {
-        let classes = ClassSequence::new(&assignment.shares);
-        let mut users = Users::none(classes, assignment.slots.clone());
+        let mut users = Loads::none(assignment);
         users.let_start(may_start);
         Self {
             id: assignment.run,
@@ -100,7 +98,7 @@ impl ActiveRun {
             anchor_us: None,
             epoch: assignment.epoch,
             release: Release::Nothing,
-            sealing: Sealing::new(assignment.segment),
+            sealing: Sealing::new(assignment.segment, assignment.plan.loads().len()),
             outbox: Outbox::default(),
             rows: RowRequests::default(),
             drained_by_us: None,
@@ -187,6 +185,7 @@ impl ActiveRun {
     /// plan time begins: an edit may be for its very first instant.
     fn update(&mut self, plan: Plan, segment: u32, now_us: u64) -> Option<Output> {
         self.has_new_arrivals |= plan.arrivals() != self.plan.arrivals();
+        self.users.take_homes(&plan);
         self.plan = plan;
         self.sealing.open_segment(segment);
         if self.phase != Phase::Running {
@@ -209,7 +208,7 @@ impl ActiveRun {
 
     fn take(&mut self, epoch: u64, slots: SlotSet) -> Vec<Output> {
         self.epoch = epoch;
-        self.users.move_to(slots.clone());
+        self.users.move_to(&self.plan, slots.clone());
         if self.is_launched() {
             self.release = Release::Pending;
             return vec![Output::MoveSlots { epoch, slots }];
@@ -339,10 +338,12 @@ impl ActiveRun {
     /// Seals what was drained.
     pub(super) fn sealed(&mut self, worker: &WorkerId, incarnation: Incarnation, mut sealed: Sealed) -> Vec<Output> {
         let is_held_back = self.tell_held_back(&mut sealed.measurements);
+        let tallies = std::mem::take(&mut sealed.iterations);
         let Some(mut delta) = self.sealing.seal((worker, incarnation, self.id), sealed, !self.retires) else {
             return Vec::new();
         };
         delta.interval.is_held_back = is_held_back;
+        self.report_iterations(&tallies, &mut delta.interval);
         let to_us = delta.interval.to_us;
         self.outbox.push(delta);
         self.sealed_since_drained += 1;

@@ -26,16 +26,19 @@ pub(super) struct Sealing {
     exchanges: u64,
     /// The load of the open interval.
     pub(super) meter: Meter,
+    /// The same for each load of a plan that has several.
+    pub(super) load_meters: Vec<Meter>,
 }
 
 /// A seal that was asked for.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct Seal {
     to_us: u64,
     /// Nothing follows.
     closes: bool,
     opens_segment: Option<u32>,
     load: LoadTime,
+    loads: Vec<LoadTime>,
 }
 
 /// Why an interval may end now.
@@ -51,7 +54,7 @@ pub(super) enum Pressure {
 
 impl Sealing {
     /// Nothing is sealed yet.
-    pub(super) fn new(segment: u32) -> Self {
+    pub(super) fn new(segment: u32, loads: usize) -> Self {
         Self {
             seq: Seq::default(),
             segment,
@@ -61,6 +64,7 @@ impl Sealing {
             is_over: false,
             exchanges: 0,
             meter: Meter::default(),
+            load_meters: std::iter::repeat_with(Meter::default).take(loads).collect(),
         }
     }
 
@@ -68,6 +72,7 @@ impl Sealing {
     pub(super) fn open_at(&mut self, at_us: u64) {
         self.open_from_us = at_us;
         self.meter = Meter::starting_at(at_us);
+        self.load_meters.fill_with(|| Meter::starting_at(at_us));
     }
 
     /// The statistics segment is this one from now on. Segments only grow.
@@ -111,15 +116,16 @@ impl Sealing {
         }
         let at_once = closes || self.next_segment.is_some();
         let to_us = if at_once { now_us.max(self.open_from_us) } else { boundary_us };
+        let loads = self.load_meters.iter_mut().map(|meter| meter.take_before(to_us)).collect();
         self.asked =
-            Some(Seal { to_us, closes, opens_segment: self.next_segment, load: self.meter.take_before(to_us) });
+            Some(Seal { to_us, closes, opens_segment: self.next_segment, load: self.meter.take_before(to_us), loads });
         true
     }
 
     /// The delta of what was drained; `last` says whether the one that closes is the worker's last of the run. `None`
     /// if nothing was asked for.
     pub(super) fn seal(&mut self, of: (&WorkerId, Incarnation, RunId), sealed: Sealed, last: bool) -> Option<Delta> {
-        let Seal { to_us, closes, opens_segment, mut load } = self.asked.take()?;
+        let Seal { to_us, closes, opens_segment, mut load, loads } = self.asked.take()?;
         let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
         load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
         self.seq = self.seq.next();
@@ -133,7 +139,12 @@ impl Sealing {
             measurements: sealed.measurements,
             // Whoever has the users says it.
             is_held_back: false,
-            load: Some(LoadReport { time: load, users_out_of_rows: sealed.users_out_of_rows }),
+            load: Some(LoadReport {
+                time: load,
+                users_out_of_rows: sealed.users_out_of_rows,
+                loads,
+                iterations: Vec::new(),
+            }),
         };
         self.open_from_us = to_us;
         self.is_over = closes;

@@ -66,6 +66,11 @@ impl Users {
         !self.may_start && !self.missing.is_empty()
     }
 
+    /// Whether it has started all of its own among so many users.
+    pub(super) fn has_started(&self, users: u64) -> bool {
+        self.reached >= users && self.missing.is_empty()
+    }
+
     /// Users that were started, and those that are missing for a reason of this worker's own.
     pub(super) fn level(&self) -> Level {
         let missing = self.missing.len() as u64;

@@ -4,6 +4,7 @@
 //! there is a rate. All in integers: a rate is millionths of an arrival per second, so that its integral over microseconds
 //! counts in 10⁻¹² arrivals.
 
+mod delay;
 mod held_rate;
 mod source;
 

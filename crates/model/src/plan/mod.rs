@@ -6,6 +6,7 @@
 pub mod arrivals;
 pub mod assignment;
 pub mod classes;
+pub mod loads;
 pub mod mixed;
 pub mod rate;
 pub mod slots;
@@ -14,10 +15,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits;
 use arrivals::ArrivalPlan;
+use loads::ClassLoad;
 use rate::SpawnRate;
 
 /// The load of a run over plan time: stages that follow each other, and an end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Plan {
     /// Stages by ascending start; never empty.
     stages: Vec<Stage>,
@@ -25,7 +27,12 @@ pub struct Plan {
     arrivals: Option<ArrivalPlan>,
     /// When users stop; `None` for a run without a run time.
     ends_at_us: Option<u64>,
+    /// Loads by class, in place of stages and arrivals. From cluster version 4 on.
+    #[serde(default)]
+    loads: Vec<ClassLoad>,
 }
+
+crate::serialize_by_position!(Plan { stages, arrivals, ends_at_us } optional { loads });
 
 /// From an instant on, users are started or stopped at a rate until a target is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +52,7 @@ impl Plan {
     #[must_use]
     pub fn new(users: u64, rate: SpawnRate, run_time_us: Option<u64>) -> Self {
         let first = Stage { starts_at_us: 0, from_users: 0, to_users: users, rate };
-        Self { stages: vec![first], arrivals: None, ends_at_us: run_time_us }
+        Self { stages: vec![first], arrivals: None, ends_at_us: run_time_us, loads: Vec::new() }
     }
 
     /// Arrivals from the start, until they end by themselves or `run_time_us` is over.
@@ -54,7 +61,7 @@ impl Plan {
         let length_us = arrivals.length().map(|length| length.as_micros() as u64);
         let ends_at_us = [length_us, run_time_us].into_iter().flatten().min();
         let nobody = Stage { starts_at_us: 0, from_users: 0, to_users: 0, rate: SpawnRate::ONE_PER_SECOND };
-        Self { stages: vec![nobody], arrivals: Some(arrivals), ends_at_us }
+        Self { stages: vec![nobody], arrivals: Some(arrivals), ends_at_us, loads: Vec::new() }
     }
 
     /// The arrivals of an open model.
@@ -78,18 +85,22 @@ impl Plan {
         starts.into_iter().filter(|start_us| *start_us > at_us && *start_us < end_us).count()
     }
 
-    /// The most users that there are at any time: those of the highest stage, or those that may serve arrivals.
+    /// The most users that there are at any time: those of the highest stage, or those that may serve arrivals. Of
+    /// several loads it is the sum, which is how many indexes their users have.
     #[must_use]
     pub fn users_max(&self) -> u64 {
         let highest = self.stages.iter().map(|stage| stage.to_users).max().unwrap_or(0);
-        self.arrivals.as_ref().map_or(highest, |arrivals| arrivals.users_max)
+        let of_loads: u64 = self.loads.iter().map(|load| load.template().users_max()).sum();
+        self.arrivals.as_ref().map_or(highest, |arrivals| arrivals.users_max) + of_loads
     }
 
     /// How many arrivals are due from one instant of plan time to another; 0 in the closed model.
     #[must_use]
     pub fn arrivals_due(&self, from_us: u64, to_us: u64) -> u64 {
-        let Some(arrivals) = &self.arrivals else { return 0 };
         let until_us = self.ends_at_us.map_or(to_us, |end| to_us.min(end));
+        let Some(arrivals) = &self.arrivals else {
+            return self.loads.iter().map(|load| load.plan().arrivals_due(from_us, until_us)).sum();
+        };
         arrivals.due_before(until_us).saturating_sub(arrivals.due_before(from_us))
     }
 
@@ -179,7 +190,8 @@ impl Plan {
     pub fn target_reached_us(&self, at_us: u64) -> u64 {
         let stage = self.stage_at(at_us);
         let steps = stage.from_users.abs_diff(stage.to_users);
-        stage.starts_at_us.saturating_add(steps.checked_sub(1).map_or(0, |last| stage.rate.instant_of_us(last)))
+        let ramp_us = steps.checked_sub(1).map_or(0, |last| stage.rate.instant_of_us(last));
+        stage.starts_at_us.saturating_add(ramp_us).max(self.first_loads_reached_us(at_us))
     }
 
     /// When the plan wanted user `index` to start, as seen at an instant at which that user should exist.

@@ -17,6 +17,9 @@ impl SpawnRate {
     /// One user per second.
     pub const ONE_PER_SECOND: Self = Self { users_per_million_s: 1_000_000 };
 
+    /// The highest rate: a user every microsecond.
+    pub const AT_ONCE: Self = Self { users_per_million_s: 1_000_000_000_000 };
+
     /// A rate in users per second; `None` unless it is finite, at least a millionth and at most
     /// `limits::SPAWN_RATE_MAX_PER_S`.
     #[must_use]

@@ -6,6 +6,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::ids::WorkerId;
+use crate::rows::iterations::IterationProgress;
+
 /// Load over time: user-microseconds, or in an open model slot-microseconds, since each slot has an equal share of the
 /// arrivals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,16 +77,24 @@ impl UsersOutOfRows {
 }
 
 /// The load of one worker in one interval.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct LoadReport {
     /// How much it was.
     pub time: LoadTime,
     /// Users that ended in the interval.
     pub users_out_of_rows: UsersOutOfRows,
+    /// In a plan of several loads: how much of each it was.
+    #[serde(default)]
+    pub loads: Vec<LoadTime>,
+    /// For each of those that counts iterations: how far the worker is.
+    #[serde(default)]
+    pub iterations: Vec<Option<IterationProgress>>,
 }
 
+crate::serialize_by_position!(LoadReport { time, users_out_of_rows } optional { loads, iterations });
+
 /// The reports for intervals that begin in the same second.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct MergedLoadReports {
     /// How many there are.
     pub count: u64,
@@ -91,16 +102,30 @@ pub struct MergedLoadReports {
     pub spans: Vec<LoadSpan>,
     /// Users that ended in them.
     pub users_out_of_rows: UsersOutOfRows,
+    /// In a plan of several loads: the spans of each.
+    #[serde(default)]
+    pub loads: Vec<Vec<LoadSpan>>,
+    /// The latest progress of each worker.
+    #[serde(default)]
+    pub iterations: BTreeMap<WorkerId, Vec<Option<IterationProgress>>>,
 }
+
+crate::serialize_by_position!(MergedLoadReports { count, spans, users_out_of_rows } optional { loads, iterations });
 
 impl MergedLoadReports {
     /// Adds the report for a span.
-    pub fn add(&mut self, from_us: u64, to_us: u64, report: &LoadReport) {
+    pub fn add(&mut self, worker: &WorkerId, from_us: u64, to_us: u64, report: &LoadReport) {
         self.count += 1;
         self.users_out_of_rows.merge(&report.users_out_of_rows);
-        match self.spans.iter_mut().find(|span| (span.from_us, span.to_us) == (from_us, to_us)) {
-            Some(span) => span.time += report.time,
-            None => self.spans.push(LoadSpan { from_us, to_us, time: report.time }),
+        self.loads.resize(self.loads.len().max(report.loads.len()), Vec::new());
+        for (spans, time) in self.loads.iter_mut().zip(&report.loads).chain([(&mut self.spans, &report.time)]) {
+            match spans.iter_mut().find(|span| (span.from_us, span.to_us) == (from_us, to_us)) {
+                Some(span) => span.time += *time,
+                None => spans.push(LoadSpan { from_us, to_us, time: *time }),
+            }
+        }
+        if report.iterations.iter().any(Option::is_some) {
+            self.iterations.insert(worker.clone(), report.iterations.clone());
         }
     }
 }

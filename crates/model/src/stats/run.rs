@@ -94,7 +94,7 @@ impl MergedIntervals {
         };
         merged.workers.insert(worker.clone(), figures);
         if let Some(report) = &interval.load {
-            merged.load.get_or_insert_default().add(interval.from_us, interval.to_us, report);
+            merged.load.get_or_insert_default().add(worker, interval.from_us, interval.to_us, report);
         }
         let mut measured = interval.measurements.clone();
         measured.stamp(worker);

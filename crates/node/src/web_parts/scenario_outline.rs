@@ -9,7 +9,7 @@ use akrida_run::run_spec;
 use akrida_run::runnable::{ReadLarge, bundled};
 use akrida_run::scenario_file::ScenarioFileError;
 use akrida_scenario::Format;
-use akrida_scenario::model::{LoadModel, Scenario, UserClass};
+use akrida_scenario::model::{Scenario, UserClass};
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_web::OutlineScenario;
 use serde_json::{Value, json};
@@ -55,7 +55,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
         "options": custom_options::of(bundle),
         // A load shape may not be followed with the options that there are, and say more in a run with others.
-        "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| scenario.load.model != LoadModel::CommandLine),
+        "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| !scenario.takes_users()),
         "shapes": shapes,
         "thresholds": thresholds.iter().map(|threshold| &*threshold.text).collect::<Vec<_>>(),
         "warnings": scenario.map(|scenario| warnings(bundle, scenario)).unwrap_or_default(),

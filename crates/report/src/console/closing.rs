@@ -7,7 +7,7 @@ use akrida_model::plan::arrivals::Distribution;
 use akrida_state::view::{ArrivalsView, RunView};
 
 use super::{Layout, Rates, printable, tables};
-use crate::{client_paths, drill_text, load_text, validity_text};
+use crate::{client_paths, drill_text, load_text, loads, validity_text};
 
 /// The width of the labels.
 const LABEL_WIDTH: usize = 18;
@@ -32,6 +32,8 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &thresholds(view);
     text += &capacity(view);
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
+    text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
+    text.extend(loads::iterations_in_words(view).map(|counts| line("Iterations", &printable(&counts))));
     text += &view.arrivals.map_or_else(String::new, |arrivals| line("Arrivals", &arrivals_text(arrivals)));
     let lag = view.schedule_lag.as_ref().and_then(load_text::schedule_lag);
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));

@@ -147,6 +147,8 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
     facts.push(("Target host", run.host.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string)));
     facts.push(("Scenario", run.scenario.to_string()));
     facts.push(("Model", load_text::model_in_words(view)));
+    facts.extend(view.loads.iter().map(|load| ("Load", crate::loads::in_words(load))));
+    facts.extend(crate::loads::iterations_in_words(view).map(|counts| ("Iterations", counts)));
     if !view.users_per_class.is_empty() {
         // After a run there are no users, and that says nothing.
         let classes = view.users_per_class.iter().map(|(name, users)| match view.user_count {

@@ -34,6 +34,8 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
     let mut lines = vec![header(view, columns), progress(view, moment, columns), users(view)];
     lines.extend(stages_ahead(view, moment));
     lines.extend(arrivals(view, roomy));
+    let iterations = crate::loads::iterations_in_words(view).take(if roomy { 3 } else { 1 });
+    lines.extend(iterations.map(|counts| label("iterate").and(Style::Plain, &counts)));
     lines.extend(view.search.as_ref().map(|search| label("search").and(Style::Strong, &search.conclusion())));
     lines.extend(roomy.then(|| requests(view)));
     lines.push(rates(view, columns));

@@ -38,6 +38,7 @@ pub(in crate::live) fn view() -> RunView {
         status: Status::Running,
         elapsed_s: 10.0,
         user_count: 48,
+        loads: Vec::new(),
         users_per_class: vec![("Visitor".into(), 36), ("Buyer".into(), 12)],
         endpoints: vec![
             endpoint("GET", "/", 900, 0),

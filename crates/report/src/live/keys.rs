@@ -77,6 +77,9 @@ pub enum Refused {
     /// There would be no arrivals, or more than there can be.
     #[error("arrivals come at a rate above 0 and up to {SPAWN_RATE_MAX_PER_S} per second")]
     NoRate,
+    /// The run has several loads, or counts iterations.
+    #[error("{}", akrida_state::command::Refusal::PlanIsFixed)]
+    PlanIsFixed,
 }
 
 /// The users that a run should have after a key, at a rate of 100 users per second. A change that is under way, such as
@@ -87,6 +90,7 @@ pub enum Refused {
 /// When no run is under way, or when there cannot be more or fewer.
 pub fn edit_of(view: &RunView, delta: i64) -> Result<Edit, Refused> {
     let spawn_rate_per_s = match view.status {
+        _ if !view.loads.is_empty() => return Err(Refused::PlanIsFixed),
         Status::Running | Status::Spawning if view.arrivals.is_some() => return edit_of_arrivals(view, delta),
         Status::Running => 100.0,
         Status::Spawning => view.run.spawn_rate_per_s,

@@ -67,6 +67,9 @@ impl<'n> Decoder<'n> {
         };
         let in_reach = data.clone().unwrap_or_default();
         let classes = self.classes(&users, defaults.as_ref().unwrap_or(&nothing), &in_reach);
+        if let (Some(load), Some(classes)) = (&load, &classes) {
+            self.check_loads(cursor, &load.clone().unwrap_or_default(), classes);
+        }
         let Defaults { variables, requests, connection, .. } = defaults?;
         data?;
         Some(Document {
@@ -87,6 +90,7 @@ impl<'n> Decoder<'n> {
         let none = ConnectionRules::default();
         let connection = self.optional(&object, "connection", |decoder, at| decoder.connection(at, &none));
         let load = self.optional(&object, "load", Self::load);
+        let class_loads = self.optional(&object, "users", Self::class_settings);
         let data = self.data(&object, &InReach::new());
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
@@ -96,6 +100,7 @@ impl<'n> Decoder<'n> {
             host: host?,
             connection: connection?.unwrap_or_default(),
             load: load?.unwrap_or_default(),
+            class_loads: class_loads?.unwrap_or_default(),
             feeders: Vec::new(),
             metrics: self.metrics.clone(),
             thresholds: thresholds?.unwrap_or_default(),
@@ -134,6 +139,7 @@ impl<'n> Decoder<'n> {
         let weight_milli = self.optional(&object, "weight", Self::class_weight);
         let fixed_count = self.optional(&object, "fixed_count", |decoder, at| decoder.whole(at, 0, USERS_MAX));
         let host = self.optional(&object, "host", Self::host);
+        let load = self.class_load(&object);
         let wait_time = self.optional(&object, "wait_time", Self::wait_time);
         let defaults = self.defaults(&object, defaults);
         let on_start = self.class_steps(&object, "on_start");
@@ -150,6 +156,7 @@ impl<'n> Decoder<'n> {
             name: name?,
             weight_milli: weight_milli?.unwrap_or(1_000),
             fixed_count: fixed_count?.unwrap_or(0),
+            load: load?,
             host: host?,
             wait_time: wait_time?.unwrap_or(WaitTime::Constant(Duration::ZERO)),
             variables: defaults.variables,

@@ -36,7 +36,7 @@ tables! {
     CLASS = "user_class" [
         "weight" "fixed_count" "host" "wait_time" "variables" "headers" "auth" "timeout" "redirects" "on_start"
         "on_stop" "order" "sequential" "tags" "tasks" "data" "connection"
-        "on_unauthorized"
+        "on_unauthorized" "load"
     ];
     /// An entry of `task_sets`.
     TASK_SET = "task_set" ["order" "sequential" "wait_time" "iterations" "tasks"];
@@ -118,7 +118,15 @@ tables! {
     /// The value of `validity`.
     VALIDITY = "validity" ["degraded_lag" "invalid_lag" "invalid_lost_arrivals" "accept"];
     /// The value of `load`.
-    LOAD = "load" ["arrival_rate" "distribution" "max_users" "late_arrivals" "users" "warm_up" "search"];
+    LOAD = "load" [
+        "arrival_rate" "distribution" "max_users" "late_arrivals" "users" "warm_up" "search" "spawn_rate" "for"
+        "iterations" "iterations_per_user" "start_after"
+    ];
+    /// The `load` of a class.
+    CLASS_LOAD = "class_load" [
+        "arrival_rate" "distribution" "max_users" "late_arrivals" "users" "spawn_rate" "for" "iterations"
+        "iterations_per_user" "start_after"
+    ];
     /// The value of `load.search`.
     SEARCH = "search" ["arrival_rate" "step_for" "precision" "settle" "recover_within"];
     /// A stage of `load.arrival_rate`.
@@ -132,7 +140,14 @@ tables! {
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
-    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "validity"],
+    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "validity", "users"],
+};
+
+/// An entry of `users` in those settings.
+pub(crate) const CLASS_SETTINGS: Keys = Keys {
+    #[cfg(test)]
+    name: "class_settings",
+    keys: &["load"],
 };
 
 /// Steps by the key that says what a step does.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use akrida_model::limits::{
     ARRIVAL_PLAN_MAX, ARRIVAL_RATE_MAX_PER_S, LOAD_STAGES_MAX, SPAWN_RATE_MAX_PER_S, USERS_MAX,
@@ -31,18 +32,32 @@ impl<'n> Decoder<'n> {
         if let Some(search) = object.get("search") {
             return self.search_load(&object, &search);
         }
-        let warm_up = self.optional(&object, "warm_up", |decoder, at| decoder.duration(at, LENGTH, ARRIVAL_PLAN_MAX));
+        self.load_in(&object)
+    }
+
+    /// The load of the document or of a class.
+    pub(super) fn load_in(&mut self, object: &Object<'n>) -> Option<Load> {
+        self.check_single_stage(object);
+        let iterations = self.iteration_count(object);
+        let start_after = self.optional(object, "start_after", Self::start_after);
+        let warm_up = self.optional(object, "warm_up", |decoder, at| decoder.duration(at, LENGTH, ARRIVAL_PLAN_MAX));
         let model = match (object.get("arrival_rate"), object.get("users")) {
-            (Some(rate), None) => self.arrivals(&object, &rate),
-            (None, users) => self.user_stages(&object, users),
+            (Some(rate), None) => self.arrivals(object, &rate),
+            (None, users) => self.user_stages(object, users),
             (Some(_), Some(users)) => {
                 self.problem(&users, "either `arrival_rate` or `users`: a load is open or closed, not both");
                 None
             }
         };
-        let load = Load { model: model?, warm_up: warm_up?.unwrap_or_default(), search: None };
+        let load = Load {
+            model: model?,
+            warm_up: warm_up?.unwrap_or_default(),
+            search: None,
+            iterations: iterations?,
+            start_after: start_after?,
+        };
         if load.length().is_some_and(|length| load.warm_up >= length) {
-            self.problem(cursor, "the warm-up is as long as the load or longer, so that nothing would count");
+            self.problem(&object.cursor, "the warm-up is as long as the load or longer, so that nothing would count");
             return None;
         }
         Some(load)
@@ -59,7 +74,7 @@ impl<'n> Decoder<'n> {
 
     fn arrivals(&mut self, object: &Object<'n>, rate: &Cursor<'n>) -> Option<LoadModel> {
         let options = self.arrival_options(object);
-        let stages = self.rate_stages(rate)?;
+        let stages = self.rate_stages(object, rate)?;
         let (distribution, users_max, late) = options?;
         let plan = ArrivalPlan::new(stages, distribution, users_max, late);
         if plan.is_none() {
@@ -72,10 +87,11 @@ impl<'n> Decoder<'n> {
         plan.map(LoadModel::Arrivals)
     }
 
-    fn rate_stages(&mut self, cursor: &Cursor<'n>) -> Option<Vec<RateStage>> {
+    fn rate_stages(&mut self, load: &Object<'n>, cursor: &Cursor<'n>) -> Option<Vec<RateStage>> {
         let Some(items) = cursor.items() else {
             let (from, to) = self.rates(cursor)?;
-            return Some(vec![RateStage { from, to, length_us: None }]);
+            let length_us = self.stage_length(load)?.map(|length| length.as_micros() as u64);
+            return Some(vec![RateStage { from, to, length_us }]);
         };
         self.few(cursor, items.len())?;
         self.all(items, |decoder, item| {
@@ -99,8 +115,14 @@ impl<'n> Decoder<'n> {
             }
         }
         let Some(users) = users else { return Some(LoadModel::CommandLine) };
+        if matches!(users.node.value, NodeValue::Number(..) | NodeValue::Text(_)) {
+            return self.user_count(object, &users);
+        }
         let Some(items) = users.items() else {
-            self.wrong_kind(&users, "a list of stages such as `{ users: 100, spawn_rate: 10/s, for: 5m }`");
+            self.wrong_kind(
+                &users,
+                "a number, or a list of stages such as `{ users: 100, spawn_rate: 10/s, for: 5m }`",
+            );
             return None;
         };
         self.few(&users, items.len())?;
@@ -125,7 +147,7 @@ impl<'n> Decoder<'n> {
         Some(UserStage { users, spawn_rate: spawn_rate?.unwrap_or(SpawnRate::ONE_PER_SECOND), length: length? })
     }
 
-    fn stage_length(&mut self, stage: &Object<'n>) -> Option<Option<Duration>> {
+    pub(super) fn stage_length(&mut self, stage: &Object<'n>) -> Option<Option<Duration>> {
         self.optional(stage, "for", |decoder, at| {
             let length = decoder.duration(at, LENGTH, ARRIVAL_PLAN_MAX)?;
             if length.is_zero() {
@@ -144,7 +166,7 @@ impl<'n> Decoder<'n> {
         None
     }
 
-    fn spawn_rate(&mut self, cursor: &Cursor<'n>) -> Option<SpawnRate> {
+    pub(super) fn spawn_rate(&mut self, cursor: &Cursor<'n>) -> Option<SpawnRate> {
         let text = self.text(cursor, RATE)?;
         let rate = rate_per_s(text).and_then(SpawnRate::per_second);
         if rate.is_none() {

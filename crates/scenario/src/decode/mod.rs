@@ -7,6 +7,7 @@ mod auth;
 mod body;
 mod check;
 pub(super) mod class;
+mod class_load;
 mod connection;
 mod cursor;
 mod data;

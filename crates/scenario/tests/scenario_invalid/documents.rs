@@ -196,7 +196,7 @@ fn json_problems_have_a_place() {
   "B": {"tasks": {"t": "/"}}, "B": 1}}"#;
     let expected: &[&str] = &[
         "2:8: users.A: expected the key `tasks`",
-        "2:9: users.A.taks: unknown key `taks`, did you mean `tasks`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized)",
+        "2:9: users.A.taks: unknown key `taks`, did you mean `tasks`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized, load)",
         "3:31: the key `B` is already given on line 3",
     ];
     assert_eq!(problems(text, Format::Json), expected);
@@ -228,7 +228,7 @@ tasks = { t = 5 }
 gte = '/'
 "#;
     let expected: &[&str] = &[
-        "2:1: users.A.wieght: unknown key `wieght`, did you mean `weight`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized)",
+        "2:1: users.A.wieght: unknown key `wieght`, did you mean `weight`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized, load)",
         "3:15: users.A.tasks.t: found the number 5, expected a task: an object, a list of steps or a text such as `GET /`",
         "5:1: users.B.tasks.x.steps[0].gte: unknown key `gte`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, interrupt, stop_user)",
     ];

@@ -85,7 +85,9 @@ impl ArrivalWatch {
     /// Started, dropped and missed arrivals are those that were due, and the run knows how many they are. Only for runs
     /// that no worker has left, that nobody edited and whose statistics began with them.
     pub(crate) fn account(&self, run: &Run) -> Outcome {
-        let (Some(plan), Some(end_us)) = (run.plan().arrivals(), run.plan().ends_at_us()) else { return Ok(()) };
+        let Some(open) = run.plan().plain_plans().find(|plan| plan.arrivals().is_some()) else { return Ok(()) };
+        let end_us = open.ends_at_us().into_iter().chain(run.plan().ends_at_us()).min();
+        let (Some(plan), Some(end_us)) = (open.arrivals(), end_us) else { return Ok(()) };
         let nothing = Outcomes::default();
         let fates = self.runs.get(&run.id()).unwrap_or(&nothing);
         let due = due_before(plan, end_us);

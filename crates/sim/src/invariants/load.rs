@@ -1,7 +1,7 @@
 //! P: a run reports the load that was missing, when it was missing, and no other; a large shortfall makes it INVALID.
 //!
 //! The truth comes from the simulated engines, which know the users that exist. It is a range: a user that is stopping
-//! may count or not, and so may the beginning of a pause.
+//! may count or not, and so may the beginning of a pause. Plans of several loads are not checked.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -72,7 +72,7 @@ impl LoadWatch {
         if run.phase() != RunPhase::Ended || self.checked.replace(id) == Some(id) {
             return Ok(());
         }
-        let outcome = match run.load_measured_since_us() {
+        let outcome = match run.load_measured_since_us().filter(|_| run.plan().loads().is_empty()) {
             Some(measured_us) => self.check(run, since_us.max(measured_us), ledger, counts),
             None => Ok(()),
         };

@@ -7,6 +7,7 @@ pub(crate) mod chunks;
 pub(crate) mod durability;
 pub(crate) mod hooks;
 pub(crate) mod hosts;
+pub(crate) mod iterations;
 pub(crate) mod ledger;
 pub(crate) mod load;
 pub(crate) mod log;
@@ -34,6 +35,7 @@ use autostart::AutostartWatch;
 use chunks::ChunkWatch;
 use hooks::HookWatch;
 use hosts::HostWatch;
+use iterations::IterationWatch;
 use ledger::Ledger;
 use load::LoadWatch;
 use log::LogWatch;
@@ -79,6 +81,8 @@ pub enum Invariant {
     P,
     /// A setup and a teardown run once unless a worker is lost, never twice, and users run only between them.
     Q,
+    /// A load runs at most its iterations, exactly so many without a loss, and reports them truly.
+    R,
 }
 
 /// A rule was broken.
@@ -148,6 +152,10 @@ pub struct Counts {
     pub takeovers: u64,
     /// Runs that ended with a large part of their load missing.
     pub large_shortfalls: u64,
+    /// Iterations that users began.
+    pub iterations: u64,
+    /// Loads that had to run exactly their iterations.
+    pub exact_loads: u64,
 }
 
 impl Counts {
@@ -178,6 +186,8 @@ impl Counts {
             host_actions,
             takeovers,
             large_shortfalls,
+            iterations,
+            exact_loads,
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
@@ -202,6 +212,8 @@ impl Counts {
         self.host_actions += host_actions;
         self.takeovers += takeovers;
         self.large_shortfalls += large_shortfalls;
+        self.iterations += iterations;
+        self.exact_loads += exact_loads;
     }
 }
 
@@ -224,6 +236,7 @@ pub(crate) struct Oracle {
     pub(crate) hooks: HookWatch,
     pub(crate) hosts: HostWatch,
     pub(crate) load: LoadWatch,
+    pub(crate) iterations: IterationWatch,
 }
 
 impl Oracle {
@@ -270,6 +283,8 @@ impl Oracle {
             self.check(hooked);
             let delivered = self.load.applied(run, &self.ledger, &mut self.counts);
             self.check(delivered);
+            let counted = self.iterations.applied(run, &mut self.counts);
+            self.check(counted);
         }
         let totals = self.ledger.check_totals(state);
         self.check(totals);

@@ -28,17 +28,15 @@ impl World {
         self.arrivals_change_hands(at, launched);
     }
 
-    /// Tells whether there are arrivals: then no user is bound to a slot.
-    pub(super) fn move_arrivals(&mut self, at: usize, slots: &SlotSet) -> bool {
+    pub(super) fn move_arrivals(&mut self, at: usize, slots: &SlotSet) {
         let bug = self.bug;
         let moved = self.with_open_model(at, |open, mono_us| match bug {
             Some(Bug::KeepArrivals) => None,
             Some(Bug::LoseArrivals) => Some(open.move_to(&SlotSet::from_flags([]), mono_us)),
             _ => Some(open.move_to(slots, mono_us)),
         });
-        let Some((run, moved)) = moved else { return false };
+        let Some((run, moved)) = moved else { return };
         self.arrivals_change_hands(at, moved.map(|at_us| (run, at_us)));
-        true
     }
 
     pub(super) fn change_arrivals(&mut self, at: usize, arrivals: &ArrivalPlan, at_us: u64) {
@@ -139,7 +137,7 @@ impl World {
     }
 
     /// A user ends by itself.
-    fn leave(&mut self, at: usize, token: u64) {
+    pub(super) fn leave(&mut self, at: usize, token: u64) {
         let now_us = self.schedule.now_us();
         let Some(process) = &mut self.workers[at].process else { return };
         process.loads.iter_mut().for_each(|load| load.leave(token, now_us));

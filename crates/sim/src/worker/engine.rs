@@ -1,6 +1,7 @@
 //! A worker's engine: users that send requests, stop when they are told to, after a while, and are counted.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use akrida_cluster::worker::RunEvent;
 use akrida_model::hooks::HookValues;
@@ -9,6 +10,7 @@ use akrida_model::plan::arrivals::Arrival;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Arrivals;
 
+use super::iterations::Iterations;
 use super::open_model::OpenModel;
 use super::rows::Rows;
 use crate::invariants::load::Bounds;
@@ -43,6 +45,9 @@ pub(crate) struct Load {
     pub(crate) recorded_us: u64,
     /// How many slots it has.
     pub(crate) slots: u64,
+    /// The users that move with their slots.
+    pub(crate) slot_users: Range<u64>,
+    pub(super) iterations: Iterations,
 }
 
 /// A user that exists.
@@ -86,6 +91,8 @@ impl Load {
             anchor_us: None,
             recorded_us: 0,
             slots: 0,
+            slot_users: 0..0,
+            iterations: Iterations::default(),
         }
     }
 
@@ -97,6 +104,16 @@ impl Load {
     /// The index of a user that exists.
     pub(crate) fn index_of(&self, token: u64) -> Option<u64> {
         self.users.get(&token).map(|user| user.index)
+    }
+
+    /// Whether a user was told to stop.
+    pub(crate) fn is_stopping(&self, token: u64) -> bool {
+        self.users.get(&token).is_some_and(|user| user.ends_us.is_some())
+    }
+
+    /// Plan time at an instant of the worker's clock.
+    pub(crate) fn plan_us(&self, mono_us: u64) -> u64 {
+        mono_us.saturating_add_signed(-self.anchor_us.unwrap_or(0))
     }
 
     /// The users that exist, by token.
@@ -158,10 +175,12 @@ impl Load {
     /// What has been waited for and is so.
     pub(crate) fn take_due(&mut self) -> Vec<RunEvent> {
         let (users, arrivals) = (&self.users, &self.arrivals);
-        let is_due = |wait: &mut Wait| match (wait, arrivals) {
-            (Wait::ForOthers { .. }, Some(open)) => open.fits(),
-            (Wait::ForOthers { slots, .. }, None) => users.values().all(|user| slots.owns_user(user.index)),
-            (Wait::ForAll(_), _) => users.is_empty(),
+        let is_due = |wait: &mut Wait| match wait {
+            Wait::ForOthers { slots, .. } => {
+                let may_stay = |user: &User| slots.owns_user(user.index) || !self.slot_users.contains(&user.index);
+                arrivals.as_ref().is_none_or(OpenModel::fits) && users.values().all(may_stay)
+            }
+            Wait::ForAll(_) => users.is_empty(),
         };
         let event = |wait| match wait {
             Wait::ForOthers { epoch, .. } => RunEvent::SlotsLeft { epoch },

@@ -7,6 +7,7 @@
 mod arrivals;
 pub(crate) mod engine;
 mod hooks;
+mod iterations;
 pub(crate) mod masters;
 mod open_model;
 mod rows;

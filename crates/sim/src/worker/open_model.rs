@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad, handover_us, served_from_us};
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, LatePolicy};
+use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Arrivals;
 
@@ -16,6 +17,8 @@ const ARBITERS: u64 = 2;
 #[derive(Debug)]
 pub(crate) struct OpenModel {
     arbiters: Vec<Arbiter>,
+    /// Its load, if the plan has several.
+    of_load: Option<ClassLoad>,
     /// When plan time is 0, on the worker's clock; `None` before the launch.
     anchor_us: Option<i64>,
     /// Whether arrivals are let in at all: not while there is no lease, and not after the end.
@@ -81,12 +84,17 @@ impl Arbiter {
 impl OpenModel {
     /// No arrivals yet; `None` in the closed model.
     pub(crate) fn new(assignment: &Assignment) -> Option<Self> {
+        let of_load = assignment.plan.loads().iter().find(|load| load.plan().arrivals().is_some()).cloned();
+        let assignment = of_load.as_ref().map_or_else(|| assignment.clone(), |load| assignment.of_load(load));
+        let numbered = |load: OpenLoad| if of_load.is_some() { load.numbered(0) } else { load };
         // Arrivals at even gaps need no random numbers.
-        let load = |arbiter| OpenLoad::new(assignment, ArbiterPosition { arbiter, arbiters: ARBITERS }, 0);
+        let load =
+            |arbiter| OpenLoad::new(&assignment, ArbiterPosition { arbiter, arbiters: ARBITERS }, 0).map(numbered);
         let arbiter = |load| Arbiter { load, users: 0, waiting: VecDeque::new() };
         let arbiters = (0..ARBITERS).map(|at| load(at).map(arbiter)).collect::<Option<Vec<_>>>()?;
         Some(Self {
             arbiters,
+            of_load,
             anchor_us: None,
             is_suspended: false,
             is_over: false,
@@ -101,20 +109,25 @@ impl OpenModel {
     pub(crate) fn launch(&mut self, anchor_us: i64, slots: &SlotSet, mono_us: u64) -> u64 {
         self.anchor_us = Some(anchor_us);
         let from_us = served_from_us(self.plan_us(mono_us));
-        self.change(|load| load.move_to(slots.clone(), from_us));
+        self.change_slots(slots, from_us);
         from_us
     }
 
     /// The worker has other slots; tells from when on arrivals are those of these, in plan time.
     pub(crate) fn move_to(&mut self, slots: &SlotSet, mono_us: u64) -> u64 {
         let at_us = handover_us(self.plan_us(mono_us));
-        self.change(|load| load.move_to(slots.clone(), at_us));
+        self.change_slots(slots, at_us);
         at_us
     }
 
     /// Arrivals come as an edited plan says from an instant of plan time on.
     pub(crate) fn take_plan(&mut self, arrivals: &ArrivalPlan, at_us: u64) {
         self.change(|load| load.take_plan(arrivals.clone(), at_us));
+    }
+
+    fn change_slots(&mut self, slots: &SlotSet, at_us: u64) {
+        let slots = self.of_load.as_ref().map_or_else(|| slots.clone(), |load| load.own_slots(slots));
+        self.change(|load| load.move_to(slots.clone(), at_us));
     }
 
     fn change(&mut self, change: impl Fn(&mut OpenLoad)) {

@@ -3,10 +3,12 @@
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::{Output, RunEvent, Sealed};
 use akrida_model::ids::RunId;
+use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 
 use super::engine::{Load, Open};
+use super::iterations::Iterations;
 use super::open_model::OpenModel;
 use super::rows::Rows;
 use crate::bugs::Bug;
@@ -35,8 +37,12 @@ impl World {
             Output::Hook(action) => self.carry_out_hook(at, action),
             Output::Resume => self.resume_arrivals(at),
             Output::ChangeArrivals { arrivals, at_us } => self.change_arrivals(at, &arrivals, at_us),
-            Output::GiveRows { rows, .. } => {
-                if let Some(known) = self.load_at(at).and_then(|load| load.rows.as_mut()) {
+            Output::OfLoad { load, order } => self.order_load(at, load, order),
+            Output::GiveRows { feeder, rows } => {
+                if let Some(pool) = IterationPool::of_feeder(feeder) {
+                    let count = rows.iter().map(|range| range.count()).sum();
+                    self.load_at(at).into_iter().for_each(|load| load.iterations.receive(pool.load, count));
+                } else if let Some(known) = self.load_at(at).and_then(|load| load.rows.as_mut()) {
                     known.give(&rows);
                 }
             }
@@ -48,8 +54,11 @@ impl World {
             Output::MoveSlots { epoch, slots } => {
                 self.oracle.counts.moves += 1;
                 self.load_at(at).into_iter().for_each(|load| load.slots = slots.len());
-                if !self.move_arrivals(at, &slots) {
-                    self.stop_users(at, None, |user| !slots.owns_user(user));
+                self.move_arrivals(at, &slots);
+                if let Some(moving) =
+                    self.load_at(at).map(|load| load.slot_users.clone()).filter(|users| !users.is_empty())
+                {
+                    self.stop_users(at, None, |user| moving.contains(&user) && !slots.owns_user(user));
                 }
                 self.await_at(at, |load| load.await_others_gone(epoch, slots));
                 if self.bug == Some(Bug::EarlyRelease)
@@ -111,6 +120,12 @@ impl World {
         let (run, position, number) = (assignment.run, assignment.position, process.preparations);
         let mut load = Load::new(run, number, position, assignment.stop_timeout_ms * MS);
         load.arrivals = OpenModel::new(assignment);
+        load.iterations = Iterations::new(assignment);
+        load.slot_users = match assignment.plan.loads().first() {
+            Some(first) => 0..first.template().users_max(),
+            None if load.arrivals.is_some() => 0..0,
+            None => 0..u64::MAX,
+        };
         load.rows = self.load_kind.has_rows().then(|| Rows::none(self.bug));
         process.loads.push(load);
         self.plan_at_worker(at, wait_us, WorkerEvent::Prepared(number));
@@ -184,8 +199,10 @@ impl World {
     pub(super) fn user_ended(&mut self, at: usize, token: u64) {
         let now_us = self.schedule.now_us();
         let Some(process) = &mut self.workers[at].process else { return };
+        let mono_us = process.mono.at(now_us);
         let ended = process.loads.iter_mut().find_map(|load| {
-            let index = load.end(token, now_us)?;
+            let (index, plan_us) = (load.end(token, now_us)?, load.plan_us(mono_us));
+            load.iterations.end_user(token, index, plan_us);
             Some((load.run, index, load.arrivals.as_mut().map(|open| open.user_ended(token))))
         });
         let Some((run, index, handed)) = ended else { return };
@@ -210,6 +227,7 @@ impl World {
             }
             self.oracle.counts.requests += 1;
             self.check_alone(at, run, index, now_us);
+            self.iterate(at, token);
         }
         if number.is_multiple_of(REQUESTS_PER_TASK) {
             self.draw_row(at, token);
@@ -227,10 +245,16 @@ impl World {
         let incarnation = process.incarnation;
         let Some(load) = process.load().filter(|load| load.preparation == preparation) else { return };
         let (run, position, users, open) = (load.run, load.position, load.len() as u64, load.drain());
+        let iterations = load.iterations.seal(self.bug);
         let by = SealedBy { run, worker: self.worker_id(at), incarnation, position, preparation };
         let id = self.oracle.ledger.seal(by, open);
-        let sealed =
-            Sealed { users: vec![users], cpu_permille: 100, measurements: measurements(id, open), ..Sealed::default() };
+        let sealed = Sealed {
+            users: vec![users],
+            cpu_permille: 100,
+            measurements: measurements(id, open),
+            iterations,
+            ..Sealed::default()
+        };
         self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, RunEvent::Sealed(Box::new(sealed))));
     }
 

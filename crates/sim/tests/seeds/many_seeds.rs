@@ -22,6 +22,7 @@ fn hold(part: u64) {
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
     assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
+    assert!(counts.iterations > 0 && counts.exact_loads > 0, "no load runs all its iterations: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
 
@@ -175,4 +176,9 @@ fn a_second_setup_is_caught() {
 #[test]
 fn a_worker_that_hides_an_outage_is_caught() {
     is_caught(Bug::HideOutage);
+}
+
+#[test]
+fn a_worker_that_runs_returned_iterations_is_caught() {
+    is_caught(Bug::KeepReturnedIterations);
 }

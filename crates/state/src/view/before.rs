@@ -59,6 +59,7 @@ impl RunView {
             master_side: None,
             hooks: HooksView::default(),
             client_paths: ClientPaths::default(),
+            loads: Vec::new(),
             search: None,
             metrics: Metrics::default(),
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use akrida_model::plan::Plan;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
@@ -15,7 +16,7 @@ use super::silence::Silence;
 use super::validity::Validity;
 use super::{
     ArrivalsView, Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status,
-    history, idle, no_requests,
+    history, idle, loads, no_requests,
 };
 use crate::run::{Run, RunPhase};
 
@@ -62,6 +63,7 @@ impl RunView {
             master_side: run.master_side().map(MasterSideView::of),
             hooks: HooksView::of(run),
             client_paths: stats.total.client_paths.clone(),
+            loads: loads::of(run),
             search: SearchView::of(run),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
         }
@@ -80,7 +82,8 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     let silence = silence(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
-        .with_reasons(incidents.shortfall.iter().filter_map(Shortfall::reason).collect())
+        .with_reasons(Shortfall::of(run).iter().filter_map(Shortfall::reason).collect())
+        .with_reasons(loads::reasons(run))
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, incidents)
         .after(incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
@@ -105,7 +108,8 @@ fn silence(run: &Run) -> Option<Silence> {
 
 pub(super) fn info(run: &Run) -> RunInfo {
     let spec = run.spec();
-    let arrivals = spec.plan.arrivals();
+    let first = spec.plan.loads().first().map_or(&spec.plan, |load| load.template());
+    let arrivals = first.arrivals();
     let at_us = told_at_us(run);
     RunInfo {
         id: run.id(),
@@ -117,10 +121,10 @@ pub(super) fn info(run: &Run) -> RunInfo {
         ended_unix_ms: run.ended_unix_ms().filter(|_| run.is_over()),
         statistics_since_unix_ms: unix_ms(run, run.stats().since_us),
         target_users: target_users(run),
-        users_max: spec.plan.users_max(),
+        users_max: spec.plan.peak_users(),
         stages: spec.plan.stages().len(),
         spawn_rate_per_s: arrivals
-            .map_or_else(|| spec.plan.rate_at(at_us).as_per_second(), |plan| plan.rate_at(at_us).as_per_second()),
+            .map_or_else(|| first.rate_at(at_us).as_per_second(), |plan| plan.rate_at(at_us).as_per_second()),
         warm_up_s: spec.warm_up_ms as f64 / 1e3,
         stop_reason: run.stop_reason(),
         run_time_s: spec.run_time_ms.map(|ms| ms as f64 / 1e3),
@@ -136,8 +140,12 @@ fn told_at_us(run: &Run) -> u64 {
 }
 
 fn target_users(run: &Run) -> u64 {
-    let plan = run.plan();
-    plan.arrivals().map_or_else(|| plan.target_at(told_at_us(run)), |arrivals| arrivals.users_max)
+    let target = |plan: &Plan, at_us| plan.arrivals().map_or_else(|| plan.target_at(at_us), |open| open.users_max);
+    let (plan, at_us) = (run.plan(), told_at_us(run));
+    // After the end, the loads that ran last.
+    let last_us = plan.ends_at_us().map_or(at_us, |end_us| at_us.min(end_us.saturating_sub(1)));
+    let active = plan.loads().iter().filter(|load| load.is_active_at(last_us));
+    target(plan, at_us) + active.map(|load| target(load.plan(), last_us)).sum::<u64>()
 }
 
 pub(super) fn status(run: &Run) -> Status {
@@ -153,12 +161,12 @@ pub(super) fn status(run: &Run) -> Status {
 }
 
 fn arrivals(run: &Run) -> Option<ArrivalsView> {
-    let plan = run.plan().arrivals()?;
+    let (peak, distribution) = run.plan().peak_rate().zip(run.plan().distribution())?;
     let stats = run.stats();
     let counted = stats.total.arrivals;
     Some(ArrivalsView {
-        peak: plan.peak(),
-        distribution: plan.distribution,
+        peak,
+        distribution,
         due: run.arrivals_due(),
         started: counted.started,
         late: counted.late,
@@ -184,7 +192,7 @@ pub(super) fn incidents(run: &Run) -> Incidents {
         drills: run.drills().to_vec(),
         audit: Audit { by_workers: run.exchanges_of_workers(), merged: run.exchanges_merged() },
         lost_hosts: master_side::lost_hosts(run),
-        shortfall: Shortfall::of(run),
+        shortfall: Shortfall::of(run).or_else(|| loads::worst_shortfall(run)),
         users_out_of_rows: run
             .extension
             .delivery

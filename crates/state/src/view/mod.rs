@@ -8,6 +8,7 @@ mod history;
 pub mod hooks;
 mod idle;
 pub mod line;
+pub mod loads;
 pub mod master_side;
 mod no_requests;
 mod request_errors;
@@ -95,6 +96,9 @@ pub struct RunView {
     /// How the requests of a locustfile's `self.client` were sent.
     #[serde(default, skip_serializing_if = "ClientPaths::is_empty")]
     pub client_paths: ClientPaths,
+    /// The loads of a run that has several, or counts iterations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub loads: Vec<loads::LoadView>,
     /// Its capacity search; `None` if its load is given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub search: Option<search::SearchView>,

@@ -1,5 +1,6 @@
 //! The planned load that workers did not deliver, and what that means for the validity of a run.
 
+use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
 use serde::{Deserialize, Serialize};
 
@@ -46,9 +47,13 @@ pub struct ShortfallInterval {
 impl Shortfall {
     /// `None` while less is missing than the plan has in an average second.
     pub(super) fn of(run: &Run) -> Option<Self> {
-        let delivery = run.extension.delivery.as_ref()?;
+        Self::of_plan(run, run.plan(), run.extension.delivery.as_ref()?)
+    }
+
+    /// The same for the plan of the run, or of one of its loads.
+    pub(super) fn of_plan(run: &Run, plan: &Plan, delivery: &Delivery) -> Option<Self> {
         let missing_milli = sum(delivery, |gap| gap.missing_milli);
-        let unit = if run.plan().arrivals().is_some() { LoadUnit::Arrivals } else { LoadUnit::UserSeconds };
+        let unit = if plan.arrivals().is_some() { LoadUnit::Arrivals } else { LoadUnit::UserSeconds };
         let interval = |gap: &Gap| ShortfallInterval {
             from_s: gap.from_us as f64 / 1e6,
             to_s: gap.to_us as f64 / 1e6,

@@ -184,6 +184,7 @@ impl Rig {
             | Output::Retired { .. }
             | Output::PutOff { .. }
             | Output::Die
+            | Output::OfLoad { .. }
             | Output::Rejected { .. } => {}
         }
     }

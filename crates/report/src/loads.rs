@@ -1,0 +1,58 @@
+//! The loads of a run that has several, or counts iterations: in words, and in the summary.
+
+use akrida_state::view::loads::{IterationsView, LoadView};
+use akrida_state::view::{RunView, Status};
+use serde_json::{Value, json};
+
+use crate::numbers::{finite, grouped};
+use crate::summary::shortfall;
+
+/// "Importer: 5 users, from 60 s to 72.4 s".
+pub(crate) fn in_words(load: &LoadView) -> String {
+    let users = format!("{} {}", grouped(load.users_max), if load.users_max == 1 { "user" } else { "users" });
+    let amount = load.peak.map_or(users, |peak| format!("up to {} arrivals per second", peak.as_per_second()));
+    let seconds = |at_s: f64| (finite(at_s) * 10.0).round() / 10.0;
+    let from = match (load.from_s, &load.after) {
+        (Some(from_s), _) => format!("from {} s", seconds(from_s)),
+        (None, after) => format!("after {}", after.as_deref().unwrap_or_default()),
+    };
+    let to = load.to_s.map(|to_s| format!(" to {} s", seconds(to_s))).unwrap_or_default();
+    format!("{}: {amount}, {from}{to}", load.classes.join(", "))
+}
+
+/// "Importer: 100 planned, 90 completed, 10 unaccounted for", for each load that counts iterations.
+pub(crate) fn iterations_in_words(view: &RunView) -> impl Iterator<Item = String> {
+    let remaining = if view.status == Status::Stopped { "not started" } else { "remaining" };
+    view.loads.iter().filter_map(move |load| {
+        let iterations @ IterationsView { planned, completed, interrupted, unaccounted, .. } = load.iterations?;
+        let rest =
+            [(interrupted, "interrupted"), (unaccounted, "unaccounted for"), (iterations.remaining(), remaining)];
+        let rest = rest.into_iter().filter(|(count, _)| *count > 0);
+        let counts = [(planned, "planned"), (completed, "completed")].into_iter().chain(rest);
+        let counts: Vec<_> = counts.map(|(count, what)| format!("{count} {what}")).collect();
+        Some(format!("{}: {}", load.classes.join(", "), counts.join(", ")))
+    })
+}
+
+pub(crate) fn to_json(load: &LoadView) -> Value {
+    let iterations = |iterations: IterationsView| {
+        json!({
+            "planned": iterations.planned,
+            "per_user": iterations.per_user,
+            "completed": iterations.completed,
+            "interrupted": iterations.interrupted,
+            "unaccounted": iterations.unaccounted,
+            "remaining": iterations.remaining(),
+        })
+    };
+    json!({
+        "classes": load.classes.iter().map(|class| &**class).collect::<Vec<_>>(),
+        "peak_rate_per_s": load.peak.map(|peak| peak.as_per_second()),
+        "users_max": load.users_max,
+        "from_s": load.from_s.map(finite),
+        "to_s": load.to_s.map(finite),
+        "after": load.after.as_deref(),
+        "iterations": load.iterations.map(iterations),
+        "shortfall": load.shortfall.as_ref().map(shortfall),
+    })
+}

@@ -1,0 +1,63 @@
+//! R: a load runs at most its iterations, and exactly so many unless a worker is lost or the run is cut short. What the
+//! run reports of them is true.
+
+use std::collections::BTreeMap;
+
+use akrida_model::ids::RunId;
+use akrida_model::plan::loads::{ClassLoad, IterationCount};
+use akrida_state::participant::ParticipantState;
+use akrida_state::run::{Run, RunPhase};
+use akrida_state::view::RunView;
+
+use super::{Counts, Invariant};
+
+type Outcome = Result<(), (Invariant, String)>;
+
+/// The iterations that really began.
+#[derive(Debug, Default)]
+pub(crate) struct IterationWatch {
+    /// By run, load and user.
+    begun: BTreeMap<(RunId, usize), BTreeMap<u64, u64>>,
+    /// The last run that was checked.
+    checked: Option<RunId>,
+}
+
+impl IterationWatch {
+    /// A user begins an iteration.
+    pub(crate) fn begun(&mut self, run: RunId, (number, load): (usize, &ClassLoad), user: u64) -> Outcome {
+        let users = self.begun.entry((run, number)).or_default();
+        *users.entry(user).or_default() += 1;
+        let (begun, planned) = match load.iterations {
+            Some(IterationCount::PerUser(count)) => (users[&user], count),
+            _ => (users.values().sum(), load.planned_iterations()),
+        };
+        if begun <= planned {
+            return Ok(());
+        }
+        Err((Invariant::R, format!("user {user} of run {run} began iteration {begun} of {planned}")))
+    }
+
+    /// An entry was applied. Checks the run when that has ended it.
+    pub(crate) fn applied(&mut self, run: &Run, counts: &mut Counts) -> Outcome {
+        if run.phase() != RunPhase::Ended || self.checked.replace(run.id()) == Some(run.id()) {
+            return Ok(());
+        }
+        let has_gone =
+            |state: &ParticipantState| matches!(state, ParticipantState::Lost(_) | ParticipantState::Excluded(_));
+        let is_whole = run.missing().is_empty() && !run.participants().iter().any(|known| has_gone(&known.state));
+        for (number, (view, load)) in RunView::of(run).loads.iter().zip(run.plan().loads()).enumerate() {
+            let Some(reported) = view.iterations else { continue };
+            let begun: u64 = self.begun.get(&(run.id(), number)).map_or(0, |users| users.values().sum());
+            let known = reported.completed + reported.interrupted;
+            // Only its iterations give a simulated load an end.
+            let must_be_exact = is_whole && load.plan().ends_at_us().is_some();
+            counts.exact_loads += u64::from(must_be_exact);
+            let is_true = (known..=known + reported.unaccounted).contains(&begun);
+            if !is_true || (is_whole && reported.unaccounted > 0) || (must_be_exact && begun != reported.planned) {
+                let what = format!("load {number} of run {} began {begun} iterations: {reported:?}", run.id());
+                return Err((Invariant::R, what));
+            }
+        }
+        Ok(())
+    }
+}
