@@ -102,7 +102,7 @@ fn a_teardown_follows_an_abort_goes_on_after_a_failure_and_shows_in_every_report
     let target = Target::start(&[]);
     let akrida = Akrida::with_scenario(
         "teardown: [ /status/500, { fail: again }, DELETE /fixtures ]
-thresholds: [ { expr: 'requests < 2', abort: true } ]
+thresholds: [ { expr: 'requests < 2', abort: true, after: 0s } ]
 users: { A: { wait_time: 20ms, tasks: { t: / } } }",
     );
     let ended = akrida.run(&["-H", target.url(), "--html", "out.html", "--junit", "out.xml"]);
