@@ -12,7 +12,7 @@
 //!
 //! Every request but those to `/_count` and `/_reset` passes the gate, which receives the whole request, counts it and
 //! answers it when and how the options say. Of a WebSocket that is the request that opens it; its messages are answered at
-//! once.
+//! once. The same port speaks HTTP/2 with prior knowledge, and on it gRPC (`shop.proto`).
 
 mod access_log;
 mod basics;
@@ -21,6 +21,8 @@ mod counts;
 mod echo;
 mod fixtures;
 mod gate;
+mod grpc;
+mod http2;
 mod latency;
 mod limits;
 mod options;

@@ -32,6 +32,15 @@ pub(super) const REQUEST_HEAD_TIMEOUT: Duration = Duration::from_secs(60);
 /// Connections that one worker thread holds.
 pub(super) const CONNECTIONS_PER_WORKER_MAX: usize = 65_536;
 
+/// Streams that are open at once on a connection of HTTP/2.
+pub(super) const STREAMS_PER_CONNECTION_MAX: u32 = 1_024;
+
+/// What h2 may charge for unread small frames, at 256 bytes each: a whole window of the smallest gRPC messages.
+pub(super) const SMALL_FRAMES_BUDGET_BYTES: usize = 65_535 / 5 * 256;
+
+/// Time that a client has to close its connection after the target has.
+pub(super) const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Connections that wait to be accepted; the system may allow fewer.
 pub(super) const BACKLOG: u32 = 8_192;
 

@@ -7,7 +7,7 @@ use crate::gate::Gate;
 use crate::limits::BODY_BYTES_MAX;
 use crate::{basics, echo, fixtures, shop, streams, upload, websocket};
 
-/// The paths that are counted apart, as registered below.
+/// The paths that are counted apart, as registered below and in `grpc`.
 pub(super) const PATHS: &[&str] = &[
     "/",
     "/json",
@@ -28,6 +28,10 @@ pub(super) const PATHS: &[&str] = &[
     "/products/{id}",
     "/cart",
     "/cart/{id}",
+    "/shop.Cart/Add",
+    "/shop.Cart/AddAll",
+    "/shop.Cart/Quote",
+    "/shop.Cart/Watch",
     "/upload",
     "/ws",
     "/sse",

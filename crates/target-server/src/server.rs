@@ -1,26 +1,35 @@
 //! Starts and stops a target.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::rc::Rc;
 use std::sync::atomic::AtomicU64;
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
-use actix_web::dev::{Server, ServerHandle};
+use actix_http::HttpService;
+use actix_service::{
+    IntoServiceFactory as _, Service as _, ServiceFactory as _, ServiceFactoryExt as _, fn_factory, fn_service,
+    map_config,
+};
+use actix_web::dev::{AppConfig, Server, ServerHandle};
 use actix_web::middleware::from_fn;
-use actix_web::{App, HttpServer, web};
+use actix_web::{App, web};
+use tokio::net::{TcpSocket, TcpStream};
 
 use crate::access_log::AccessLog;
 use crate::behaviour::Behaviour;
 use crate::counts::{Counter, Counts};
 use crate::fixtures::Fixtures;
 use crate::gate::{self, Gate};
-use crate::limits::{BACKLOG, CONNECTIONS_PER_WORKER_MAX, KEEP_ALIVE, REQUEST_HEAD_TIMEOUT, STOP_GRACE};
+use crate::limits::{
+    BACKLOG, CONNECTIONS_PER_WORKER_MAX, DISCONNECT_TIMEOUT, KEEP_ALIVE, REQUEST_HEAD_TIMEOUT, STOP_GRACE,
+};
 use crate::options::TargetOptions;
 use crate::queue::Queue;
-use crate::routes;
 use crate::shop::Shop;
+use crate::{http2, routes};
 
 /// A running target. It stops when it is dropped, without waiting for requests in flight.
 #[derive(Debug)]
@@ -84,6 +93,7 @@ fn listen(options: &TargetOptions, gate: web::Data<Gate>) -> io::Result<(Server,
     let shop = web::Data::new(Shop::default());
     let fixtures = web::Data::new(Fixtures::default());
     let events = web::Data::new(options.events);
+    let gate_of_calls = gate.clone();
     let app = move || {
         App::new()
             .app_data(gate.clone())
@@ -98,22 +108,63 @@ fn listen(options: &TargetOptions, gate: web::Data<Gate>) -> io::Result<(Server,
         workers => workers,
     };
     let named = |problem: io::Error| io::Error::new(problem.kind(), format!("{}: {problem}", options.address));
-    let server = HttpServer::new(app)
+    let listener = bind(options.address).map_err(named)?;
+    let address = listener.local_addr()?;
+    let builder = Server::build()
         .workers(workers)
-        .backlog(BACKLOG)
-        .max_connections(CONNECTIONS_PER_WORKER_MAX)
-        .keep_alive(KEEP_ALIVE)
-        // An event of a stream must not wait for the acknowledgement of the one before.
-        .tcp_nodelay(true)
-        .client_request_timeout(REQUEST_HEAD_TIMEOUT)
-        // A client that closes has gone: its request ends at once and counts as abandoned.
-        .h1_allow_half_closed(false)
+        .max_concurrent_connections(CONNECTIONS_PER_WORKER_MAX)
         .shutdown_timeout(STOP_GRACE.as_secs())
-        .disable_signals()
-        .bind(options.address)
-        .map_err(named)?;
-    let address = server.addrs()[0];
+        .disable_signals();
+    let stop = builder.graceful_shutdown_signal();
+    let stop = move || {
+        let stop = stop.clone();
+        async move { stop.notified().await }
+    };
+    // For each worker thread.
+    let start_worker = move || {
+        let (gate, stop, routes) = (gate_of_calls.clone(), stop.clone(), app().into_factory());
+        let http1 = HttpService::build()
+            .keep_alive(KEEP_ALIVE)
+            .client_request_timeout(REQUEST_HEAD_TIMEOUT)
+            .client_disconnect_timeout(DISCONNECT_TIMEOUT)
+            // A client that closes has gone: its request ends at once and counts as abandoned.
+            .h1_allow_half_closed(false)
+            .graceful_shutdown_signal(stop.clone())
+            .local_addr(address)
+            .h1(map_config(app().into_factory().map_err(|error| error.error_response()), move |()| {
+                AppConfig::new(address)
+            }))
+            .tcp();
+        async move {
+            let (http1, routes) =
+                (Rc::new(http1.new_service(()).await?), routes.new_service(AppConfig::new(address)).await?);
+            let routes: http2::Routes = Rc::new(move |request| {
+                let answer = routes.call(request);
+                Box::pin(async move { answer.await.map_or_else(|error| error.error_response().into(), Into::into) })
+            });
+            Ok::<_, ()>(fn_service(move |stream: TcpStream| {
+                let (http1, gate, routes, stop) = (Rc::clone(&http1), gate.clone(), Rc::clone(&routes), stop());
+                async move {
+                    // An event of a stream must not wait for the acknowledgement of the one before.
+                    let _ = stream.set_nodelay(true);
+                    match http2::has_preface(&stream).await {
+                        Some(true) => Box::pin(http2::serve(stream, gate, routes, stop)).await.ok_or(()),
+                        Some(false) => http1.call(stream).await.map_err(drop),
+                        None => Err(()),
+                    }
+                }
+            }))
+        }
+    };
+    let server = builder.listen("target", listener, move || fn_factory(start_worker.clone()))?;
     Ok((server.run(), address))
+}
+
+fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)?.into_std()
 }
 
 impl Target {

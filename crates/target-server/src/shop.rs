@@ -91,9 +91,13 @@ pub(super) async fn account(shop: web::Data<Shop>, request: HttpRequest) -> Http
     }
 }
 
+pub(super) fn price_cents(id: u64) -> u64 {
+    100 + id % 9_900
+}
+
 /// `GET /products/ID`
 pub(super) async fn product(id: web::Path<u64>) -> HttpResponse {
-    let price_cents = 100 + *id % 9_900;
+    let price_cents = price_cents(*id);
     HttpResponse::Ok().json(json!({
         "id": *id,
         "name": format!("product {id}"),
