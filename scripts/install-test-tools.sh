@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, maturin and zig
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, maturin and zig
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -26,6 +26,7 @@ readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
 readonly NEWMAN_VERSION=6.2.1
+readonly GRPCIO_VERSION=1.86.0
 readonly MATURIN_VERSION=1.17.0
 readonly ZIG_VERSION=0.17.1
 readonly TOOLS="$PWD/target/tools"
@@ -184,5 +185,6 @@ if "$is_full"; then
   install_cargo_deb
   install_schemathesis
   install_newman
+  install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
 fi

@@ -15,6 +15,7 @@ mod feed;
 mod feeders;
 mod fuzz_corpus;
 mod hooks;
+mod grpc;
 mod host_login;
 mod hosted_run;
 mod hostile_target;
