@@ -22,7 +22,7 @@ LARGE_BYTES = 100_000
 JSON_FILE = BENCHES / "realistic.json"
 # nginx reserves memory for each connection that it may have, and some systems allow a thousand million files.
 FILES_MAX = 65_536
-PORTS = ("small", "big", "json", "tls", "status")
+PORTS = ("small", "big", "json", "tls", "grpc", "status")
 
 CONFIGURATION = """\
 {user}
@@ -66,6 +66,12 @@ http {{
         location = / {{ return 200 '{json_text}'; }}
     }}
     server {{
+        listen 127.0.0.1:{grpc} http2 backlog=16384;
+        default_type application/grpc;
+        # shop.Total with 2 items for 107 cents, behind the prefix of a gRPC message.
+        location = /shop.Cart/Add {{ add_trailer grpc-status 0; return 200 "\0\0\0\0\4\10\2\20k"; }}
+    }}
+    server {{
         listen 127.0.0.1:{status};
         location = / {{ stub_status; }}
     }}
@@ -85,7 +91,7 @@ class Nginx:
     """A running nginx. Each of its pages is `/` of a port of its own, so that no generator needs a path.
 
     `small` answers 13 bytes, `big` a file of 10 240 bytes, `json` benches/realistic.json, `tls` the 13 bytes over TLS
-    1.3 with an ECDSA P-256 key.
+    1.3 with an ECDSA P-256 key. `grpc` answers the method shop.Cart/Add over h2c.
     """
 
     def __init__(self, folder: Path, cpu: int | None, nice: int = 0) -> None:
