@@ -18,7 +18,7 @@ const KINDS: &[StepRegistration] = &[StepRegistration::new(KEYS, SCHEMA, decode)
 
 /// The problems of steps that begin on line 2, one a line.
 fn problems(steps: &str, files: &[(&str, &[u8])]) -> String {
-    let text = format!("users: {{ A: {{ tasks: {{ t: [\n{steps} ] }} }} }}");
+    let text = format!("{{ users: {{ A: {{ tasks: {{ t: [\n{steps} ] }} }} }} }}");
     let read =
         |name: &str| Ok(files.iter().find(|(known, _)| *known == name).ok_or(io::ErrorKind::NotFound)?.1.to_vec());
     let problems =
