@@ -113,7 +113,8 @@ impl UserConnector {
             Some(proxy) => {
                 let mut stream = self.open(&proxy.host, proxy.port).await.map_err(proxy::unreachable)?;
                 if websocket || self.meter.https() || self.rules.http2_only {
-                    proxy::open_tunnel(&mut stream, proxy, host, port).await?;
+                    let is_h2c = !websocket && !self.meter.https();
+                    proxy::open_tunnel(&mut stream, proxy, (host, port), is_h2c).await?;
                 }
                 stream
             }
