@@ -119,7 +119,7 @@ impl Outcome {
 pub struct Call {
     client: Rc<DuplexClient>,
     head: Rc<RequestHead>,
-    /// Only while the user is watched.
+    /// Only while the user is watched; without it messages are not shown.
     shown_method: Option<MethodDescriptor>,
     began: Instant,
     deadline: Instant,
@@ -196,9 +196,8 @@ impl Call {
 
     /// Queues a message with its prefix. All but the first wait for [`Progress::Writable`], which bounds the queue.
     pub fn send(&mut self, message: Bytes, is_last: bool) {
-        if let Some(observer) = self.client.observer() {
-            let descriptor = self.shown_method.as_ref().map(MethodDescriptor::input);
-            observer.see(&Event::SendsMessage(&trace::readable(descriptor, &message.slice(PREFIX_BYTES..))));
+        if let (Some(method), Some(observer)) = (&self.shown_method, self.client.observer()) {
+            observer.see(&Event::SendsMessage(&trace::readable(&method.input(), &message.slice(PREFIX_BYTES..))));
         }
         // The size of the latest one does not matter: it is queued anyway.
         if self.retry_buffer_bytes > RETRY_BUFFER_BYTES_MAX && self.stream.is_some() {
@@ -356,9 +355,8 @@ impl Call {
             return Err(CallError::invalid("more than one message, and the method has one reply"));
         }
         let reply = if frame.is_compressed { self.decompress(&frame.payload)? } else { frame.payload };
-        if let Some(observer) = self.client.observer() {
-            let descriptor = self.shown_method.as_ref().map(MethodDescriptor::output);
-            observer.see(&Event::ReceivesMessage(&trace::readable(descriptor, &reply)));
+        if let (Some(method), Some(observer)) = (&self.shown_method, self.client.observer()) {
+            observer.see(&Event::ReceivesMessage(&trace::readable(&method.output(), &reply)));
         }
         Ok(reply)
     }

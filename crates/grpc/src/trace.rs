@@ -19,9 +19,9 @@ pub(crate) fn show_head(observer: &dyn Observer, head: &RequestHead) {
     observer.see(&Event::Sends(&Sent { url: head.uri.to_string().into(), head: lines, body: None }));
 }
 
-/// A message as JSON if its type is known and it is valid, else its bytes.
-pub(crate) fn readable(descriptor: Option<MessageDescriptor>, message: &Bytes) -> Vec<u8> {
-    descriptor.and_then(|descriptor| json::of_message(&descriptor, message).ok()).unwrap_or_else(|| message.to_vec())
+/// A message as JSON if it is valid, else its bytes.
+pub(crate) fn readable(descriptor: &MessageDescriptor, message: &Bytes) -> Vec<u8> {
+    json::of_message(descriptor, message).unwrap_or_else(|_| message.to_vec())
 }
 
 pub(crate) fn show_end(observer: &dyn Observer, outcome: &Outcome) {
