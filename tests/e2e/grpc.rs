@@ -134,9 +134,10 @@ fn proto_files_travel_to_workers_and_counts_survive_the_leader() {
     std::fs::write(cluster.folder().join("api/shop.proto"), SHOP_PROTO).expect("a file");
     std::fs::write(cluster.folder().join("all.proto"), "syntax = 'proto3'; import 'shop.proto';").expect("a file");
     let scenario = "thresholds: [ 'requests(GRPC shop.Cart/Add) > 50', 'failures == 0' ]
+setup: [ { grpc: shop.Cart/Add, message: { id: 1, quantity: 3 }, extract: { count: $.items } } ]
 users: { A: { wait_time: 20ms, tasks: { t: [
   { grpc: shop.Cart/Add, proto: all.proto, import_paths: api, message: { id: 1 } },
-  { grpc: shop.Cart/Watch, message: { id: 1, count: 3 }, check: { json: { '$[2].id': 1 } } } ] } } }";
+  { grpc: shop.Cart/Watch, message: { id: 1, count: '{{ count }}' }, check: { json: { '$[2].id': 1 } } } ] } } }";
     let run = Run::start_by(&cluster.addresses(), &cluster, &target, scenario, &["-u", "8", "-r", "100", "-s", "1m"]);
     await_requests(&target, 100);
     let leader = cluster.leader();
@@ -145,7 +146,7 @@ users: { A: { wait_time: 20ms, tasks: { t: [
     await_requests(&target, 100);
     let ended = run.stop(&cluster);
     assert!(ended.passed(), "{}", ended.text());
-    assert_eq!(ended.exchanges(), target.received(), "{}", ended.text());
+    assert_eq!(ended.exchanges() + 1, target.received(), "with the setup's call: {}", ended.text());
 }
 
 static SHOP: LazyLock<Protos> = LazyLock::new(|| Protos::compile(&[("shop.proto", SHOP_PROTO)]).expect("it compiles"));

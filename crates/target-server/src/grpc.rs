@@ -57,8 +57,10 @@ pub(super) async fn answer(gate: &Gate, request: http::Request<RecvStream>, resp
     }
     let visit = gate.counter.received(Some(path));
     let arrival = gate.started.elapsed();
-    let verdict = gate.behaviour.decide(gate.number.fetch_add(1, Ordering::Relaxed), arrival);
+    let served = gate.queue.as_ref().map_or(Some(arrival), |queue| queue.admit(arrival));
+    let verdict = gate.behaviour.decide(gate.number.fetch_add(1, Ordering::Relaxed), served.unwrap_or(arrival));
     let result = match call.pause(verdict.answer_at.saturating_sub(arrival)).await {
+        Ok(()) if served.is_none() => Err(Failure::Status(Code::Unavailable, "the queue is full")),
         Ok(()) if verdict.fails => Err(Failure::Status(Code::Internal, "error on purpose")),
         Ok(()) => call.dispatch(path).await,
         gone => gone,
