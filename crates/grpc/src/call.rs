@@ -24,6 +24,9 @@ use crate::limits::{MESSAGE_OVERHEAD_BYTES, REPLY_BYTES_MAX, RETRY_BUFFER_BYTES_
 use crate::status::{Code, Status};
 use crate::trace;
 
+/// Replies that are taken before a message that waits to be sent has its turn.
+const READS_IN_A_ROW_MAX: u32 = 64;
+
 /// Why a call has no status.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
@@ -59,11 +62,9 @@ pub struct ReplyRules {
     pub is_single: bool,
 }
 
-/// What [`Call::advance`] waits for, beside the end of the call.
+/// What [`Call::advance`] waits for, beside a reply and the end of the call.
 #[derive(Clone, Copy, Debug)]
 pub struct Interest {
-    /// A reply. Without this, flow control holds the server back.
-    pub reads: bool,
     /// Room for another message.
     pub writes: bool,
     /// This time.
@@ -72,7 +73,7 @@ pub struct Interest {
 
 impl Interest {
     /// Nothing but a reply.
-    pub const READ: Self = Self { reads: true, writes: false, wake_at: None };
+    pub const READ: Self = Self { writes: false, wake_at: None };
 }
 
 /// What has happened.
@@ -133,6 +134,7 @@ pub struct Call {
     deframer: Deframer,
     metadata: Metadata,
     replies: u64,
+    reads_in_a_row: u32,
     content_bytes: u64,
     end: Option<(Result<Status, CallError>, Instant)>,
 }
@@ -163,6 +165,7 @@ impl Call {
             deframer: Deframer::new(rules.are_read || is_watched),
             metadata: Metadata::default(),
             replies: 0,
+            reads_in_a_row: 0,
             content_bytes: 0,
             end: None,
             client,
@@ -302,16 +305,24 @@ impl Call {
     }
 
     fn poll(&mut self, cx: &mut Context<'_>, interest: Interest) -> Poll<Result<Progress, CallError>> {
-        let mut reads = interest.reads;
-        if let Some(stream) = self.stream.as_mut().filter(|_| interest.writes) {
-            match stream.poll_writable(cx) {
-                Poll::Ready(true) => return Poll::Ready(Ok(Progress::Writable)),
-                // The response says why.
-                Poll::Ready(false) => reads = true,
-                Poll::Pending => {}
+        // Neither direction may starve the other, however fast the server is.
+        if !interest.writes || self.reads_in_a_row < READS_IN_A_ROW_MAX {
+            let polled = self.poll_reply(cx);
+            if polled.is_ready() || !interest.writes {
+                self.reads_in_a_row = self.reads_in_a_row.saturating_add(1);
+                return polled;
             }
         }
-        while let Some(stream) = self.stream.as_mut().filter(|_| reads) {
+        self.reads_in_a_row = 0;
+        match self.stream.as_mut().map(|stream| stream.poll_writable(cx)) {
+            Some(Poll::Ready(true)) => Poll::Ready(Ok(Progress::Writable)),
+            // If nothing can be sent any more, the response says why.
+            _ => self.poll_reply(cx),
+        }
+    }
+
+    fn poll_reply(&mut self, cx: &mut Context<'_>) -> Poll<Result<Progress, CallError>> {
+        while let Some(stream) = &mut self.stream {
             if let Some(frame) = self.deframer.next_frame().map_err(|reason| CallError::invalid(&reason))? {
                 return Poll::Ready(self.take_reply(frame).map(Progress::Reply));
             }

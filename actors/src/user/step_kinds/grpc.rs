@@ -173,7 +173,7 @@ impl GrpcProgram {
         let (mut due, mut is_pausing) = (None::<Instant>, false);
         loop {
             let wake_at = due.filter(|_| is_pausing).into_iter().chain(ends_at).min();
-            match call.advance(Interest { reads: true, writes: !call.is_closed() && !is_pausing, wake_at }).await {
+            match call.advance(Interest { writes: !call.is_closed() && !is_pausing, wake_at }).await {
                 Progress::Ended => return Ok(replies),
                 Progress::Reply(reply) => {
                     if self.reads_replies {
