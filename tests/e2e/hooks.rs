@@ -72,7 +72,7 @@ fn hooks_run_once_around_the_users_and_count_nowhere() {
 fn a_failed_setup_starts_no_user_and_is_torn_down() {
     for (step, reason) in [
         ("/status/503", "GET /status/503: status was 503"),
-        ("{ get: /json, extract: { id: $.nothing } }", "GET /json: $.nothing found nothing"),
+        ("{ get: /json, extract: { id: $.nothing } }", "GET /json: cannot extract id: $.nothing found nothing"),
         ("{ fail: 'rejected {{ token }}' }", "rejected ***"),
         ("{ set: { big: \"{{ 'x' * 300000 }}\" } }, stop_user", "its values have 3000"),
     ] {
