@@ -76,6 +76,15 @@ fn a_search_whose_data_runs_out_stops_without_blaming_the_target() {
 }
 
 #[test]
+fn a_failed_teardown_is_reported_beside_the_result_of_a_search() {
+    let target = Target::start(&[]);
+    let akrida = Akrida::with_scenario(&format!("teardown: [ {{ get: /status/500 }} ]{SCENARIO}"));
+    let ended = akrida.run(&["-H", target.url(), "-t", "1s"]);
+    let last = ended.stderr.lines().last().unwrap_or_default();
+    assert!(last.contains("no rate passed; incomplete") && last.contains("teardown"), "{}", ended.stderr);
+}
+
+#[test]
 fn flags_that_contradict_a_search_are_refused() {
     let target = Target::start(&[]);
     for flag in ["--arrival-rate=5/s", "--reset-stats"] {

@@ -122,11 +122,11 @@ pub fn is_of_listener(traceback: &str) -> bool {
 
 /// Why a run does not pass. Code that judges it has seen its requests and exceptions, and decides about them.
 fn flaws(view: &RunView, is_judged_by_code: bool, may_be_stopped: bool) -> Vec<String> {
+    let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
     if let Some(search) = &view.search {
-        return search_flaw(view, search, may_be_stopped).into_iter().collect();
+        return search_flaw(view, search, may_be_stopped).into_iter().chain(of_teardown).collect();
     }
     let of_run = [cut_short(view).filter(|_| !may_be_stopped), thresholds(view)];
-    let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
     let of_users =
         if is_judged_by_code { [None, None, None] } else { [failures(view), exceptions(view), silence(view)] };
     of_run.into_iter().chain(of_users).chain([of_teardown]).flatten().collect()

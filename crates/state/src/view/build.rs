@@ -71,14 +71,14 @@ impl RunView {
 }
 
 pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
-    if let Some(search) = SearchView::of(run) {
-        return search.validity(run, incidents);
-    }
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
     let hooks = HooksView::of(run);
     let stop_reason = stop_reason.filter(|_| hooks.setup_failure().is_none());
+    if let Some(search) = SearchView::of(run) {
+        return search.validity(run, stop_reason, incidents).with_reasons(hooks.reasons());
+    }
     let silence = silence(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))

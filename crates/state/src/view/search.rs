@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::validity::{Validity, Verdict};
 use super::{Incidents, shortfall};
+use crate::command::StopReason;
 use crate::run::Run;
 
 /// A capacity search as users see it.
@@ -97,7 +98,7 @@ impl SearchView {
     }
 
     /// The validity of the result. Overload is intended, and disturbed steps are retried, so neither counts.
-    pub(super) fn validity(&self, run: &Run, incidents: &Incidents) -> Validity {
+    pub(super) fn validity(&self, run: &Run, stop_reason: Option<StopReason>, incidents: &Incidents) -> Validity {
         let is_disturbed = |step: &&Step| matches!(step.verdict, StepVerdict::Disturbed(_));
         let note =
             |step: &Step| format!("the step at {} was discarded: {}", step.rate, cause(step).unwrap_or_default());
@@ -112,7 +113,7 @@ impl SearchView {
             .with_reasons(reasons)
             .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
             .without_figures_of(run.missing())
-            .of_run_that_stopped(run.stop_reason(), incidents)
+            .of_run_that_stopped(stop_reason, incidents)
             .after(incidents, run.plan().users_max(), accepted, None)
     }
 }
