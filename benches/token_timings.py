@@ -72,7 +72,7 @@ def measure_guidellm(guidellm: Path, url: str, directory: Path, nice: int) -> Ti
     """Runs guidellm with as many streams and tokens."""
     report = directory / "guidellm.json"
     metrics = read_report([
-        str(guidellm), "run", "--backend", f"kind=openai_http,target={url},model=mock,validate_backend={url}/",
+        str(guidellm), "run", "--backend", f"kind=openai_http,target={url},model=mock,validate_backend=false",
         "--profile", f"kind=concurrent,streams={USERS}", "--constraint", f"kind=max_duration,seconds={SECONDS}",
         "--data", f"kind=synthetic_text,prompt_tokens=8,output_tokens={TOKENS}",
         "--tokenizer", "kind=huggingface_auto,model=openai-community/gpt2",
