@@ -63,7 +63,7 @@ fn a_search_that_fails_at_its_lowest_rate_is_a_failed_run() {
 fn a_search_whose_data_runs_out_stops_without_blaming_the_target() {
     let target = Target::start(&[]);
     let data = "data: { ids: { file: ids.csv, pick: unique, per: iteration, on_exhausted: stop_user } }";
-    let akrida = Akrida::with_scenario(&format!("{data}{SCENARIO}"));
+    let akrida = Akrida::with_scenario(&format!("{data}{SCENARIO}").replace("get: /", "get: '/?{{ ids.id }}'"));
     std::fs::write(akrida.folder().join("ids.csv"), "id\n1\n2\n3\n").expect("a file");
     let ended = akrida.run(&["-H", target.url()]);
     assert_eq!(
