@@ -182,7 +182,7 @@ fn listeners(view: &RunView) -> Option<String> {
 }
 
 fn silence(view: &RunView) -> Option<String> {
-    Silence::at_the_end(&view.history, view.interrupted, view.run.target_users).map(|silence| silence.to_string())
+    Silence::of(view).map(|silence| silence.to_string())
 }
 
 #[cfg(test)]

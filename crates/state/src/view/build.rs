@@ -98,10 +98,7 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
 /// While a run goes on, requests may still be answered.
 fn silence(run: &Run) -> Option<Silence> {
     let interrupted = run.stats().total.interrupted;
-    // Streams that outlast a run are interrupted, though their target answers.
-    let since_event_us =
-        run.stats().total.metrics.last_event_us().map(|at_us| run.measured_until_us().saturating_sub(at_us));
-    let is_streaming = since_event_us.is_some_and(|us| u128::from(us) < crate::limits::STREAM_SILENCE_MAX.as_micros());
+    let is_streaming = super::silence::is_streaming(&run.stats().total.metrics, run.measured_until_us());
     let is_over = run.phase() == RunPhase::Ended && interrupted > 0 && !is_streaming;
     is_over.then(|| Silence::at_the_end(&history::points(run), interrupted, target_users(run))).flatten()
 }

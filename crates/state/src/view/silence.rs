@@ -6,8 +6,9 @@
 use std::fmt;
 
 use akrida_model::limits::INTERVAL;
+use akrida_model::stats::metrics::Metrics;
 
-use super::HistoryPoint;
+use super::{HistoryPoint, RunView};
 use crate::limits;
 
 /// A time at the end of a run in which no request ended, though some were under way.
@@ -19,7 +20,23 @@ pub struct Silence {
     under_way: u64,
 }
 
+/// Whether streams had events until shortly before this instant of plan time. Those that outlast a run are interrupted,
+/// though their target answers.
+pub(super) fn is_streaming(metrics: &Metrics, until_us: u64) -> bool {
+    let quiet_us = metrics.last_event_us().map(|at_us| until_us.saturating_sub(at_us));
+    quiet_us.is_some_and(|us| u128::from(us) < limits::STREAM_SILENCE_MAX.as_micros())
+}
+
 impl Silence {
+    /// The one at the end of a run.
+    #[must_use]
+    pub fn of(view: &RunView) -> Option<Self> {
+        let since_ms = view.run.statistics_since_unix_ms.saturating_sub(view.run.started_unix_ms);
+        let until_us = since_ms.saturating_mul(1_000).saturating_add((view.elapsed_s * 1e6) as u64);
+        Self::at_the_end(&view.history, view.interrupted, view.run.target_users)
+            .filter(|_| !is_streaming(&view.metrics, until_us))
+    }
+
     /// The one at the end of this series, if `interrupted` requests were cut off there. Users may pause for long, and
     /// answers may take long: a silence counts if it is twice as long as any before it and many requests are missing, or if
     /// there was no answer at all. Once a run stops, users leave as they get their answers: the few that wait longer say
