@@ -3,6 +3,6 @@
 #
 #   benches/cluster.sh [--rounds N] [--kills N] [--akrida PATH] [--nice N]
 #
-# Exits with 1 if a goal is missed (docs/performance.md).
+# Exits with 1 if a goal is missed (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/cluster.py" "$@"

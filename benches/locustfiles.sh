@@ -4,6 +4,6 @@
 #
 #   benches/locustfiles.sh [--rounds N] [--case NAME] [--kills N] [--peers N] [--akrida PATH] [--python PATH] [--nice N]
 #
-# Exits with 1 if a goal is missed (docs/performance.md).
+# Exits with 1 if a goal is missed (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/locustfiles.py" "$@"

@@ -4,6 +4,6 @@
 #
 #   benches/memory.sh [--akrida PATH]
 #
-# Exits with 1 if a goal is missed (docs/performance.md).
+# Exits with 1 if a goal is missed (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/memory.py" "$@"

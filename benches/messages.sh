@@ -4,6 +4,6 @@
 #
 #   benches/messages.sh [--rounds N] [--seconds N] [--akrida PATH] [--python PATH] [--nice N]
 #
-# Exits with 1 if Akrida makes fewer than Locust (docs/performance.md).
+# Exits with 1 if Akrida makes fewer than Locust (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/messages.py" "$@"

@@ -5,6 +5,6 @@
 #
 #   benches/pacing.sh [--akrida PATH] [--nice N]
 #
-# Exits with 1 if a goal is missed (docs/performance.md).
+# Exits with 1 if a goal is missed (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/pacing.py" "$@"

@@ -5,6 +5,6 @@
 #
 # Each number of workers with each number of endpoints is watched for S seconds [20], and 1000 with 20, which have goals, for M
 # minutes [5].
-# Exits with 1 if a goal is missed (docs/performance.md).
+# Exits with 1 if a goal is missed (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/scale.py" "$@"

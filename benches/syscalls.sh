@@ -5,6 +5,6 @@
 #
 # With --apart nginx has a core of its own, and Akrida is the busy one.
 #
-# Exits with 1 if the number is above the limit (docs/performance.md).
+# Exits with 1 if the number is above the limit (benches/README.md).
 set -euo pipefail
 exec python3 -B "$(dirname "${BASH_SOURCE[0]}")/per_request.py" syscalls "$@"
