@@ -1,4 +1,4 @@
-"""Token timings of one mock server, as Akrida and as guidellm measure them. See docs/performance.md.
+"""Token timings of one mock server, as Akrida and as guidellm measure them. See benches/README.md.
 
 Started by token_timings.sh.
 """
