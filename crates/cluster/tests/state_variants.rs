@@ -98,6 +98,7 @@ fn of_runs() -> Vec<Sample> {
         StopReason::NoWorkerReady,
         StopReason::Quit,
         StopReason::Iterations,
+        StopReason::SearchEnded,
     ];
     let participants = [
         ParticipantState::Joining,
@@ -178,6 +179,7 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::WrongHostEpoch,
         Refusal::HostActionOutOfOrder,
         Refusal::PlanIsFixed,
+        Refusal::RunIsSearching,
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }
