@@ -37,3 +37,4 @@ mod target;
 mod thresholds;
 mod validity;
 mod web;
+mod whole_plan;
