@@ -143,8 +143,7 @@ mod tests {
     #[test]
     fn the_summary_has_them_as_its_schema_describes() {
         let summary = summary::summary(&view());
-        let schema = serde_json::from_str(include_str!("../../../docs/summary.schema.json")).expect("JSON");
-        jsonschema::validate(&schema, &summary).expect("valid");
+        assert_eq!(summary::tests::problems(&summary), [""; 0]);
         let of = |at: usize, key: &str| summary["metrics"][at][key].as_f64();
         assert_eq!(
             [of(0, "value"), of(1, "p50"), of(2, "value"), of(3, "per_s")],

@@ -152,9 +152,8 @@ mod tests {
 
     #[test]
     fn the_summary_of_a_search_follows_the_published_schema() {
-        let schema = serde_json::from_str(include_str!("../../../docs/summary.schema.json")).expect("JSON");
         let summary = summary::summary(&view());
-        jsonschema::validate(&schema, &summary).expect("valid");
+        assert_eq!(summary::tests::problems(&summary), [""; 0]);
         let search = &summary["search"];
         assert_eq!((&search["rate_per_s"], &search["limit_per_s"]), (&json!(100.0), &json!(104.0)));
         assert_eq!(

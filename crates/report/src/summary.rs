@@ -329,7 +329,7 @@ fn point(point: &HistoryPoint) -> Value {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use akrida_model::ids::WorkerId;
     use akrida_state::worker::LossReason;
 
@@ -341,7 +341,7 @@ mod tests {
         serde_json::from_slice(&published.expect("the schema is there")).expect("the schema is JSON")
     }
 
-    fn problems(instance: &Value) -> Vec<String> {
+    pub(crate) fn problems(instance: &Value) -> Vec<String> {
         let validator = jsonschema::validator_for(&schema()).expect("the schema is a schema");
         validator.iter_errors(instance).map(|error| format!("{}: {error}", error.instance_path())).collect()
     }
