@@ -45,23 +45,48 @@ def run(options: argparse.Namespace) -> int:
     """Measures with one tool after the other, and shows the differences."""
     akrida = script.akrida_of(options)
     timing = ["--first-token", f"{FIRST_TOKEN_MS}ms", "--token-gap", f"{TOKEN_GAP_MS}ms"]
-    with (tempfile.TemporaryDirectory(prefix="akrida-bench-") as directory,
-          Target(akrida, Path(directory), timing, options.nice) as target):
+    with (
+        tempfile.TemporaryDirectory(prefix="akrida-bench-") as directory,
+        Target(akrida, Path(directory), timing, options.nice) as target,
+    ):
         ours = measure_akrida(akrida, target.url, Path(directory), options.nice)
         theirs = measure_guidellm(options.guidellm, target.url, Path(directory), options.nice)
     goals = [
-        Goal(title, f"{own:.2f} ms, guidellm {other:.2f} ms ({own / other - 1:+.1%})", f"± {DIFFERENCE_MAX:.0%}",
-             abs(own / other - 1) <= DIFFERENCE_MAX)
-        for title, own, other in zip(TITLES, ours, theirs, strict=True)]
+        Goal(
+            title,
+            f"{own:.2f} ms, guidellm {other:.2f} ms ({own / other - 1:+.1%})",
+            f"± {DIFFERENCE_MAX:.0%}",
+            abs(own / other - 1) <= DIFFERENCE_MAX,
+        )
+        for title, own, other in zip(TITLES, ours, theirs, strict=True)
+    ]
     return show_goals(f"{TOKENS} tokens, the first after {FIRST_TOKEN_MS} ms, then one every {TOKEN_GAP_MS} ms", goals)
 
 
 def measure_akrida(akrida: Path, url: str, directory: Path, nice: int) -> Timings:
     """Runs the worked example."""
     report = directory / "akrida.json"
-    summary = read_report([
-        str(akrida), "-f", str(BENCHES.parent / "scenarios/llm-chat.yml"), "-H", url, "-u", str(USERS), "-t",
-        f"{SECONDS}s", "-s", "5s", "--headless", "--only-summary", "--summary-json", str(report)], report, nice)
+    summary = read_report(
+        [
+            str(akrida),
+            "-f",
+            str(BENCHES.parent / "scenarios/llm-chat.yml"),
+            "-H",
+            url,
+            "-u",
+            str(USERS),
+            "-t",
+            f"{SECONDS}s",
+            "-s",
+            "5s",
+            "--headless",
+            "--only-summary",
+            "--summary-json",
+            str(report),
+        ],
+        report,
+        nice,
+    )
     metrics = {metric["name"]: metric for metric in summary["metrics"]}
     first, gap = metrics["first_event chat"], metrics["event_gap chat"]
     times_us = (first["p50"], first["mean"], gap["mean"], summary["totals"]["latency_us"]["p50"])
@@ -71,14 +96,29 @@ def measure_akrida(akrida: Path, url: str, directory: Path, nice: int) -> Timing
 def measure_guidellm(guidellm: Path, url: str, directory: Path, nice: int) -> Timings:
     """Runs guidellm with as many streams and tokens."""
     report = directory / "guidellm.json"
-    metrics = read_report([
-        str(guidellm), "run", "--backend", f"kind=openai_http,target={url},model=mock,validate_backend=false",
-        "--profile", f"kind=concurrent,streams={USERS}", "--constraint", f"kind=max_duration,seconds={SECONDS}",
-        "--data", f"kind=synthetic_text,prompt_tokens=8,output_tokens={TOKENS}",
-        "--tokenizer", "kind=huggingface_auto,model=openai-community/gpt2",
-        "--output", f"kind=json,path={report}"], report, nice)["benchmarks"][0]["metrics"]
+    metrics = read_report(
+        [
+            str(guidellm),
+            "run",
+            "--backend",
+            f"kind=openai_http,target={url},model=mock,validate_backend=false",
+            "--profile",
+            f"kind=concurrent,streams={USERS}",
+            "--constraint",
+            f"kind=max_duration,seconds={SECONDS}",
+            "--data",
+            f"kind=synthetic_text,prompt_tokens=8,output_tokens={TOKENS}",
+            "--tokenizer",
+            "kind=huggingface_auto,model=openai-community/gpt2",
+            "--output",
+            f"kind=json,path={report}",
+        ],
+        report,
+        nice,
+    )["benchmarks"][0]["metrics"]
     first, gap, latency_s = (
-        metrics[name]["successful"] for name in ("time_to_first_token_ms", "inter_token_latency_ms", "request_latency"))
+        metrics[name]["successful"] for name in ("time_to_first_token_ms", "inter_token_latency_ms", "request_latency")
+    )
     if not first["count"]:
         raise BenchError("no request of guidellm succeeded")
     return Timings(first["median"], first["mean"], gap["mean"], latency_s["median"] * 1000)
