@@ -1,7 +1,7 @@
 //! Plans of several loads and their iterations keep their bytes, and builds that do not know them get none.
 
 use akrida_cluster::wire::ToWorker;
-use akrida_model::ids::{Incarnation, LogIndex, RunId, Seq, WorkerId};
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::loads::{ClassLoad, IterationCount, Start};
 use akrida_model::plan::rate::SpawnRate;
@@ -9,13 +9,14 @@ use akrida_model::rows::iterations::{IterationPool, IterationProgress, Iteration
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::run::MergedIntervals;
+use akrida_state::ClusterState;
 use akrida_state::cluster_version::TEST_PLANS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
 use akrida_state::worker::WorkerProfile;
-use akrida_state::{ClusterState, Entry};
 
+use crate::fixtures::state_after;
 use crate::golden::compare;
 use crate::golden::variants::sample_of;
 
@@ -64,17 +65,9 @@ fn commands() -> Vec<Command> {
     [before, new_commands()].concat()
 }
 
-fn applied(commands: Vec<Command>) -> ClusterState {
-    let mut state = ClusterState::default();
-    for (index, command) in (1..).zip(commands) {
-        state.apply(&Entry { index: LogIndex(index), time_ms: 1_000, request: None, command }).reply.unwrap();
-    }
-    state
-}
-
 #[test]
 fn loads_keep_their_bytes_and_need_their_version() {
-    let state = applied(commands());
+    let state = state_after(commands());
     let snapshot = ("snapshot".to_owned(), state.to_bytes());
     let known =
         compare("class-loads", &[snapshot, sample_of("commands", &commands()), sample_of("interval", &interval())]);
@@ -87,7 +80,7 @@ fn loads_keep_their_bytes_and_need_their_version() {
 #[test]
 fn a_repeated_lease_counts_once_and_each_load_has_its_own_shortfall() {
     let end = Command::EndRun { run: RUN, missing: vec![WorkerId("w1".into())] };
-    let view = RunView::of(applied([commands(), vec![end]].concat()).run().unwrap());
+    let view = RunView::of(state_after([commands(), vec![end]].concat()).run().unwrap());
     let counts = view.loads[0].iterations.unwrap();
     assert_eq!((counts.completed, counts.unaccounted, counts.remaining()), (4, 1, 5));
     let missing: Vec<_> = view.loads.iter().map(|load| load.shortfall.as_ref().map(|short| short.missing)).collect();

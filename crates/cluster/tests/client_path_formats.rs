@@ -2,11 +2,12 @@
 
 use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::{pack, unpack};
-use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths};
-use akrida_model::stats::delta::{Delta, Interval};
+use akrida_model::stats::delta::Delta;
+use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::{MergedIntervals, RunStats};
 
+use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;
 use crate::golden::{assert_same, compare};
 
@@ -20,10 +21,7 @@ fn paths() -> ClientPaths {
 
 /// Without rounded latencies, whose field comes before the paths and is otherwise left out.
 fn delta(paths: ClientPaths) -> Delta {
-    let mut interval = Interval { to_us: 1_000_000, users: vec![1], ..Interval::default() };
-    interval.measurements.client_paths = paths;
-    let (worker, incarnation) = (WorkerId("w1".into()), Incarnation(1));
-    Delta { run: RunId(7), worker, incarnation, seq: Seq(1), interval, last: false, exchanges_so_far: 0 }
+    first_delta(first_second(Measurements { client_paths: paths, ..Measurements::default() }))
 }
 
 #[test]

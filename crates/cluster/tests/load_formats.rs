@@ -2,18 +2,19 @@
 
 use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::pack;
-use akrida_model::ids::{Incarnation, LogIndex, RunId, Seq, WorkerId};
+use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime, UsersOutOfRows};
 use akrida_model::stats::run::MergedIntervals;
+use akrida_state::ClusterState;
 use akrida_state::cluster_version::LOAD_REPORTS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
-use akrida_state::{ClusterState, Entry};
 
+use crate::fixtures::{first_delta, state_after};
 use crate::golden::compare;
 use crate::golden::variants::sample_of;
 
@@ -27,9 +28,7 @@ fn delta() -> Delta {
         users_out_of_rows: UsersOutOfRows([("ids".into(), 1)].into()),
         ..LoadReport::default()
     });
-    let interval = Interval { to_us: 4_500_000, users: vec![1], load, ..Interval::default() };
-    let (worker, incarnation) = (WorkerId("w1".into()), Incarnation(1));
-    Delta { run: RUN, worker, incarnation, seq: Seq(1), interval, last: false, exchanges_so_far: 0 }
+    first_delta(Interval { to_us: 4_500_000, users: vec![1], load, ..Interval::default() })
 }
 
 fn merge() -> Command {
@@ -51,11 +50,7 @@ fn state() -> ClusterState {
         Command::LaunchRun { run: RUN },
         merge(),
     ];
-    let mut state = ClusterState::default();
-    for (index, command) in (1..).zip(commands) {
-        state.apply(&Entry { index: LogIndex(index), time_ms: 1_000, request: None, command }).reply.unwrap();
-    }
-    state
+    state_after(commands)
 }
 
 #[test]

@@ -2,14 +2,15 @@
 
 use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::{pack, unpack};
-use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::stats::delta::{Delta, Interval};
+use akrida_model::stats::delta::Delta;
+use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::threshold::parse::{Options, parse};
 use akrida_state::cluster_version::TEST_PLANS;
 use akrida_state::command::{Command, DeltaBatch};
 
+use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;
 use crate::golden::{assert_same, compare};
 
@@ -24,10 +25,7 @@ fn metrics() -> Metrics {
 }
 
 fn delta(metrics: Metrics) -> Delta {
-    let mut interval = Interval { to_us: 1_000_000, users: vec![1], ..Interval::default() };
-    interval.measurements.metrics = metrics;
-    let (worker, incarnation) = (WorkerId("w1".into()), Incarnation(1));
-    Delta { run: RunId(7), worker, incarnation, seq: Seq(1), interval, last: false, exchanges_so_far: 0 }
+    first_delta(first_second(Measurements { metrics, ..Measurements::default() }))
 }
 
 #[test]
