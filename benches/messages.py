@@ -1,6 +1,6 @@
 """Round trips of custom messages between users and the master's code, in Akrida and in Locust.
 
-Started by messages.sh. See docs/performance.md.
+Started by messages.sh. See benches/README.md.
 """
 
 from __future__ import annotations
