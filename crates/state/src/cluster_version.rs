@@ -15,7 +15,8 @@ use crate::command::Command;
 /// - 2: [`MASTER_SIDE`], [`UNTIMED_REQUESTS`]
 /// - 3: [`LOAD_REPORTS`], [`CLIENT_PATHS`]
 /// - 4: [`TEST_PLANS`]
-pub const NEWEST: u32 = 4;
+/// - 5: [`DETAILS`], [`SHARED_CLUSTER`]
+pub const NEWEST: u32 = 5;
 
 /// The version that has hosted runs and warnings.
 pub const MASTER_SIDE: u32 = 2;
@@ -31,6 +32,12 @@ pub const CLIENT_PATHS: u32 = 3;
 
 /// The version that has setup and teardown, iterations, loads by class, custom metrics and capacity searches.
 pub const TEST_PLANS: u32 = 4;
+
+/// The version that has time series by endpoint and by worker, failure samples, and a configurable limit of names.
+pub const DETAILS: u32 = 5;
+
+/// The version that has the queue, concurrent runs, named scenarios, owners, baselines and webhooks.
+pub const SHARED_CLUSTER: u32 = 5;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.
