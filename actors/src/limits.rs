@@ -8,23 +8,11 @@ pub const ARRIVAL_TURN: Duration = Duration::from_micros(250);
 /// Arrivals that an arbiter hands out before it lets its users run.
 pub const ARRIVALS_PER_TURN_MAX: usize = 1_000;
 
-/// Lines of its log that a worker tells the leader.
-pub const WORKER_LOG_LINES_MAX: usize = 100;
-
-/// Bytes of such a line.
-pub const WORKER_LOG_LINE_BYTES_MAX: usize = 512;
-
 /// How often a worker looks whether its log says anything new.
 pub const WORKER_LOG_EVERY: Duration = Duration::from_secs(5);
 
 /// How often a worker looks whether it has memory for more users.
 pub const WORKER_MEMORY_EVERY: Duration = Duration::from_secs(1);
-
-/// How often the coordinator looks at the clock.
-pub const COORDINATOR_TICK: Duration = Duration::from_millis(50);
-
-/// Messages that wait for the coordinator.
-pub const COORDINATOR_MAILBOX: usize = 1_024;
 
 /// Messages that wait for a worker.
 pub const WORKER_MAILBOX: usize = 256;
@@ -37,12 +25,6 @@ pub const ROW_LEASE_MIN: u64 = 64;
 
 /// How long the rows that a worker leases should last.
 pub const ROW_LEASE_SPAN: Duration = Duration::from_secs(10);
-
-/// How often the view of a run is made anew while it goes on.
-pub const VIEW_EVERY: Duration = Duration::from_millis(250);
-
-/// How long a view waits for more statistics when some have come: all workers report at about the same time.
-pub const VIEW_GATHERS: Duration = Duration::from_millis(100);
 
 /// How long a user waits for the other side to close a WebSocket.
 pub const WEBSOCKET_CLOSE_WAIT: Duration = Duration::from_secs(1);

@@ -3,7 +3,6 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod arrivals;
-mod coordinator;
 mod engine;
 mod exchanges;
 mod feeders;

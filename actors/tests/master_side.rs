@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use actix::{Actor, Context, Handler};
-use akrida_actors::coordinator::messages::{Propose, Submit};
-use akrida_actors::coordinator::{CoordinatorActor, LocalLog, OpenLog};
 use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RunLinks};
-use akrida_actors::master_side::{FromHost, HostLink, ToHost};
 use akrida_actors::worker::{Connect, MasterSideLink, MasterSideSegment, RunWarning, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::wire::master_side::{HostRequest, Segment};
+use akrida_coordinator::master_side::{FromHost, HostLink, ToHost};
+use akrida_coordinator::messages::{Propose, Submit};
+use akrida_coordinator::{CoordinatorActor, LocalLog, OpenLog};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;

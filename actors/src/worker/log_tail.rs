@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
+use akrida_cluster::limits::{WORKER_LOG_LINE_BYTES_MAX, WORKER_LOG_LINES_MAX};
 use akrida_cluster::wire::FromWorker;
-
-use crate::limits;
 
 /// Gives the last lines of the log of this process, oldest first.
 pub type ReadLog = fn() -> Vec<String>;
@@ -25,7 +24,7 @@ impl LogTail {
     /// What to tell a leader of this term: nothing if it knows all of it.
     pub(super) fn news_for(&mut self, term: u64) -> Option<FromWorker> {
         let all = self.read?();
-        let last = &all[all.len().saturating_sub(limits::WORKER_LOG_LINES_MAX)..];
+        let last = &all[all.len().saturating_sub(WORKER_LOG_LINES_MAX)..];
         let lines: Vec<Arc<str>> = last.iter().map(|line| cut(line).into()).collect();
         let news = Some((term, lines.clone()));
         if self.told == news {
@@ -37,7 +36,7 @@ impl LogTail {
 }
 
 fn cut(line: &str) -> &str {
-    &line[..line.floor_char_boundary(limits::WORKER_LOG_LINE_BYTES_MAX)]
+    &line[..line.floor_char_boundary(WORKER_LOG_LINE_BYTES_MAX)]
 }
 
 #[cfg(test)]
@@ -51,7 +50,7 @@ mod tests {
             Some(FromWorker::Log { lines }) => Some((lines.len(), lines.last().map(ToString::to_string))),
             _ => None,
         };
-        let all = Some((limits::WORKER_LOG_LINES_MAX, Some("line 499".to_owned())));
+        let all = Some((WORKER_LOG_LINES_MAX, Some("line 499".to_owned())));
         assert_eq!(told(tail.news_for(3)), all);
         assert_eq!(told(tail.news_for(3)), None);
         assert_eq!(told(tail.news_for(4)), all);

@@ -198,3 +198,9 @@ pub const HOST_ROUTES_MAX: usize = 64;
 
 /// Warnings of workers that may wait for the log at once. Workers repeat the others.
 pub const WARNINGS_IN_FLIGHT_MAX: usize = 64;
+
+/// Lines of its log that a worker tells the leader.
+pub const WORKER_LOG_LINES_MAX: usize = 100;
+
+/// Bytes of such a line.
+pub const WORKER_LOG_LINE_BYTES_MAX: usize = 512;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::coordinator::ViewReceiver;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::ViewReceiver;
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use akrida_actors::coordinator::ViewReceiver;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::verdict::Exit;
+use akrida_coordinator::ViewReceiver;
 use akrida_http::HttpOptions;
 use akrida_locust::python::outline::Outline;
 use akrida_model::ids::RunId;

@@ -1,9 +1,9 @@
 //! The masters that a followed run belongs to: this process, or a cluster far away.
 
-use akrida_actors::coordinator::ViewReceiver;
-use akrida_actors::master_side::HostLink;
 use akrida_client::FollowedRun;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::ViewReceiver;
+use akrida_coordinator::master_side::HostLink;
 use akrida_model::ids::RunId;
 
 use crate::standalone::Standalone;

@@ -1,12 +1,12 @@
 //! One process that is master and worker: a group of one voter and one worker, joined by actor messages.
 
 use actix::{Actor, Addr, Arbiter};
-use akrida_actors::coordinator::messages::{Propose, Submit};
-use akrida_actors::coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Published, ViewReceiver};
 use akrida_actors::engine::EngineOptions;
-use akrida_actors::master_side::HostLink;
 use akrida_actors::worker::{Connect, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
+use akrida_coordinator::master_side::HostLink;
+use akrida_coordinator::messages::{Propose, Submit};
+use akrida_coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Published, ViewReceiver};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::cluster_version;
 use akrida_state::command::Command;

@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-use akrida_actors::coordinator::log::{LogEvent, LogMessage};
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_cluster::membership::plan_replacement;
 use akrida_cluster::wire::refused::RefusedCallers;
+use akrida_coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
 use akrida_model::limits::MASTERS_MAX;
 use akrida_replica::formation::{FormationMessage, answer};

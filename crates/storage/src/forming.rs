@@ -5,7 +5,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Instant;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::{LogEvent, LogMessage};
+use akrida_coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, RaftId};
 use akrida_replica::change::ChangeRefused;
 use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput};

@@ -6,7 +6,7 @@ use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
+use akrida_coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
 use akrida_replica::change::{ChangeRefused, MemberChange};
 use bytes::Bytes;

@@ -6,7 +6,7 @@
 //! replica answers; `raft-log` writes to the [`store`](store::LogStore), so that no fsync delays a tick. While a
 //! snapshot of the own state is being written, there is a third one, so that it delays no entry. If any of them panics,
 //! or a write to the log fails, the process ends: what is in memory may then be ahead of the disk, and a restart from the
-//! disk is safe. Actors hear [`LogEvent`](akrida_actors::coordinator::log::LogEvent)s and speak through a [`RaftHandle`].
+//! disk is safe. Actors hear [`LogEvent`](akrida_coordinator::log::LogEvent)s and speak through a [`RaftHandle`].
 
 mod counters;
 mod driver;

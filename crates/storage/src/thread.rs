@@ -6,7 +6,7 @@ use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
 use actix::Recipient;
-use akrida_actors::coordinator::log::LogMessage;
+use akrida_coordinator::log::LogMessage;
 use akrida_model::ids::ClusterId;
 use akrida_replica::fail_back::FailBackRule;
 use akrida_replica::limits::RAFT_DISK_PATIENCE;

@@ -6,10 +6,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
-use akrida_actors::master_side::HostLink;
 use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::master_side::HostLink;
+use akrida_coordinator::{PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use actix::{Actor, Context, Handler};
 use akrida::raft::RaftHandle;
-use akrida_actors::coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
+use akrida_coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
 use akrida_model::ids::{LogIndex, ProposalId};
 use bytes::Bytes;
 

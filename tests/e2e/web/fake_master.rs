@@ -11,9 +11,9 @@ use akrida::web::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
     WebAddress, WebServer, WebSetup, start,
 };
-use akrida_actors::coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
 use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};

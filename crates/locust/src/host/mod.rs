@@ -15,7 +15,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::master_side::HostLink;
+use akrida_coordinator::master_side::HostLink;
 use akrida_model::ids::RunId;
 use akrida_state::master_side::HostKind;
 use serde_json::Value;

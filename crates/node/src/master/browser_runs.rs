@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use akrida_actors::coordinator::ViewReceiver;
 use akrida_cluster::verdict::Exit;
+use akrida_coordinator::ViewReceiver;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use actix::Addr;
-use akrida_actors::coordinator::CoordinatorActor;
-use akrida_actors::coordinator::messages::{Inspect, Propose, ProveLeadership};
 use akrida_api::AddMember;
 use akrida_cluster::membership::roster::NOT_JOINED;
 use akrida_cluster::membership::{
     CHANGE_WAIT, Change, ChangeError, Completion, Goal, Group, Request, StateExcerpt, Step,
 };
 use akrida_config::NodeConfig;
+use akrida_coordinator::CoordinatorActor;
+use akrida_coordinator::messages::{Inspect, Propose, ProveLeadership};
 use akrida_state::member::Member;
 use akrida_state::request::RequestKey;
 use akrida_storage::{RaftHandle, ReplaceRefused, Unanswered};

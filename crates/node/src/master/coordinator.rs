@@ -4,12 +4,12 @@ use std::panic::{AssertUnwindSafe, resume_unwind};
 
 use actix::dev::channel::channel;
 use actix::{Addr, Arbiter, Context, Recipient};
-use akrida_actors::coordinator::log::LogMessage;
-use akrida_actors::coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
-use akrida_actors::limits::COORDINATOR_MAILBOX;
 use akrida_cluster::coordinator::Settings;
 use akrida_cluster::limits;
 use akrida_config::MasterConfig;
+use akrida_coordinator::limits::COORDINATOR_MAILBOX;
+use akrida_coordinator::log::LogMessage;
+use akrida_coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
 use akrida_storage::store::LogStore;
 use akrida_storage::{RaftHandle, RaftOptions, RaftThread, or_end_process};
 use futures_util::FutureExt;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use akrida_actors::coordinator::CommandError;
 use akrida_cluster::limits;
+use akrida_coordinator::CommandError;
 use akrida_web::ControlError;
 use tokio::time::timeout;
 

@@ -7,10 +7,10 @@ use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use actix::Addr;
-use akrida_actors::coordinator::CoordinatorActor;
-use akrida_actors::coordinator::messages::{KillWorker, Spared};
 use akrida_api::{Fault, FaultBegins, FaultKind};
 use akrida_config::MasterConfig;
+use akrida_coordinator::CoordinatorActor;
+use akrida_coordinator::messages::{KillWorker, Spared};
 use akrida_model::ids::WorkerId;
 use akrida_os::supervisor;
 use akrida_transport::partition_switch::PartitionSwitch;

@@ -3,9 +3,9 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use akrida_actors::coordinator::ViewReceiver;
-use akrida_actors::master_side::HostLink;
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::ViewReceiver;
+use akrida_coordinator::master_side::HostLink;
 use akrida_model::ids::RunId;
 use akrida_run::run_group::RunGroup;
 use akrida_state::command::StopReason;

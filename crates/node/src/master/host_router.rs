@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use actix::Recipient;
-use akrida_actors::master_side::{FromHost, HostLink, HostMessage, HostRoute, HostRoutes};
 use akrida_cluster::limits::HOST_LINK_CAPACITY;
 use akrida_cluster::wire::body::unpack;
 use akrida_cluster::wire::master_side::Forwarded;
+use akrida_coordinator::master_side::{FromHost, HostLink, HostMessage, HostRoute, HostRoutes};
 use akrida_storage::status::RaftStatus;
 use akrida_transport::peers::Peers;
 use tokio::sync::{mpsc, watch};

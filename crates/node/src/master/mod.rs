@@ -40,10 +40,10 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use actix::{Addr, Arbiter};
-use akrida_actors::coordinator::CoordinatorActor;
 use akrida_cluster::verdict::Exit;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
+use akrida_coordinator::CoordinatorActor;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;

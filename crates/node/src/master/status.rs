@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_actors::coordinator::messages::CoordinatorSnapshot;
 use akrida_api::{ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, RunListed, WorkerStatus};
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_cluster::wire::refused::RefusedCaller;
 use akrida_config::NodeConfig;
+use akrida_coordinator::messages::CoordinatorSnapshot;
 use akrida_model::ids::WorkerId;
 use akrida_state::elections::Election;
 use akrida_state::member::Member;

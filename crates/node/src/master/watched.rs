@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use akrida_actors::coordinator::Published;
 use akrida_cluster::coordinator::Now;
 use akrida_config::MasterConfig;
+use akrida_coordinator::Published;
 use akrida_model::ids::RaftId;
 use akrida_storage::status::RaftStatus;
 use akrida_telemetry::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerObservation};

@@ -5,11 +5,11 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
-use akrida_actors::coordinator::messages::{Propose, ProveLeadership, Submit};
-use akrida_actors::coordinator::{PlacedViewReceiver, ViewReceiver};
-use akrida_actors::master_side::HostLink;
 use akrida_api::{ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::master_side::HostLink;
+use akrida_coordinator::messages::{Propose, ProveLeadership, Submit};
+use akrida_coordinator::{PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;

@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
-use akrida_actors::coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
-use akrida_actors::coordinator::{CoordinatorActor, Published};
-use akrida_actors::master_side::HostLink;
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::membership::roster;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_config::{MasterConfig, NodeConfig};
+use akrida_coordinator::master_side::HostLink;
+use akrida_coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
+use akrida_coordinator::{CoordinatorActor, Published};
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RaftId};
 use akrida_os::wall_clock::now_unix_ms;

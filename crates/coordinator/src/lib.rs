@@ -1,7 +1,10 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
 //! The coordinator: the shell around a master's part (`akrida_cluster::master`).
 //!
 //! - [`log`]: the interface of a replicated log; [`LocalLog`] is that of a group of one
 //! - [`messages`]: messages from other parts of the process
+//! - [`master_side`]: the link of a host of master-side code
 //! - `actor`: runs the wiring (`akrida_cluster::wiring`); `host`: performs its I/O
 //! - `changes`: logs which workers are left out or lost
 //! - `published`: views and other data for the rest of the process; `view_maker`: makes
@@ -11,8 +14,10 @@ mod actor;
 mod changes;
 mod counters;
 mod host;
+pub mod limits;
 mod local_log;
 pub mod log;
+pub mod master_side;
 pub mod messages;
 mod no_log;
 mod published;

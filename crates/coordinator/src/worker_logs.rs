@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use akrida_cluster::limits;
 use akrida_model::ids::WorkerId;
-
-use crate::limits;
 
 /// The last lines of the log of each worker, oldest first. They are for people who look on, and are not replicated: a new
 /// leader is told anew.

@@ -1,14 +1,15 @@
 //! Coordinators of three masters on a log that the test commits: what each applies, answers and announces.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler, Recipient};
-use akrida_actors::coordinator::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
-use akrida_actors::coordinator::messages::{Inspect, ProveLeadership, Submit};
-use akrida_actors::coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Outcome, Published};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_cluster::wire::{FromWorker, ToWorker};
+use akrida_coordinator::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
+use akrida_coordinator::messages::{Inspect, ProveLeadership, Submit};
+use akrida_coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Outcome, Published};
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
