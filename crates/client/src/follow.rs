@@ -121,6 +121,7 @@ async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Re
                 client.edit(run, &EditRun { users, spawn_rate_per_s: rate.as_per_second() }).await
             }
             OperatorCommand::Start(..)
+            | OperatorCommand::Cancel(_)
             | OperatorCommand::SetScenario(_)
             | OperatorCommand::Describe(..)
             | OperatorCommand::Readmit(_)

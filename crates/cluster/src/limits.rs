@@ -204,3 +204,9 @@ pub const WORKER_LOG_LINES_MAX: usize = 100;
 
 /// Bytes of such a line.
 pub const WORKER_LOG_LINE_BYTES_MAX: usize = 512;
+
+/// How often a leader checks the queue while nothing frees workers.
+pub const QUEUE_CHECK_EVERY: Duration = Duration::from_millis(250);
+
+/// How recently the client of a queued run must have renewed it for the run to start, unless it is detached.
+pub const QUEUE_RENEWAL_RECENT: Duration = Duration::from_secs(3);

@@ -9,6 +9,7 @@ mod golden;
 mod hook_formats;
 mod load_formats;
 mod metric_formats;
+mod queue_formats;
 mod search_formats;
 mod state_formats;
 mod state_variants;

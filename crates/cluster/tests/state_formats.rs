@@ -313,6 +313,7 @@ fn an_earlier_log_gives_the_same_state() {
             commands_of_version_2(),
             vec![crate::hook_formats::command()],
             crate::class_load_formats::new_commands(),
+            crate::queue_formats::commands(),
         ]
         .concat(),
     );

@@ -180,6 +180,12 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::HostActionOutOfOrder,
         Refusal::PlanIsFixed,
         Refusal::RunIsSearching,
+        Refusal::WorkersBusy { needed: 3, free: 1 },
+        Refusal::TooFewWorkers { needed: 3, connected: 2 },
+        Refusal::TooManyRuns,
+        Refusal::HostIsBusy,
+        Refusal::QueueIsFull,
+        Refusal::SeveralRuns { runs: "1, 2".to_owned() },
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }

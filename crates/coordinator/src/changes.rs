@@ -15,6 +15,7 @@ pub(super) fn log(command: &Command) {
             LossReason::Silence => tracing::warn!(%worker, "a worker is lost: it was not heard of for too long"),
             LossReason::Died => tracing::warn!(%worker, "a worker is lost: its process is gone"),
         },
+        Command::Dequeue { run, reason } => tracing::info!(%run, "a queued run will not start: {reason}"),
         Command::ReadmitWorker { worker } => tracing::info!(%worker, "a worker that was lost too often may come back"),
         Command::ClaimHost { run, host, after_epoch: 1.., .. } => {
             tracing::info!(%run, host = %host.name, "another host has taken over the master-side code");

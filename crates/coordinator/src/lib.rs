@@ -30,5 +30,5 @@ pub use actor::CoordinatorActor;
 pub use host::OpenLog;
 pub use local_log::LocalLog;
 pub use no_log::NoLog;
-pub use published::{PlacedView, PlacedViewReceiver, Published, ViewReceiver};
+pub use published::{CurrentRuns, PlacedView, PlacedViewReceiver, Published, ViewReceiver};
 pub use worker_logs::WorkerLogs;

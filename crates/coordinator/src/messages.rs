@@ -5,7 +5,7 @@ use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
 use akrida_cluster::master::{CommandError, Master, Outcome};
 use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::wiring::Host;
-use akrida_model::ids::{RaftId, WorkerId};
+use akrida_model::ids::{RaftId, RunId, WorkerId};
 use akrida_state::ClusterState;
 use akrida_state::command::Command;
 use akrida_state::request::{Reply, RequestKey};
@@ -38,6 +38,11 @@ pub struct Propose {
     /// What makes a repeat of it harmless.
     pub request: Option<RequestKey>,
 }
+
+/// The client of a queued run still waits for it.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct RenewQueued(pub RunId);
 
 /// Has all workers end that this master leads. Answers how many are still attached; said again until none is.
 #[derive(Clone, Copy, Debug, Message)]
@@ -177,6 +182,14 @@ impl CoordinatorActor {
         let (asker, outcome) = oneshot::channel();
         self.act(|master, now| ask(master, asker, now));
         Box::pin(async { outcome.await.unwrap_or(Err(CommandError::Unknown)) })
+    }
+}
+
+impl Handler<RenewQueued> for CoordinatorActor {
+    type Result = ();
+
+    fn handle(&mut self, RenewQueued(run): RenewQueued, _: &mut Context<Self>) {
+        self.act(|master, now| master.renew_queued(run, now));
     }
 }
 

@@ -1,4 +1,4 @@
-//! The data that a coordinator publishes to the rest of the process: views of the run, who leads, members and access.
+//! The data that a coordinator publishes to the rest of the process: views of the default run, who leads, members and access.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use akrida_model::ids::{LogIndex, RunId};
 use akrida_state::ClusterState;
 use akrida_state::access::Access;
 use akrida_state::member::Member;
-use akrida_state::run::{Run, RunPhase};
+use akrida_state::run::RunPhase;
 use akrida_state::view::RunView;
 use tokio::sync::watch;
 use tokio::sync::watch::error::RecvError;
@@ -16,7 +16,7 @@ use tokio::sync::watch::error::RecvError;
 use super::view_maker::ViewMaker;
 use crate::limits;
 
-/// Receives the latest view of the run; `None` before the first run.
+/// Receives the latest view of the default run; `None` before the first run.
 pub type ViewReceiver = watch::Receiver<Option<Arc<RunView>>>;
 
 /// A view with its place in the log: every master has the same view at the same place.
@@ -31,15 +31,29 @@ pub struct PlacedView {
 /// Receives the latest view with its place in the log.
 pub type PlacedViewReceiver = watch::Receiver<PlacedView>;
 
+/// Which runs there are beside those of the past.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CurrentRuns {
+    /// The active ones, newest first.
+    pub active: Vec<RunId>,
+    /// The queued ones, in their order.
+    pub queued: Vec<RunId>,
+}
+
+/// The scenarios of runs.
+type Scenarios = Vec<(RunId, Arc<Bundle>)>;
+
 /// What a coordinator publishes.
 #[derive(Clone, Debug)]
 pub struct Published {
-    /// The run, as far as this master has applied it.
+    /// The default run, as far as this master has applied it.
     pub views: ViewReceiver,
     /// The same, with its place in the log.
     pub placed_views: PlacedViewReceiver,
-    /// The last run that came with its scenario: the state drops that when the run ends.
-    pub last_scenario: watch::Receiver<Option<(RunId, Arc<Bundle>)>>,
+    /// The active and the queued runs, at least as recent as the views.
+    pub current_runs: watch::Receiver<CurrentRuns>,
+    /// The scenarios of the open runs: the state drops each when its run ends.
+    pub scenarios: watch::Receiver<Scenarios>,
     /// How many workers are registered.
     pub workers: watch::Receiver<usize>,
     /// Whether this master leads, and since which term.
@@ -70,7 +84,8 @@ pub(super) struct Publisher {
     maker: ViewMaker,
     /// The last entry that somebody may look for in the views. Its view may still have to be made.
     owed: watch::Sender<LogIndex>,
-    last_scenario: watch::Sender<Option<(RunId, Arc<Bundle>)>>,
+    current_runs: watch::Sender<CurrentRuns>,
+    scenarios: watch::Sender<Scenarios>,
     workers: watch::Sender<usize>,
     leads: watch::Sender<Option<u64>>,
     members: watch::Sender<Vec<Member>>,
@@ -80,7 +95,7 @@ pub(super) struct Publisher {
     /// Whether that is more than workers tell all the time.
     hurries: bool,
     last_us: u64,
-    last_phase: Option<RunPhase>,
+    last_phases: Vec<(RunId, RunPhase)>,
 }
 
 impl Publisher {
@@ -88,7 +103,8 @@ impl Publisher {
     pub(super) fn new() -> (Self, Published) {
         let (maker, views, placed_views) = ViewMaker::start();
         let (owed, owed_receiver) = watch::channel(LogIndex::default());
-        let (last_scenario, last_scenario_receiver) = watch::channel(None);
+        let (current_runs, current_runs_receiver) = watch::channel(CurrentRuns::default());
+        let (scenarios, scenarios_receiver) = watch::channel(Vec::new());
         let (workers, workers_receiver) = watch::channel(0);
         let (leads, leads_receiver) = watch::channel(None);
         let (members, members_receiver) = watch::channel(Vec::new());
@@ -96,7 +112,8 @@ impl Publisher {
         let publisher = Self {
             maker,
             owed,
-            last_scenario,
+            current_runs,
+            scenarios,
             workers,
             leads,
             members,
@@ -104,12 +121,13 @@ impl Publisher {
             stale_since_us: None,
             hurries: false,
             last_us: 0,
-            last_phase: None,
+            last_phases: Vec::new(),
         };
         let published = Published {
             views,
             placed_views,
-            last_scenario: last_scenario_receiver,
+            current_runs: current_runs_receiver,
+            scenarios: scenarios_receiver,
             workers: workers_receiver,
             leads: leads_receiver,
             members: members_receiver,
@@ -150,20 +168,20 @@ impl Publisher {
             return;
         }
         let stale_since_us = *self.stale_since_us.get_or_insert(now_us);
-        let phase = state.run().map(Run::phase);
+        let phases: Vec<_> = state.open_runs().map(|run| (run.id(), run.phase())).collect();
         let is_over = |since_us, wait: Duration| now_us.saturating_sub(since_us) >= wait.as_micros() as u64;
         let is_gathered = self.hurries || is_over(stale_since_us, limits::VIEW_GATHERS);
         let is_due = is_gathered && is_over(self.last_us, limits::VIEW_EVERY) && self.maker.is_done();
-        if phase == self.last_phase && !is_due {
+        if phases == self.last_phases && !is_due {
             return;
         }
-        if phase != self.last_phase {
+        if phases != self.last_phases {
             self.owed.send_replace(state.applied());
         }
         (self.stale_since_us, self.hurries) = (None, false);
-        (self.last_us, self.last_phase) = (now_us, phase);
-        self.publish_scenario(state);
-        self.maker.make(state.applied(), state.runs().next().cloned());
+        (self.last_us, self.last_phases) = (now_us, phases);
+        self.publish_runs(state);
+        self.maker.make(state.applied(), state.default_run().cloned());
         let present = state.workers().filter(|(_, worker)| worker.is_present).count();
         self.workers.send_if_modified(|known| std::mem::replace(known, present) != present);
         if *self.members.borrow() != state.members() {
@@ -171,11 +189,18 @@ impl Publisher {
         }
     }
 
-    fn publish_scenario(&self, state: &ClusterState) {
-        let Some(run) = state.run() else { return };
-        let is_known = self.last_scenario.borrow().as_ref().is_some_and(|(known, _)| *known == run.id());
-        if let Some(bundle) = run.spec().bundle.as_ref().filter(|_| !is_known) {
-            self.last_scenario.send_replace(Some((run.id(), Arc::clone(bundle))));
+    fn publish_runs(&self, state: &ClusterState) {
+        self.scenarios.send_modify(|known| {
+            known.retain(|(run, _)| state.open_run(*run).is_some());
+            for run in state.open_runs() {
+                let is_new = known.iter().all(|(known, _)| *known != run.id());
+                known.extend(run.spec().bundle.clone().filter(|_| is_new).map(|bundle| (run.id(), bundle)));
+            }
+        });
+        let active = state.active_runs().map(|run| run.id()).collect();
+        let current = CurrentRuns { active, queued: state.queue().map(|entry| entry.id).collect() };
+        if *self.current_runs.borrow() != current {
+            self.current_runs.send_replace(current);
         }
     }
 }

@@ -167,6 +167,8 @@ pub fn of_start(
         select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
         unique_rows: Vec::new(),
         master_side,
+        workers: None,
+        queue: None,
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = runnable::bundled(&bundle, read_large)?;

@@ -110,7 +110,9 @@ fn detail_of(command: &Command) -> String {
     match command {
         Command::StartRun { run, spec } => format!("{run}: {}, {} users", spec.scenario, spec.plan.users_max()),
         Command::EditRun { run, users, .. } => format!("{run}: {users} users"),
-        Command::ResetStatistics { run, .. } | Command::StopRun { run, .. } => run.to_string(),
+        Command::ResetStatistics { run, .. } | Command::StopRun { run, .. } | Command::Dequeue { run, .. } => {
+            run.to_string()
+        }
         Command::ReadmitWorker { worker } => worker.to_string(),
         Command::Access { change, .. } => match change {
             AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),

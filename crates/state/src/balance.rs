@@ -14,22 +14,21 @@ const IDLE_PERMILLE: u64 = 200;
 impl ClusterState {
     /// Whether a rebalance would change anything that is worth it.
     #[must_use]
-    pub fn needs_rebalance(&self) -> bool {
-        let active = self.run().filter(|run| run.phase() == RunPhase::Active);
-        active.is_some_and(|run| !self.joiners(run).is_empty() || run.uneven().are_worth_it())
+    pub fn needs_rebalance(&self, run: &Run) -> bool {
+        run.phase() == RunPhase::Active && (!self.joiners(run).is_empty() || run.uneven().are_worth_it())
     }
 
     /// Whether a run has lost all of its workers but one, or that one too, and another could join it. It would end with the
     /// last one, so it is not to wait for the next rebalance.
     #[must_use]
-    pub fn hangs_on_one_worker(&self) -> bool {
-        let active = self.run().filter(|run| run.phase() == RunPhase::Active && !run.losses().is_empty());
-        active.is_some_and(|run| run.live().count() <= 1 && !self.joiners(run).is_empty())
+    pub fn hangs_on_one_worker(&self, run: &Run) -> bool {
+        let has_lost_any = run.phase() == RunPhase::Active && !run.losses().is_empty();
+        has_lost_any && run.live().count() <= 1 && !self.joiners(run).is_empty()
     }
 
     pub(super) fn rebalance(&mut self, run: RunId) -> Result<Vec<Effect>, Refusal> {
         self.launched_run(run)?;
-        let joiners = self.run().map(|run| self.joiners(run)).unwrap_or_default();
+        let joiners = self.open_run(run).map(|run| self.joiners(run)).unwrap_or_default();
         let joined: Vec<Participant> = joiners
             .iter()
             .filter_map(|id| {
@@ -44,7 +43,7 @@ impl ClusterState {
         let moves = active.uneven();
         let mut effects = Vec::new();
         if active.participants.len() > first {
-            effects.push(Effect::BeginRun((first..active.participants.len()).collect()));
+            effects.push(Effect::BeginRun(run, (first..active.participants.len()).collect()));
         }
         if moves.are_worth_it() {
             effects.extend(active.begin_moves(&moves));
@@ -63,7 +62,7 @@ impl ClusterState {
             active.position_of(worker, incarnation, |participant| participant.state == ParticipantState::Joining)?;
         active.participants[position].state = ParticipantState::Live;
         let moves = active.moves_for_joiner(position);
-        let mut effects = vec![Effect::LaunchRun(vec![position])];
+        let mut effects = vec![Effect::LaunchRun(run, vec![position])];
         effects.extend(active.begin_moves(&moves));
         Ok(effects)
     }
@@ -81,14 +80,18 @@ impl ClusterState {
         Ok(active.slots_changed(concerned))
     }
 
-    /// Workers that could take part in a run and do not.
+    /// Workers that could take part in a run and do not. A run with a number of workers only replaces those that it lost.
     fn joiners(&self, run: &Run) -> Vec<WorkerId> {
         let takes_part = |id: &WorkerId, incarnation| {
             let known = run.participant(id, incarnation).map(|(_, participant)| &participant.state);
             known.is_some_and(|state| !matches!(state, ParticipantState::Lost(_)))
         };
-        let free = self.selected(&run.spec.distribution.select_tags);
-        let room = limits::PARTICIPANTS_MAX.saturating_sub(run.participants.len());
+        let occupancy = self.occupancy();
+        let selected = self.selected(&run.spec.distribution.select_tags);
+        let free = selected.filter(|(id, worker)| occupancy.is_available_to(run, id, worker));
+        let held = run.participants.iter().filter(|known| known.is_held()).count();
+        let lacking = run.spec.distribution.workers.map_or(usize::MAX, |wanted| (wanted as usize).saturating_sub(held));
+        let room = limits::PARTICIPANTS_MAX.saturating_sub(run.participants.len()).min(lacking);
         free.filter(|(id, worker)| !takes_part(id, worker.incarnation)).map(|(id, _)| id.clone()).take(room).collect()
     }
 
@@ -136,7 +139,7 @@ impl Run {
         self.note_idle_users();
         let here = concerned.into_iter().filter(|at| self.participants.get(*at).is_some_and(Participant::is_live));
         let here: Vec<usize> = here.collect();
-        (!here.is_empty()).then_some(Effect::Slots(here)).into_iter().chain(self.replace_homes()).collect()
+        (!here.is_empty()).then_some(Effect::Slots(self.id, here)).into_iter().chain(self.replace_homes()).collect()
     }
 
     pub(super) fn note_idle_users(&mut self) {

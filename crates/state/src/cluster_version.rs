@@ -52,6 +52,8 @@ impl Command {
     #[must_use]
     pub fn since(&self) -> u32 {
         match self {
+            Self::StartRun { spec, .. } if spec.distribution.shares_cluster() => SHARED_CLUSTER,
+            Self::StartQueued { .. } | Self::Dequeue { .. } => SHARED_CLUSTER,
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,

@@ -16,8 +16,9 @@ use crate::hooks::HookChange;
 use crate::intended::Present;
 use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
+use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
-pub use crate::run_spec::{LossPolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
+pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
 use crate::worker::{LossReason, WorkerProfile};
 
 /// One change of the state.
@@ -64,7 +65,7 @@ pub enum Command {
         /// Why.
         reason: Arc<str>,
     },
-    /// Prepares a run with the registered workers that it selects.
+    /// Prepares a run with the registered workers that it selects, or queues it if they are busy and it may wait.
     StartRun {
         /// The new run.
         run: RunId,
@@ -169,7 +170,7 @@ pub enum Command {
         /// Whether the time series so far stays to be seen, as after a warm-up.
         keep_series: bool,
     },
-    /// Ends the plan at an instant of plan time.
+    /// Ends the plan at an instant of plan time. Cancels the run if it is queued.
     StopRun {
         /// Which run.
         run: RunId,
@@ -296,6 +297,18 @@ pub enum Command {
         load: usize,
         /// When, in plan time.
         at_us: u64,
+    },
+    /// Starts a queued run whose turn has come.
+    StartQueued {
+        /// The run.
+        run: RunId,
+    },
+    /// Removes a run from the queue without starting it.
+    Dequeue {
+        /// The run.
+        run: RunId,
+        /// Why.
+        reason: DequeueReason,
     },
 }
 

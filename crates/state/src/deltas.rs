@@ -30,7 +30,7 @@ impl ClusterState {
             }
         }
         effects.extend(run.end_if_nobody_is_left(time_ms));
-        self.honour_the_finished();
+        self.honour_the_finished(batch.run);
         Ok(effects)
     }
 

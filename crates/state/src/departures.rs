@@ -26,18 +26,19 @@ impl ClusterState {
         self.lose_hook_worker(worker, incarnation, reason);
         let time_ms = self.clock_ms;
         let position = |run: &Run| run.position_of(worker, incarnation, Participant::is_in).ok();
-        let Some((position, run)) = self.unfinished_run().and_then(|run| Some((position(run)?, run))) else {
+        let its_run = self.open_runs_mut(|run| run.phase() != RunPhase::Ended && position(run).is_some()).next();
+        let Some((position, run)) = its_run.and_then(|run| Some((position(run)?, run))) else {
             if reason == LossReason::Goodbye {
                 self.forget_leaver(worker);
             }
             return Ok(Vec::new());
         };
         let was_under_load = run.was_launched() && run.participants[position].is_live();
-        let effects = run.lose(position, reason, time_ms);
+        let (id, effects) = (run.id, run.lose(position, reason, time_ms));
         if was_under_load && reason != LossReason::Goodbye {
             self.workers.entry(worker.clone()).and_modify(|known| known.losses = known.losses.saturating_add(1));
         }
-        self.honour_the_finished();
+        self.honour_the_finished(id);
         Ok(effects)
     }
 
@@ -54,13 +55,15 @@ impl ClusterState {
         let position = found.ok_or_else(|| Refusal::UnknownWorker { worker: worker.clone() })?;
         let mut effects = vec![Effect::Leave { run, worker: worker.clone() }];
         effects.extend(active.depart(position, ParticipantState::Excluded(Arc::clone(reason)), time_ms));
-        self.honour_the_finished();
+        self.honour_the_finished(run);
         Ok(effects)
     }
 
     /// Who ended a run in good order is trusted again.
-    pub(super) fn honour_the_finished(&mut self) {
-        let Some(run) = self.run.as_ref().filter(|run| run.phase() == RunPhase::Ended) else { return };
+    pub(super) fn honour_the_finished(&mut self, id: RunId) {
+        let Some(run) = self.open_runs().find(|run| run.id == id && run.phase() == RunPhase::Ended).cloned() else {
+            return;
+        };
         for participant in run.participants.iter().filter(|known| known.state == ParticipantState::Finished) {
             let same_life = |known: &&mut crate::Worker| known.incarnation == participant.incarnation;
             if let Some(known) = self.workers.get_mut(&participant.worker).filter(same_life) {

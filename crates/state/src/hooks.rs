@@ -1,8 +1,6 @@
 //! The setup, refreshes and teardown of a run: one job at a time, each assigned to one incarnation of a worker.
 //!
-//! They outlive the end of the run: its statistics are final when the teardown starts, and the next run waits for it.
-
-use std::sync::Arc;
+//! They outlive the end of the run: its statistics are final when the teardown starts, and its workers stay its own until then.
 
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
@@ -134,6 +132,24 @@ impl Run {
         }
     }
 
+    fn has_pending_hooks(&self) -> bool {
+        self.hooks().is_some_and(|hooks| !hooks.is_over)
+    }
+
+    fn advance_hooks(&mut self, time_ms: u64) -> Vec<Effect> {
+        let has_failed = self.awaits_setup() && self.hooks().is_some_and(|hooks| hooks.setup.is_some());
+        let mut effects = Vec::new();
+        if has_failed && self.phase() == RunPhase::Preparing {
+            // Clients of 0.1.0 decode the reason, and take this one for a run that failed to start.
+            effects = self.stop(0, StopReason::NoWorkerReady, time_ms);
+        }
+        let is_last = self.phase() == RunPhase::Ended && self.next_hook().is_none();
+        if let Some(hooks) = self.extension.hooks.as_mut().filter(|hooks| is_last && hooks.job.is_none()) {
+            (hooks.values, hooks.is_over, self.spec.bundle) = (HookValues::default(), true, None);
+        }
+        effects
+    }
+
     fn skip_teardown(&mut self) -> bool {
         let is_due = self.next_hook() == Some(Hook::Teardown);
         if let Some(hooks) = self.extension.hooks.as_mut().filter(|_| is_due) {
@@ -161,12 +177,14 @@ impl HookRecord {
 
 impl ClusterState {
     pub(super) fn change_hooks(&mut self, id: RunId, change: &HookChange) -> Result<Vec<Effect>, Refusal> {
-        if let HookChange::Assign(HookJob { worker, incarnation, .. }) = change
-            && !self.workers.get(worker).is_some_and(|known| known.is_present && known.incarnation == *incarnation)
-        {
-            return Err(Refusal::UnknownWorker { worker: worker.clone() });
+        if let HookChange::Assign(HookJob { worker, incarnation, .. }) = change {
+            let known = self.workers.get(worker).filter(|known| known.is_present && known.incarnation == *incarnation);
+            // Another run may have taken it since the leader chose it.
+            if known.is_none_or(|known| self.occupancy().holder(worker, known).is_some_and(|holder| holder != id)) {
+                return Err(Refusal::UnknownWorker { worker: worker.clone() });
+            }
         }
-        let run = self.run_with_hooks().filter(|run| run.id == id).ok_or(Refusal::NoSuchRun)?;
+        let run = self.open_runs_mut(|run| run.id == id && run.has_pending_hooks()).next().ok_or(Refusal::NoSuchRun)?;
         let next = run.next_hook();
         let hooks = run.extension.hooks.as_mut().ok_or(Refusal::NoSuchRun)?;
         match change {
@@ -185,41 +203,28 @@ impl ClusterState {
     /// Ends the job of a lost worker. A worker says goodbye only when all of its results are applied, so it has never
     /// started the job, and another may.
     pub(super) fn lose_hook_worker(&mut self, worker: &WorkerId, incarnation: Incarnation, reason: LossReason) {
-        let Some(run) = self.run_with_hooks() else { return };
         let is_its_job = |job: &HookJob| job.worker == *worker && job.incarnation == incarnation;
-        match run.extension.hooks.as_mut().filter(|hooks| hooks.job.as_ref().is_some_and(is_its_job)) {
-            Some(hooks) if reason == LossReason::Goodbye => hooks.job = None,
-            Some(_) => run.finish_job(HookEnd::Lost.into()),
-            None => {}
+        for run in self.open_runs_mut(|run| run.hooks().and_then(|hooks| hooks.job.as_ref()).is_some_and(is_its_job)) {
+            match &mut run.extension.hooks {
+                Some(hooks) if reason == LossReason::Goodbye => hooks.job = None,
+                _ => run.finish_job(HookEnd::Lost.into()),
+            }
         }
     }
 
     /// Follows every command: stops a run whose setup failed, and erases the values once no hook is left.
     pub(super) fn advance_hooks(&mut self) -> Vec<Effect> {
         let time_ms = self.clock_ms;
-        let Some(run) = self.run_with_hooks() else { return Vec::new() };
-        let has_failed = run.awaits_setup() && run.hooks().is_some_and(|hooks| hooks.setup.is_some());
-        let mut effects = Vec::new();
-        if has_failed && run.phase() == RunPhase::Preparing {
-            // Clients of 0.1.0 decode the reason, and take this one for a run that failed to start.
-            effects = run.stop(0, StopReason::NoWorkerReady, time_ms);
-        }
-        let is_last = run.phase() == RunPhase::Ended && run.next_hook().is_none();
-        if let Some(hooks) = run.extension.hooks.as_mut().filter(|hooks| is_last && hooks.job.is_none()) {
-            (hooks.values, hooks.is_over, run.spec.bundle) = (HookValues::default(), true, None);
-        }
-        effects
+        let may_advance =
+            |run: &Run| run.has_pending_hooks() && matches!(run.phase(), RunPhase::Preparing | RunPhase::Ended);
+        self.open_runs_mut(may_advance).flat_map(|run| run.advance_hooks(time_ms)).collect()
     }
 
     /// A restored cluster runs no teardown: the lost one may have run it after the backup.
     pub(super) fn abandon_hooks(&mut self) {
-        if let Some(run) = self.run_with_hooks() {
+        for run in self.open_runs_mut(Run::has_pending_hooks) {
             run.skip_teardown();
         }
         self.advance_hooks();
-    }
-
-    fn run_with_hooks(&mut self) -> Option<&mut Run> {
-        self.run.as_mut().filter(|run| run.hooks().is_some_and(|hooks| !hooks.is_over)).map(Arc::make_mut)
     }
 }

@@ -1,7 +1,5 @@
 //! Applies the commands of a run's master side: claims, actions and losses of its hosts.
 
-use std::sync::Arc;
-
 use akrida_model::ids::RunId;
 use akrida_model::limits::USERS_MAX;
 use akrida_model::plan::Plan;
@@ -14,13 +12,13 @@ use crate::run::{Run, RunPhase};
 use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
-    /// Changes the current run and its master side, which outlives the end of the run.
+    /// Changes an open run and its master side, which outlives the end of the run.
     pub(super) fn change_hosted(
         &mut self,
         id: RunId,
         change: impl FnOnce(&mut Run, &mut MasterSide) -> Result<Vec<Effect>, Refusal>,
     ) -> Result<Vec<Effect>, Refusal> {
-        let run = self.run.as_mut().filter(|run| run.id == id).map(Arc::make_mut).ok_or(Refusal::NoSuchRun)?;
+        let run = self.open_run_mut(id)?;
         let mut side = run.extension.master_side.take().ok_or(Refusal::NoSuchRun)?;
         let effects = change(run, &mut side);
         run.extension.master_side = Some(side);

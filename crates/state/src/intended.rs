@@ -90,11 +90,11 @@ impl ClusterState {
     /// present takes part, is taken instead; all that are present take part in it from now on. While another run goes on
     /// the new one is cancelled at once.
     pub(super) fn intend(&mut self, run: RunId, command: u64, present: &Present) {
-        let active = self.run().filter(|_| self.has_active_run()).map(crate::run::Run::id);
+        let active: Vec<RunId> = self.active_runs().map(|run| run.id()).collect();
         if let Some(known) = self.intended.as_mut().filter(|known| known.command == command) {
             let goes_on = match known.fate {
-                IntentStatus::Waiting => active.is_none(),
-                IntentStatus::Started => active == Some(known.run),
+                IntentStatus::Waiting => active.is_empty(),
+                IntentStatus::Started => active.contains(&known.run),
                 IntentStatus::Cancelled { .. } => false,
             };
             if goes_on || known.is_of_one_of(present) {
@@ -102,7 +102,7 @@ impl ClusterState {
                 return;
             }
         }
-        let fate = match active {
+        let fate = match active.first() {
             Some(other) => IntentStatus::Cancelled { reason: format!("run {other} goes on in this cluster").into() },
             None => IntentStatus::Waiting,
         };

@@ -7,6 +7,8 @@
 //! and no randomness here: the time of a command is part of it.
 
 pub mod access;
+mod admission;
+mod archive;
 pub mod audit;
 mod balance;
 pub mod cluster_version;
@@ -26,8 +28,10 @@ mod loads;
 pub mod master_side;
 mod measured_span;
 pub mod member;
+pub mod occupancy;
 pub mod packed_size;
 pub mod participant;
+pub mod queue;
 pub mod record;
 mod refusal;
 mod registry;
@@ -52,6 +56,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{LogIndex, RunId, Seq, WorkerId};
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::serialize_by_position;
 use serde::{Deserialize, Serialize};
 
 use access::Access;
@@ -60,13 +65,14 @@ use command::{Command, Refusal};
 use elections::Election;
 use intended::IntendedRun;
 use member::Member;
+use queue::DequeueReason;
 use request::{KnownRequests, Reply, RequestKey};
 use run::Run;
-use runs::RowRequest;
+use runs::{RowRequest, Sharing};
 use worker::Worker;
 
 /// Everything that is replicated.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct ClusterState {
     applied: LogIndex,
     /// The latest time of an entry so far. Requests are forgotten by it, since it never goes back.
@@ -76,9 +82,9 @@ pub struct ClusterState {
     clock_ms: u64,
     members: Vec<Member>,
     workers: BTreeMap<WorkerId, Worker>,
-    /// The run that goes on, or the last one. Whoever looks at a run for long shares it: a change copies it then.
+    /// The run that was started last. Whoever looks at a run for long shares it: a change copies it then.
     run: Option<Arc<Run>>,
-    /// Runs before it, newest first.
+    /// Runs that were started before it, newest first. Some may still be active.
     history: VecDeque<Arc<Run>>,
     requests: KnownRequests,
     /// The scenario of runs that bring none.
@@ -99,7 +105,15 @@ pub struct ClusterState {
     /// What was done by whom.
     #[serde(default)]
     audit: Audit,
+    /// The queue, and what concurrent runs need. From version 5 on.
+    #[serde(default)]
+    sharing: Sharing,
 }
+
+serialize_by_position!(ClusterState {
+    applied, time_ms, clock_ms, members, workers, run, history, requests, scenario, intended, cluster_version, elections,
+    access, audit
+} optional { sharing });
 
 /// A command at its place in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,13 +149,13 @@ pub enum Effect {
         last_seq: Seq,
     },
     /// Have these participants get ready.
-    BeginRun(Vec<usize>),
+    BeginRun(RunId, Vec<usize>),
     /// Have these participants generate load.
-    LaunchRun(Vec<usize>),
+    LaunchRun(RunId, Vec<usize>),
     /// Give the changed plan or statistics segment to the workers.
-    UpdateRun,
+    UpdateRun(RunId),
     /// Tell these participants which slots are theirs.
-    Slots(Vec<usize>),
+    Slots(RunId, Vec<usize>),
     /// Tell workers that deltas up to these are safe.
     Acknowledge {
         /// Of which run.
@@ -170,7 +184,7 @@ pub enum Effect {
         worker: WorkerId,
     },
     /// The run is over and its result is final.
-    RunEnded,
+    RunEnded(RunId),
 }
 
 impl ClusterState {
@@ -231,6 +245,8 @@ impl ClusterState {
             Command::RegisterWorker { worker, incarnation, profile } => self.register(worker, *incarnation, profile),
             Command::LoseWorker { worker, incarnation, reason } => self.lose_worker(worker, *incarnation, *reason),
             Command::StartRun { run, spec } => self.start_run(*run, spec),
+            Command::StartQueued { run } => self.start_queued(*run),
+            Command::Dequeue { run, reason } => self.dequeue(*run, *reason),
             Command::SetScenario { bundle, replaces } => {
                 self.set_scenario(bundle, *replaces);
                 Ok(Vec::new())
@@ -265,6 +281,7 @@ impl ClusterState {
                 self.active_run(*run)?.edit_by_operator(*at_us, *users, *rate)
             }
             Command::ResetStatistics { run, at_us, keep_series } => self.active_run(*run)?.reset(*at_us, *keep_series),
+            Command::StopRun { run, .. } if self.queued(*run).is_some() => self.dequeue(*run, DequeueReason::Cancelled),
             Command::StopRun { run, at_us, reason } => Ok(self.active_run(*run)?.stop(*at_us, *reason, time_ms)),
             Command::NoteElection { run, at_us } => self.active_run(*run)?.note_election(*at_us),
             Command::MergeDeltas(batch) => self.merge(batch),
@@ -329,11 +346,11 @@ impl ClusterState {
         &self.members
     }
 
-    /// The chunks of files that are needed: those of the run that goes on, and of the scenario of runs that bring none.
+    /// The chunks of files that are needed: those of active and queued runs, and of the scenario of runs that bring none.
     #[must_use]
     pub fn chunks(&self) -> BTreeSet<ChunkHash> {
-        let of_run = self.run.as_ref().and_then(|run| run.spec().bundle.as_ref());
-        of_run.into_iter().chain(&self.scenario).flat_map(|bundle| bundle.chunks()).collect()
+        let specs = self.open_runs().map(|run| run.spec()).chain(self.queue().map(|entry| &*entry.spec));
+        specs.flat_map(|spec| &spec.bundle).chain(&self.scenario).flat_map(|bundle| bundle.chunks()).collect()
     }
 
     /// The workers that have registered, present or not.

@@ -61,6 +61,25 @@ pub const REQUESTS_KEPT_MAX: usize = 10_000;
 /// Runs of the past that are kept, if they are small: teams that share a cluster do dozens in a day.
 pub const RUNS_KEPT_MAX: usize = 500;
 
+/// Runs that are active at once.
+pub const ACTIVE_RUNS_MAX: usize = 32;
+
+/// Runs in the queue.
+pub const QUEUED_RUNS_MAX: usize = 100;
+
+/// Size of the queued runs with their scenarios, as they are written in a snapshot.
+pub const QUEUE_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
+/// Cancelled and expired entries of the queue whose reason is kept.
+pub const DEQUEUED_KEPT_MAX: usize = 1_000;
+
+/// How long a queued run keeps its place without a renewal, unless it is detached: longer than a client takes to find a
+/// new leader.
+pub const QUEUE_CLIENT_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long a queued run keeps its place while the cluster has fewer workers than it needs.
+pub const QUEUE_WORKERS_TIMEOUT: Duration = Duration::from_secs(300);
+
 /// Changes of the leader that are remembered.
 pub const ELECTIONS_KEPT_MAX: usize = 100;
 

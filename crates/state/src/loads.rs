@@ -95,7 +95,7 @@ impl Run {
             self.spec.plan.loads_mut()[load].homes = vec![NO_HOME; SLOTS.min(users as usize)];
             self.assign_homes(load);
         }
-        vec![Effect::UpdateRun]
+        vec![Effect::UpdateRun(self.id)]
     }
 
     /// Gives the users of departed participants to those that have their slots. Users with iterations of their own are not
@@ -106,7 +106,7 @@ impl Run {
             let is_shared = matches!(self.spec.plan.loads()[load].iterations, Some(IterationCount::Total(_)));
             has_changed |= is_shared && self.phase() == RunPhase::Active && self.assign_homes(load);
         }
-        has_changed.then_some(Effect::UpdateRun)
+        has_changed.then_some(Effect::UpdateRun(self.id))
     }
 
     /// Gives each user without a live home that of its slot. Returns whether any got one.
@@ -150,7 +150,7 @@ impl Run {
             let count = if account.progress.is_final { 0 } else { asked.want.min(share) };
             (account.answer, account.granted) = ((asked.request, count), account.granted + count);
             if count == free && !std::mem::replace(&mut load.is_scarce, true) {
-                effects.push(Effect::UpdateRun);
+                effects.push(Effect::UpdateRun(self.id));
             }
         }
         let (request, count) = account.answer;
@@ -190,7 +190,7 @@ impl Run {
         match self.spec.plan.loads_end_us() {
             _ if !has_changed => Vec::new(),
             Some(end_us) if self.is_end_of_iterations(end_us) => self.stop(end_us, StopReason::Iterations, 0),
-            Some(_) | None => vec![Effect::UpdateRun],
+            Some(_) | None => vec![Effect::UpdateRun(self.id)],
         }
     }
 

@@ -65,6 +65,12 @@ impl Participant {
     pub fn is_in(&self) -> bool {
         matches!(self.state, ParticipantState::Joining | ParticipantState::Live)
     }
+
+    /// Whether its worker belongs to the run: it is in it, or has finished its part.
+    #[must_use]
+    pub fn is_held(&self) -> bool {
+        self.is_in() || self.state == ParticipantState::Finished
+    }
 }
 
 /// A worker that was lost in mid-run.

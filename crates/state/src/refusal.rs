@@ -1,7 +1,9 @@
 //! The reasons why a command changes nothing.
 
-use akrida_model::ids::{Seq, WorkerId};
+use akrida_model::ids::{RunId, Seq, WorkerId};
 use serde::{Deserialize, Serialize};
+
+use crate::limits;
 
 /// Why a command changed nothing.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
@@ -106,4 +108,52 @@ pub enum Refusal {
     /// An edit or a reset of a capacity search.
     #[error("the run is a capacity search, which sets the load and measures each step itself; it can only be stopped")]
     RunIsSearching,
+    /// Active runs, or queued ones that came first, leave too few workers.
+    #[error("not enough free workers: the run needs {needed}, and active and queued runs leave {free}")]
+    WorkersBusy {
+        /// Workers that the run needs.
+        needed: u64,
+        /// Those that it could have.
+        free: u64,
+    },
+    /// A run asks for more workers than there are.
+    #[error("the run needs {needed} workers, and the cluster has {connected} that it may use")]
+    TooFewWorkers {
+        /// Workers that the run needs.
+        needed: u64,
+        /// Connected workers that have its tags.
+        connected: u64,
+    },
+    /// The limit of active runs is reached.
+    #[error("{} runs are active, which is the limit", limits::ACTIVE_RUNS_MAX)]
+    TooManyRuns,
+    /// A master hosts the master-side code of one run at a time.
+    #[error("the masters host their locustfile for one run at a time, and another run comes first")]
+    HostIsBusy,
+    /// A limit of the queue is reached.
+    #[error(
+        "the queue is full: it holds at most {} runs and {} MiB of scenarios",
+        limits::QUEUED_RUNS_MAX,
+        limits::QUEUE_BYTES_MAX >> 20
+    )]
+    QueueIsFull,
+    /// A request names no run while several are active. Never in the log.
+    #[error("several runs are active, so the request must name one: {runs}")]
+    SeveralRuns {
+        /// Their ids.
+        runs: String,
+    },
+}
+
+impl Refusal {
+    /// For a request that names none of these active runs.
+    pub fn several_runs(active: impl Iterator<Item = RunId>) -> Self {
+        Self::SeveralRuns { runs: active.map(|run| run.to_string()).collect::<Vec<_>>().join(", ") }
+    }
+
+    /// Whether a start is refused only because of other runs, so that it could wait for them.
+    #[must_use]
+    pub fn is_busy(&self) -> bool {
+        matches!(self, Self::RunIsActive | Self::WorkersBusy { .. } | Self::TooManyRuns | Self::HostIsBusy)
+    }
 }

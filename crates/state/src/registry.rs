@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
 
 use crate::command::Refusal;
-use crate::participant::{Participant, ParticipantState};
+use crate::participant::Participant;
 use crate::worker::{LossReason, Worker, WorkerProfile};
 use crate::{ClusterState, Effect, limits};
 
@@ -45,8 +45,7 @@ impl ClusterState {
 
     /// Present workers with all these tags, in the order of their names.
     pub fn selected<'a>(&'a self, tags: &'a [Arc<str>]) -> impl Iterator<Item = (&'a WorkerId, &'a Worker)> {
-        let has_tags = |worker: &Worker| tags.iter().all(|tag| worker.profile.tags.contains(tag));
-        self.workers.iter().filter(move |(_, worker)| worker.is_present && has_tags(worker))
+        self.workers.iter().filter(move |(_, worker)| worker.is_present && worker.profile.has_tags(tags))
     }
 
     /// A worker that left in good order is not missing, and its name may never come back: new pods have new names. One
@@ -57,20 +56,12 @@ impl ClusterState {
         }
     }
 
-    /// The same for those that left the last run while it went on, which has to name them until the next one.
-    pub(super) fn forget_leavers_of_last_run(&mut self) {
-        let Some(last) = self.run.clone() else { return };
-        let has_left = |known: &&Participant| known.state == ParticipantState::Lost(LossReason::Goodbye);
-        last.participants.iter().filter(has_left).for_each(|known| self.forget_leaver(&known.worker));
-    }
-
     fn forget_one_too_many(&mut self, but_not: &WorkerId) {
         if self.workers.len() <= limits::WORKERS_MAX {
             return;
         }
         let needed = |id: &WorkerId| {
-            let run = self.run.as_ref();
-            run.is_some_and(|run| run.participants.iter().any(|known: &Participant| known.worker == *id))
+            self.open_runs().any(|run| run.participants.iter().any(|known: &Participant| known.worker == *id))
         };
         let gone = self.workers.iter().filter(|(id, known)| !known.is_present && *id != but_not);
         // One that was lost often is remembered as long as possible.

@@ -4,11 +4,13 @@ use akrida_model::ids::WorkerId;
 
 use crate::ClusterState;
 use crate::member::Member;
+use crate::queue::DequeueReason;
+use crate::run::RunPhase;
 use crate::worker::LossReason;
 
 impl ClusterState {
-    /// What a new cluster of one master begins with: all runs are kept, and the one that went on has ended. Its workers
-    /// count as lost in it: what they have measured since is known to nobody, and they hold statistics that do not follow
+    /// What a new cluster of one master begins with: all runs are kept, and the active ones have ended. Their workers
+    /// count as lost: what they have measured since is known to nobody, and they hold statistics that do not follow
     /// what is known here.
     pub fn begin_anew(&mut self, founder: Member) {
         self.members = vec![founder];
@@ -23,11 +25,12 @@ impl ClusterState {
         // That they are lost is no fault of theirs.
         self.workers.values_mut().for_each(|worker| worker.losses = 0);
         let time_ms = self.time_ms;
-        if let Some(run) = self.unfinished_run() {
+        for run in self.open_runs_mut(|run| run.phase() != RunPhase::Ended) {
             let missing: Vec<WorkerId> = run.live().map(|(_, participant)| participant.worker.clone()).collect();
             // There is nobody to tell.
             let _ = run.end(time_ms, &missing);
         }
         self.abandon_hooks();
+        self.clear_queue(DequeueReason::Restored);
     }
 }

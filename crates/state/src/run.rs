@@ -82,9 +82,12 @@ pub(super) struct Extension {
     /// One for each load of the plan. From version 4 on.
     #[serde(default)]
     pub(super) loads: Vec<LoadState>,
+    /// Higher for a run that was archived later. From version 5 on.
+    #[serde(default)]
+    pub(super) archive_number: u64,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks, loads });
+serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks, loads, archive_number });
 
 impl Extension {
     fn is_empty(&self) -> bool {

@@ -25,7 +25,7 @@ impl Run {
         self.launched_unix_ms = Some(time_ms);
         self.note_idle_users();
         self.begin_first_loads();
-        Ok(vec![Effect::LaunchRun(self.live().map(|(position, _)| position).collect())])
+        Ok(vec![Effect::LaunchRun(self.id, self.live().map(|(position, _)| position).collect())])
     }
 
     pub(super) fn edit(&mut self, at_us: u64, users: u64, rate: SpawnRate) -> Result<Vec<Effect>, Refusal> {
@@ -50,7 +50,7 @@ impl Run {
     }
 
     pub(super) fn plan_changed(&mut self) -> Vec<Effect> {
-        let mut effects = vec![Effect::UpdateRun];
+        let mut effects = vec![Effect::UpdateRun(self.id)];
         effects.extend(self.keep_within_bounds());
         effects
     }
@@ -75,7 +75,7 @@ impl Run {
         } else {
             self.stats.reset(next, at_us)
         }
-        Ok(vec![Effect::UpdateRun])
+        Ok(vec![Effect::UpdateRun(self.id)])
     }
 
     /// Ends the plan. A run that was not launched is over then.
@@ -86,7 +86,7 @@ impl Run {
         if was_preparing {
             return self.end(time_ms, &[]);
         }
-        let mut effects = vec![Effect::UpdateRun];
+        let mut effects = vec![Effect::UpdateRun(self.id)];
         effects.extend(self.dismiss_joiners());
         // There may have been nobody else.
         effects.extend(self.end_if_nobody_is_left(time_ms));
@@ -153,7 +153,7 @@ impl Run {
         // A teardown still needs the scenario.
         self.spec.bundle = self.spec.bundle.take().filter(|_| !self.is_over());
         self.spec.plan.loads_mut().iter_mut().for_each(|load| load.homes = Vec::new());
-        effects.push(Effect::RunEnded);
+        effects.push(Effect::RunEnded(self.id));
         effects
     }
 

@@ -14,6 +14,7 @@ use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 
 use crate::master_side::HostKind;
+use crate::worker::Worker;
 
 /// The specification of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -120,7 +121,7 @@ pub enum Strategy {
 }
 
 /// How a run uses the workers of a cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct WorkerPolicy {
     /// How the slots are dealt.
     pub strategy: Strategy,
@@ -131,8 +132,41 @@ pub struct WorkerPolicy {
     /// Rows of each feeder of the scenario that is `unique`, and whether they recycle; `None` for the other feeders.
     pub unique_rows: Vec<Option<UniqueFeeder>>,
     /// Who claims the run's master-side code first; `None` if it has none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub master_side: Option<HostKind>,
+    /// How many workers it owns; all that have the tags if `None`. From version 5 on.
+    #[serde(default)]
+    pub workers: Option<u32>,
+    /// How it waits for busy workers; it is refused then if `None`. From version 5 on.
+    #[serde(default)]
+    pub queue: Option<QueuePolicy>,
+}
+
+serialize_by_position!(WorkerPolicy {
+    strategy, on_loss, select_tags, unique_rows
+} optional { master_side, workers, queue });
+
+impl WorkerPolicy {
+    /// Whether it needs [`crate::cluster_version::SHARED_CLUSTER`].
+    #[must_use]
+    pub fn shares_cluster(&self) -> bool {
+        self.workers.is_some() || self.queue.is_some()
+    }
+
+    /// Whether a worker has all of its tags.
+    #[must_use]
+    pub fn selects(&self, worker: &Worker) -> bool {
+        worker.profile.has_tags(&self.select_tags)
+    }
+}
+
+/// How a run waits in the queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueuePolicy {
+    /// How long at most.
+    pub max_wait_ms: u64,
+    /// Whether it keeps its place without a client that renews it.
+    pub is_detached: bool,
 }
 
 /// A `unique` feeder as the leader knows it.

@@ -1,22 +1,60 @@
-//! The runs of the cluster: the active one, and those of the past.
+//! The runs of the cluster: the active ones, and those of the past.
+//!
+//! A run is *active* until its teardown has ended. It is *open*, so that workers and hosts can still refer to it, until a
+//! later start archives it.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::rows::iterations::IterationPool;
 use akrida_model::rows::ranges::RowRange;
+use serde::{Deserialize, Serialize};
 
 use crate::command::{Refusal, RunSpec, RunWords};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
+use crate::queue::Queue;
 use crate::run::{Run, RunPhase};
-use crate::{ClusterState, Effect, limits};
+use crate::{ClusterState, Effect};
+
+/// What a shared cluster adds to the state.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Sharing {
+    /// How many runs of the history are open.
+    pub(super) open_in_history: usize,
+    pub(super) queue: Queue,
+}
 
 impl ClusterState {
-    /// The active run, or the last one.
+    /// The default run, for callers that name none: the oldest active one, so that a later start does not change it, or
+    /// else the one that ended last.
+    #[must_use]
+    pub fn default_run(&self) -> Option<&Arc<Run>> {
+        self.active_runs().last().or_else(|| self.open_runs().min_by_key(|run| Reverse(run.ended_unix_ms())))
+    }
+
+    /// The [default run](Self::default_run).
     #[must_use]
     pub fn run(&self) -> Option<&Run> {
-        self.run.as_deref()
+        self.default_run().map(Arc::as_ref)
+    }
+
+    /// The open runs, newest first.
+    pub fn open_runs(&self) -> impl Iterator<Item = &Arc<Run>> {
+        let earlier = self.history.iter().filter(|run| !run.is_archived());
+        self.run.iter().chain(earlier.take(self.sharing.open_in_history))
+    }
+
+    /// The open run of an id.
+    #[must_use]
+    pub fn open_run(&self, id: RunId) -> Option<&Run> {
+        self.open_runs().find(|run| run.id == id).map(Arc::as_ref)
+    }
+
+    /// The active runs, newest first.
+    pub fn active_runs(&self) -> impl Iterator<Item = &Arc<Run>> {
+        self.open_runs().filter(|run| !run.is_over())
     }
 
     /// The runs that are kept, newest first; at most `limits::RUNS_KEPT_MAX`. A clone costs nothing and stays as it is.
@@ -30,31 +68,24 @@ impl ClusterState {
         self.runs().find(|run| run.id() == id)
     }
 
-    pub(super) fn start_run(&mut self, id: RunId, spec: &RunSpec) -> Result<Vec<Effect>, Refusal> {
-        if self.has_active_run() {
-            return Err(Refusal::RunIsActive);
-        }
-        self.may_start_intended(id)?;
-        let selected = self.selected(&spec.distribution.select_tags).take(limits::PARTICIPANTS_MAX);
-        let participants: Vec<_> =
-            selected.map(|(id, worker)| Participant::new(id, worker, ParticipantState::Live)).collect();
-        if participants.is_empty() {
-            return Err(Refusal::NoWorkers);
-        }
-        self.forget_leavers_of_last_run();
-        for worker in self.workers.values_mut() {
+    /// The specification of a run that is kept or queued.
+    #[must_use]
+    pub fn spec_of(&self, id: RunId) -> Option<&RunSpec> {
+        self.find_run(id).map(|run| run.spec()).or_else(|| Some(&*self.queued(id)?.spec))
+    }
+
+    /// Starts a run on these workers, which are free.
+    pub(super) fn begin_run(&mut self, id: RunId, spec: RunSpec, participants: Vec<Participant>) -> Vec<Effect> {
+        let occupancy = self.occupancy();
+        let is_held: Vec<bool> = self.workers().map(|(id, worker)| occupancy.holder(id, worker).is_some()).collect();
+        // Workers of other runs go on numbering their deltas.
+        for (worker, _) in self.workers.values_mut().zip(is_held).filter(|(_, is_held)| !is_held) {
             worker.last_seq = Seq::default();
         }
         self.note_started(id);
         let positions = (0..participants.len()).collect();
-        let run = Run::new(id, spec.clone(), participants, self.clock_ms);
-        if let Some(mut last) = self.run.replace(Arc::new(run)) {
-            Arc::make_mut(&mut last).thin();
-            self.history.push_front(last);
-            self.history.truncate(limits::RUNS_KEPT_MAX - 1);
-            self.keep_history_small();
-        }
-        Ok(vec![Effect::BeginRun(positions)])
+        self.push_run(Run::new(id, spec, participants, self.clock_ms));
+        vec![Effect::BeginRun(id, positions)]
     }
 
     /// Gives a run that is kept another label, other notes, or both.
@@ -67,22 +98,10 @@ impl ClusterState {
         if let Some(notes) = &words.notes {
             run.notes = Arc::clone(notes);
         }
-        if run.kept_bytes > 0 {
+        if run.is_archived() {
             run.kept_bytes = packed_size(run);
         }
         Ok(Vec::new())
-    }
-
-    /// Forgets the oldest runs, so that every master has memory for the others. The newest one stays however large it is: the
-    /// result of a long run must not be gone because another one starts.
-    fn keep_history_small(&mut self) {
-        let mut bytes = 0;
-        let fit = self.history.iter().take_while(|run| {
-            bytes += run.kept_bytes;
-            bytes <= limits::HISTORY_BYTES_MAX as u64
-        });
-        let fit = fit.count().max(1);
-        self.history.truncate(fit);
     }
 
     pub(super) fn end_run(&mut self, run: RunId, missing: &[WorkerId]) -> Result<Vec<Effect>, Refusal> {
@@ -92,7 +111,7 @@ impl ClusterState {
             active.fail_by_late_loss();
         }
         let effects = active.end(time_ms, missing);
-        self.honour_the_finished();
+        self.honour_the_finished(run);
         Ok(effects)
     }
 
@@ -129,15 +148,23 @@ impl ClusterState {
     /// Whether a run has been started and has not ended, teardown included.
     #[must_use]
     pub fn has_active_run(&self) -> bool {
-        self.run.as_ref().is_some_and(|run| !run.is_over())
+        self.active_runs().next().is_some()
     }
 
-    pub(super) fn unfinished_run(&mut self) -> Option<&mut Run> {
-        self.run.as_mut().filter(|run| run.phase() != RunPhase::Ended).map(Arc::make_mut)
+    /// The open runs that pass a test, to be changed. Only those are copied if they are shared.
+    pub(super) fn open_runs_mut(&mut self, test: impl Fn(&Run) -> bool) -> impl Iterator<Item = &mut Run> {
+        let earlier = self.history.iter_mut().filter(|run| !run.is_archived());
+        let open = self.run.iter_mut().chain(earlier.take(self.sharing.open_in_history));
+        open.filter(move |run| test(run)).map(Arc::make_mut)
     }
 
+    pub(super) fn open_run_mut(&mut self, id: RunId) -> Result<&mut Run, Refusal> {
+        self.open_runs_mut(move |run| run.id == id).next().ok_or(Refusal::NoSuchRun)
+    }
+
+    /// The run of an id, if its statistics are not final.
     pub(super) fn active_run(&mut self, id: RunId) -> Result<&mut Run, Refusal> {
-        self.unfinished_run().filter(|run| run.id == id).ok_or(Refusal::NoSuchRun)
+        self.open_runs_mut(move |run| run.id == id && run.phase() != RunPhase::Ended).next().ok_or(Refusal::NoSuchRun)
     }
 }
 

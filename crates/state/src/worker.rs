@@ -12,7 +12,7 @@ pub struct Worker {
     pub incarnation: Incarnation,
     /// What it says of itself.
     pub profile: WorkerProfile,
-    /// The last delta of the current run that was applied.
+    /// The last delta of its run that was applied.
     pub last_seq: Seq,
     /// Whether it is there: registered and not lost since.
     pub is_present: bool,
@@ -34,6 +34,14 @@ pub struct WorkerProfile {
     /// Whether something starts it again when its process ends. Drills kill no other worker.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_supervised: bool,
+}
+
+impl WorkerProfile {
+    /// Whether it has all of these tags.
+    #[must_use]
+    pub fn has_tags(&self, tags: &[Arc<str>]) -> bool {
+        tags.iter().all(|tag| self.tags.contains(tag))
+    }
 }
 
 /// Why a worker is no longer there.

@@ -141,7 +141,7 @@ impl FakeMaster {
             OperatorCommand::SetScenario(bundle) => (Command::SetScenario { bundle, replaces: true }, Reply::Done),
             OperatorCommand::Describe(run, words) => (Command::DescribeRun { run, words }, Reply::Done),
             OperatorCommand::Readmit(worker) => (Command::ReadmitWorker { worker }, Reply::Done),
-            OperatorCommand::To(..) => return Err(Refusal::NoSuchRun.into()),
+            OperatorCommand::To(..) | OperatorCommand::Cancel(_) => return Err(Refusal::NoSuchRun.into()),
         };
         self.apply_to(&mut behind, command)?;
         if let Reply::Run(run) = reply {

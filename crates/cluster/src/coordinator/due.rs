@@ -1,5 +1,6 @@
 //! What the leader does on each tick: time-outs, reminders and the end of a run.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,20 +20,31 @@ impl Coordinator {
     pub(super) fn tick(&mut self, at: At<'_>) -> Vec<Output> {
         self.excuse_own_pause(at);
         self.forget_strangers(at);
+        self.runs.retain(|run, _| at.state.open_run(*run).is_some());
         let mut outputs = self.give_up_the_silent(at);
-        self.settle_clock(at);
-        outputs.extend(self.drive_hooks(at));
-        outputs.extend(self.watch_host(at));
-        outputs.extend(self.push_status(at));
-        let Some(run) = at.run() else { return outputs };
-        outputs.extend(self.note_takeover(run));
+        for run in at.state.open_runs() {
+            outputs.extend(self.tick_run(run, at));
+        }
+        outputs.extend(self.drive_queue(at));
+        outputs
+    }
+
+    fn tick_run(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        self.settle_clock(run.id(), at);
+        let mut outputs = self.drive_hooks(run, at);
+        outputs.extend(self.watch_host(run, at));
+        outputs.extend(self.push_status(run, at));
+        if run.phase() == RunPhase::Ended {
+            return outputs;
+        }
+        outputs.extend(self.note_takeover(run, at));
         outputs.extend(self.give_up_the_unready(run, at));
-        outputs.extend(self.launch_if_all_are_ready(at));
+        outputs.extend(self.launch_if_all_are_ready(run, at));
         outputs.extend(self.due_by_plan(run, at));
-        outputs.extend(self.release_slots(at));
+        outputs.extend(self.release_slots(run));
         outputs.extend(self.even_out(run, at));
         outputs.extend(self.remind(run, at));
-        outputs.extend(self.propose_batch(at));
+        outputs.extend(self.propose_batch(run.id(), at));
         outputs
     }
 
@@ -43,10 +55,13 @@ impl Coordinator {
         if !is_over(before_us, self.settings.lost_after / 2, at) {
             return;
         }
-        (self.led_us, self.preparing_since_us) = (at.now.mono_us, at.now.mono_us);
-        if self.settings.lease.is_some() {
+        self.led_us = at.now.mono_us;
+        let gives_leases = self.settings.lease.is_some();
+        for run in at.runs() {
+            let control = self.control(run.id(), at);
+            control.preparing_since_us = at.now.mono_us;
             // Users may have stopped meanwhile, so the run has to say that there was something.
-            self.took_over = at.run().filter(|run| run.was_launched()).map(Run::id);
+            control.took_over |= gives_leases && run.was_launched();
         }
         self.sessions.values_mut().for_each(|session| session.await_again(at.now));
     }
@@ -59,19 +74,21 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn settle_clock(&mut self, at: At<'_>) {
-        if let Some(run) = at.run() {
-            self.clock.settle(Known { live: run.live().count(), until_us: run.stats().until_us }, at.now);
+    pub(super) fn settle_clock(&mut self, id: RunId, at: At<'_>) {
+        if let Some(run) = at.run(id) {
+            self.control(id, at)
+                .clock
+                .settle(Known { live: run.live().count(), until_us: run.stats().until_us }, at.now);
         }
     }
 
     fn give_up_the_silent(&mut self, at: At<'_>) -> Vec<Output> {
-        let mut outputs = Vec::new();
+        let (mut outputs, occupancy) = (Vec::new(), LazyCell::new(|| at.state.occupancy()));
         for (id, worker) in at.state.workers().filter(|(_, worker)| worker.is_present) {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
             let heard_us = session.map_or(self.led_us, |session| session.heard_us);
-            // Without a run nobody is harmed by it, and the next one must not wait for who is long gone.
-            let is_soon = !at.state.has_active_run() && self.is_awaited(id, worker);
+            // Outside of a run nobody is harmed by it, and the next one must not wait for who is long gone.
+            let is_soon = self.is_awaited(id, worker) && occupancy.is_free(id, worker);
             let lost_after = self.settings.lost_after;
             let wait = if is_soon { lost_after.min(limits::AWAITED_WORKERS_WAIT) } else { lost_after };
             if is_over(heard_us, wait, at) {
@@ -82,20 +99,21 @@ impl Coordinator {
     }
 
     /// Has it noted that this leader took the lead in mid-run, as soon as it knows when that was.
-    fn note_takeover(&mut self, run: &Run) -> Vec<Output> {
-        let Some(id) = self.took_over.filter(|id| *id == run.id()) else { return Vec::new() };
-        let Some(at_us) = self.clock.plan_us(id, self.led_us) else { return Vec::new() };
+    fn note_takeover(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        let (id, took_over) = (run.id(), self.control(run.id(), at).took_over);
+        let Some(at_us) = self.plan_us(id, self.led_us).filter(|_| took_over) else { return Vec::new() };
         self.propose(Command::NoteElection { run: id, at_us: at_us.max(0) as u64 })
     }
 
     fn give_up_the_unready(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let (mut late, wait) = (Vec::new(), self.ready_wait(run));
+        let preparing_since_us = self.control(run.id(), at).preparing_since_us;
         for participant in run.participants().iter().filter(|participant| participant.is_in()) {
             let session = self.sessions.get(&participant.worker);
             let begun = session.and_then(|session| session.begun).filter(|begun| begun.run == run.id());
             let since_us = match (&participant.state, run.phase()) {
                 (ParticipantState::Joining, _) => begun.map_or(self.led_us, |begun| begun.first_us),
-                (_, RunPhase::Preparing) => self.preparing_since_us,
+                (_, RunPhase::Preparing) => preparing_since_us,
                 _ => continue,
             };
             let is_ready = session.is_some_and(|session| session.is_ready(run.id()));
@@ -113,8 +131,10 @@ impl Coordinator {
         self.settings.ready_wait + Duration::from_secs(file_bytes / limits::FILES_BYTES_PER_S_MIN)
     }
 
-    pub(super) fn launch_if_all_are_ready(&mut self, at: At<'_>) -> Vec<Output> {
-        let Some(run) = at.run().filter(|run| run.phase() == RunPhase::Preparing) else { return Vec::new() };
+    pub(super) fn launch_if_all_are_ready(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        if run.phase() != RunPhase::Preparing {
+            return Vec::new();
+        }
         let is_ready = |worker: &WorkerId| self.sessions.get(worker).is_some_and(|session| session.is_ready(run.id()));
         if !run.awaits_host_setup() && run.live().all(|(_, participant)| is_ready(&participant.worker)) {
             if run.awaits_setup() {
@@ -147,18 +167,20 @@ impl Coordinator {
 
     /// Plan time, 0 before the first user; `None` as long as it is not known.
     pub(super) fn plan_now_us(&self, run: RunId, at: At<'_>) -> Option<u64> {
-        self.clock.plan_us(run, at.now.mono_us).map(|plan_us| plan_us.max(0) as u64)
+        self.plan_us(run, at.now.mono_us).map(|plan_us| plan_us.max(0) as u64)
     }
 
-    /// Plan time of the run under load, as far as it is known.
-    pub(super) fn plan_time(&self, at: At<'_>) -> Option<PlanTime> {
-        let run = at.run().filter(|run| run.was_launched())?.id();
-        Some(PlanTime { run, plan_us: self.clock.plan_us(run, at.now.mono_us)? })
+    /// Plan time of a run under load, as far as it is known.
+    pub(super) fn plan_time(&self, run: RunId, at: At<'_>) -> Option<PlanTime> {
+        at.run(run).filter(|run| run.was_launched())?;
+        Some(PlanTime { run, plan_us: self.plan_us(run, at.now.mono_us)? })
     }
 
     /// Takes slots from workers that have said that they gave them up.
-    pub(super) fn release_slots(&mut self, at: At<'_>) -> Vec<Output> {
-        let Some(run) = at.run().filter(|run| run.slots().is_moving()) else { return Vec::new() };
+    pub(super) fn release_slots(&mut self, run: &Run) -> Vec<Output> {
+        if !run.slots().is_moving() {
+            return Vec::new();
+        }
         let mut outputs = Vec::new();
         for position in run.slots().givers() {
             let Some(participant) = run.participants().get(position).filter(|known| known.is_live()) else { continue };
@@ -173,12 +195,13 @@ impl Coordinator {
     }
 
     fn even_out(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
-        let is_due = is_over(self.balanced_us, self.settings.rebalance_every, at) || at.state.hangs_on_one_worker();
+        let balanced_us = self.control(run.id(), at).balanced_us;
+        let is_due = is_over(balanced_us, self.settings.rebalance_every, at) || at.state.hangs_on_one_worker(run);
         if run.phase() != RunPhase::Active || !is_due {
             return Vec::new();
         }
-        self.balanced_us = at.now.mono_us;
-        if run.slots().is_moving() || !at.state.needs_rebalance() {
+        self.control(run.id(), at).balanced_us = at.now.mono_us;
+        if run.slots().is_moving() || !at.state.needs_rebalance(run) {
             return Vec::new();
         }
         self.propose(Command::Rebalance { run: run.id() })

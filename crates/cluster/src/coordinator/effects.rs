@@ -1,10 +1,11 @@
 //! Carries out the effects of an applied command.
 
-use akrida_model::ids::WorkerId;
+use akrida_model::ids::{RunId, WorkerId};
 use akrida_state::Effect;
 use akrida_state::run::{Run, RunPhase};
 
 use super::plan_clock::PlanClock;
+use super::run_control::RunControl;
 use super::{At, Coordinator, Output, to};
 use crate::wire::ToWorker;
 
@@ -12,17 +13,19 @@ impl Coordinator {
     pub(super) fn carry_out(&mut self, effect: Effect, at: At<'_>) -> Vec<Output> {
         match effect {
             Effect::Welcome { worker, .. } => self.greet(&worker, at),
-            Effect::BeginRun(positions) => self.begin_run(&positions, at),
-            Effect::LaunchRun(positions) => self.launch_run(&positions, at),
-            Effect::UpdateRun => self.update_run(at),
-            Effect::Slots(positions) => at.run().map(|run| self.send_slots(run, &positions, at)).unwrap_or_default(),
+            Effect::BeginRun(run, positions) => self.begin_run(run, &positions, at),
+            Effect::LaunchRun(run, positions) => self.launch_run(run, &positions, at),
+            Effect::UpdateRun(run) => self.update_run(run, at),
+            Effect::Slots(run, positions) => {
+                at.run(run).map(|run| self.send_slots(run, &positions, at)).unwrap_or_default()
+            }
             Effect::Acknowledge { run, safe } => {
                 safe.iter().map(|(worker, seq)| to(worker, ToWorker::Acknowledge { run, seq: *seq })).collect()
             }
             Effect::Rows { run, worker, feeder, request, rows } => {
                 // Other data may go round for ever: a run that ends with its last row does not wait for it.
-                if !rows.is_empty() && at.run().is_some_and(|run| run.ends_with_last_row_of(feeder)) {
-                    self.rows_moved_us = at.now.mono_us;
+                if !rows.is_empty() && at.run(run).is_some_and(|run| run.ends_with_last_row_of(feeder)) {
+                    self.control(run, at).rows_moved_us = at.now.mono_us;
                 }
                 vec![to(&worker, ToWorker::Rows { run, feeder, request, rows })]
             }
@@ -32,29 +35,30 @@ impl Coordinator {
                 }
                 vec![to(&worker, ToWorker::Leave { run })]
             }
-            Effect::RunEnded => {
-                self.deltas.forget();
+            Effect::RunEnded(run) => {
+                self.control(run, at).deltas.forget();
+                self.queue.checked_us = None;
                 Vec::new()
             }
         }
     }
 
-    fn begin_run(&mut self, positions: &[usize], at: At<'_>) -> Vec<Output> {
-        let Some(run) = at.run() else { return Vec::new() };
+    fn begin_run(&mut self, id: RunId, positions: &[usize], at: At<'_>) -> Vec<Output> {
+        let Some(run) = at.run(id) else { return Vec::new() };
         if run.phase() == RunPhase::Preparing {
-            self.deltas.forget();
-            self.preparing_since_us = at.now.mono_us;
+            self.runs.insert(id, RunControl::new(self.led_us, at.now));
         }
         let place = |position: &usize| run.participants().get(*position).map(|known| (*position, &known.worker));
         let places: Vec<(usize, &WorkerId)> = positions.iter().filter_map(place).collect();
         places.into_iter().map(|(position, worker)| self.begin(worker, run, position, at)).collect()
     }
 
-    fn launch_run(&mut self, positions: &[usize], at: At<'_>) -> Vec<Output> {
-        let Some(run) = at.run() else { return Vec::new() };
-        if !self.clock.is_of(run.id()) {
-            self.clock = PlanClock::launched(run.id(), at.now);
-            self.balanced_us = at.now.mono_us;
+    fn launch_run(&mut self, id: RunId, positions: &[usize], at: At<'_>) -> Vec<Output> {
+        let Some(run) = at.run(id) else { return Vec::new() };
+        let control = self.control(id, at);
+        if !control.clock.is_of(id) {
+            control.clock = PlanClock::launched(id, at.now);
+            control.balanced_us = at.now.mono_us;
         }
         let mut outputs = Vec::new();
         for &position in positions {
@@ -67,8 +71,8 @@ impl Coordinator {
         outputs
     }
 
-    fn update_run(&mut self, at: At<'_>) -> Vec<Output> {
-        let Some(run) = at.run() else { return Vec::new() };
+    fn update_run(&mut self, id: RunId, at: At<'_>) -> Vec<Output> {
+        let Some(run) = at.run(id) else { return Vec::new() };
         let there = run.participants().iter().filter(|participant| participant.is_in());
         there.map(|participant| self.update(&participant.worker, run, at)).collect()
     }

@@ -12,17 +12,20 @@ impl Coordinator {
     /// The users of a worker have nothing left to do since this plan time.
     pub(super) fn hear_of_exhaustion(
         &mut self,
-        worker: &WorkerId,
+        (run, worker): (&Run, &WorkerId),
         at_us: u64,
         reason: StopReason,
         at: At<'_>,
     ) -> Vec<Output> {
-        let Some(run) = at.run().filter(|run| run.phase() == RunPhase::Active) else { return Vec::new() };
+        if run.phase() != RunPhase::Active {
+            return Vec::new();
+        }
         if let Some(session) = self.sessions.get_mut(worker) {
-            if session.idle_since_us(run.id()).is_none() {
-                self.rows_moved_us = at.now.mono_us;
-            }
+            let is_new = session.idle_since_us(run.id()).is_none();
             session.idle = Some((run.id(), at_us));
+            if is_new {
+                self.control(run.id(), at).rows_moved_us = at.now.mono_us;
+            }
         }
         let ends_at_us = match reason {
             StopReason::Quit => self.idle_everywhere(run, at_us),
@@ -67,7 +70,8 @@ impl Coordinator {
     fn rows_used_up(&self, worker: &WorkerId, run: &Run, at: At<'_>) -> bool {
         let mut others = run.live().map(|(_, participant)| &participant.worker);
         let goes_on = |other: &WorkerId| self.idle_since_us(other, run).is_none() && run.has_last_rows(other, worker);
-        is_over(self.rows_moved_us, limits::LAST_ROWS_WAIT, at) || !others.any(goes_on)
+        let moved_us = self.runs.get(&run.id()).map_or(0, |control| control.rows_moved_us);
+        is_over(moved_us, limits::LAST_ROWS_WAIT, at) || !others.any(goes_on)
     }
 
     fn idle_since_us(&self, worker: &WorkerId, run: &Run) -> Option<u64> {

@@ -2,7 +2,7 @@
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_state::command::{Command, Refusal};
-use akrida_state::participant::{Participant, ParticipantState};
+use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 
@@ -37,7 +37,7 @@ impl Coordinator {
         if known.is_some_and(|known| known.is_present && profile.is_none_or(|profile| *profile == known.profile)) {
             return self.greet(worker, at);
         }
-        let still_in = session.running.filter(|running| at.run().is_some_and(|run| run.id() == running.run));
+        let still_in = session.running.filter(|running| at.run(running.run).is_some());
         if let (Some(running), Some(false)) = (still_in, known.map(|known| known.is_present)) {
             // It has to forget the run that it was lost in before it can come back to it.
             return vec![to(worker, ToWorker::Leave { run: running.run })];
@@ -109,7 +109,7 @@ impl Coordinator {
     }
 
     fn launch_message(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Option<Output> {
-        let plan_us = self.clock.plan_us(run.id(), at.now.mono_us)?;
+        let plan_us = self.plan_us(run.id(), at.now.mono_us)?;
         let session = self.sessions.get_mut(worker)?;
         if session.in_run(run.id()).is_some_and(|running| running.plan_us.is_some()) {
             return None;
@@ -136,9 +136,11 @@ impl Coordinator {
 
     /// Notes where a worker is in the run.
     pub(super) fn report(&mut self, worker: &WorkerId, running: Option<Running>, at: At<'_>) {
-        if let Some(Running { run, plan_us }) = running {
-            self.clock.report(worker, run, plan_us, at.now);
-            self.settle_clock(at);
+        if let Some(Running { run, plan_us }) = running
+            && let Some(control) = self.runs.get_mut(&run)
+        {
+            control.clock.report(worker, run, plan_us, at.now);
+            self.settle_clock(run, at);
         }
     }
 
@@ -168,9 +170,8 @@ impl Coordinator {
 
 /// Whether a worker's life is rightly in a run: it takes part, or is done and only waits to hear that all of it is safe.
 pub(super) fn belongs(worker: &WorkerId, incarnation: Incarnation, id: RunId, at: At<'_>) -> bool {
-    let run = at.run().filter(|run| run.id() == id);
-    let participant = run.and_then(|run| run.participant(worker, incarnation));
-    participant.is_some_and(|(_, known)| known.is_in() || known.state == ParticipantState::Finished)
+    let participant = at.run(id).and_then(|run| run.participant(worker, incarnation));
+    participant.is_some_and(|(_, known)| known.is_held())
 }
 
 fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {

@@ -25,14 +25,15 @@ pub(super) struct HookTimers {
 
 impl Coordinator {
     /// Everything that is due for the hooks, except the assignment of the setup, which precedes the launch.
-    pub(super) fn drive_hooks(&mut self, at: At<'_>) -> Vec<Output> {
-        let Some((run, hooks)) = at.state.run().and_then(|run| Some((run, run.hooks()?))) else { return Vec::new() };
+    pub(super) fn drive_hooks(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        let Some(hooks) = run.hooks() else { return Vec::new() };
         let last = JobId { run: run.id(), seq: hooks.last_seq };
         let stage = Some((last, hooks.job.as_ref().map(|job| job.worker.clone()), run.phase() == RunPhase::Ended));
         let mut outputs = Vec::new();
-        if self.hook_timers.stage != stage {
+        let current = &mut self.control(run.id(), at).hook_timers;
+        if current.stage != stage {
             let timers = HookTimers { stage, since_us: at.now.mono_us, sent_us: None };
-            if let Some((job, Some(worker), _)) = std::mem::replace(&mut self.hook_timers, timers).stage
+            if let Some((job, Some(worker), _)) = std::mem::replace(current, timers).stage
                 && hooks.job.is_none()
             {
                 outputs.push(to(&worker, ToWorker::Hook(HookMessage::Settled(job))));
@@ -49,11 +50,13 @@ impl Coordinator {
         outputs
     }
 
-    /// Assigns the next hook: to the worker of the setup, else to another one of the run, else, for the teardown, to any.
+    /// Assigns the next hook: to the worker of the setup, else to another one of the run, else, for the teardown, to a free one.
     pub(super) fn assign_hook(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let (Some(hooks), Some(hook)) = (run.hooks(), run.next_hook()) else { return Vec::new() };
         let of_setup = hooks.setup.as_ref().and_then(|setup| setup.worker.as_ref());
+        let occupancy = at.state.occupancy();
         let selected = at.state.selected(&run.spec().distribution.select_tags);
+        let selected = selected.filter(|(id, worker)| occupancy.is_available_to(run, id, worker));
         let ranked = selected.filter_map(|(id, worker)| {
             let rank = match run.participant(id, worker.incarnation).map(|(_, participant)| &participant.state) {
                 Some(ParticipantState::Live) => u8::from(of_setup != Some(id)),
@@ -66,7 +69,7 @@ impl Coordinator {
         });
         let candidates: Vec<_> = ranked.collect();
         let best = candidates.iter().filter(|(_, id, incarnation)| self.is_responsive(id, *incarnation, at)).min();
-        let has_waited = is_over(self.hook_timers.since_us.max(self.led_us), limits::TEARDOWN_WORKER_WAIT, at);
+        let has_waited = is_over(self.hook_waits_since_us(run, at), limits::TEARDOWN_WORKER_WAIT, at);
         let change = match best {
             Some(&(_, worker, incarnation)) => {
                 let at_us = self.plan_now_us(run.id(), at).unwrap_or(0);
@@ -85,6 +88,10 @@ impl Coordinator {
         self.propose(Command::Hook { run: run.id(), change })
     }
 
+    fn hook_waits_since_us(&mut self, run: &Run, at: At<'_>) -> u64 {
+        self.control(run.id(), at).hook_timers.since_us.max(self.led_us)
+    }
+
     fn is_responsive(&self, worker: &WorkerId, incarnation: Incarnation, at: At<'_>) -> bool {
         let session = self.sessions.get(worker).filter(|session| session.incarnation == incarnation);
         let silence_max = self.settings.heartbeat.saturating_mul(3);
@@ -96,21 +103,23 @@ impl Coordinator {
         let id = JobId { run: run.id(), seq: job.seq };
         if job.hook == Hook::Setup {
             // A worker that reconnects during a long setup is not late.
-            self.preparing_since_us = at.now.mono_us;
+            self.control(run.id(), at).preparing_since_us = at.now.mono_us;
         }
         // The worker enforces the timeout itself, unless code blocks its thread.
         let deadline = run.spec().hooks.timeout(job.hook).unwrap_or_default().saturating_add(self.ready_wait(run));
-        if is_over(self.hook_timers.since_us.max(self.led_us), deadline, at) {
+        if is_over(self.hook_waits_since_us(run, at), deadline, at) {
             let reason = format!("worker {} reported no result within {} s", job.worker, deadline.as_secs());
             return self.finish_job(id, HookEnd::Failed(reason.into()).into());
         }
         let session = self.sessions.get(&job.worker).filter(|session| session.incarnation == job.incarnation);
         let Some(session) = session.filter(|session| session.is_linked) else { return Vec::new() };
-        let is_stale = |sent_us| session.welcomed_us > sent_us || is_over(sent_us, limits::SEND_SCENARIO_AGAIN, at);
-        if !self.hook_timers.sent_us.is_none_or(is_stale) {
+        let welcomed_us = session.welcomed_us;
+        let timers = &mut self.control(run.id(), at).hook_timers;
+        let is_stale = |sent_us| welcomed_us > sent_us || is_over(sent_us, limits::SEND_SCENARIO_AGAIN, at);
+        if !timers.sent_us.is_none_or(is_stale) {
             return Vec::new();
         }
-        self.hook_timers.sent_us = Some(at.now.mono_us);
+        timers.sent_us = Some(at.now.mono_us);
         let message = if run.phase() == RunPhase::Ended && job.hook != Hook::Teardown {
             HookMessage::Cancel(id)
         } else {
@@ -168,7 +177,7 @@ impl Coordinator {
 }
 
 fn job_of(id: RunId, at: At<'_>) -> Option<&HookJob> {
-    at.state.run().filter(|run| run.id() == id)?.hooks()?.job.as_ref()
+    at.state.open_run(id)?.hooks()?.job.as_ref()
 }
 
 fn is_job(job: &HookJob, id: JobId, worker: &WorkerId) -> bool {

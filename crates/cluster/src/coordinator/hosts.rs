@@ -8,7 +8,7 @@ use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::limits::HOST_CLAIM_TIMEOUT;
 use akrida_state::master_side::{HostAction, HostId, MasterSide};
-use akrida_state::participant::{Participant, ParticipantState};
+use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 
 use super::{At, Coordinator, Intent, Output};
@@ -42,9 +42,9 @@ struct Progress {
 }
 
 impl HostWatch {
-    /// For a master that has just become leader.
-    pub(super) fn new(now_us: u64) -> Self {
-        let grace_until_us = after(now_us, limits::HOST_TIMEOUT + limits::HOST_RECONNECT_GRACE);
+    /// For a master that has led since `led_us`.
+    pub(super) fn new(led_us: u64, now_us: u64) -> Self {
+        let grace_until_us = after(led_us, limits::HOST_TIMEOUT + limits::HOST_RECONNECT_GRACE);
         Self { grace_until_us, ticked_us: now_us, ..Self::default() }
     }
 
@@ -57,7 +57,7 @@ impl HostWatch {
     /// A stalled leader has received no heartbeats, and the host is looking for another leader.
     fn tick(&mut self, now_us: u64) {
         if now_us >= after(self.ticked_us, limits::HOST_LEADER_PAUSE) {
-            self.grace_until_us = Self::new(now_us).grace_until_us;
+            self.grace_until_us = Self::new(now_us, now_us).grace_until_us;
             self.watched = None;
         }
         self.ticked_us = now_us;
@@ -79,12 +79,17 @@ impl Coordinator {
         if !is_printable(&host) {
             return Vec::new();
         }
-        let Some((run, side)) = hosted(at).filter(|(run, _)| run.id() == id) else {
-            return vec![Output::SendToHost(host, ToHost::NoSuchRun(id))];
+        let Some((run, side)) = hosted(id, at) else {
+            // The next run may have started before the host has heard that its last action is applied.
+            let archived = at.state.find_run(id).and_then(|run| Some((run, run.master_side()?)));
+            return vec![match archived.filter(|(_, side)| side.finished.is_some()) {
+                Some((run, side)) => self.status_for(host, run, side, at),
+                None => Output::SendToHost(host, ToHost::NoSuchRun(id)),
+            }];
         };
         let is_owner = side.is_owned_by(&host);
         if is_owner {
-            self.hosts.extend_deadline(id, side.epoch, at.now.mono_us);
+            self.control(id, at).host.extend_deadline(id, side.epoch, at.now.mono_us);
         }
         match request {
             HostRequest::Claim { after_epoch } if side.grants(run, &host, after_epoch) => {
@@ -95,7 +100,7 @@ impl Coordinator {
                 self.propose_action(run, side, seq, action, at)
             }
             HostRequest::Relay { epoch, position, segment } if is_owner && epoch == side.epoch => {
-                let participant = run.participants().get(position).filter(|known| exchanges_segments(known));
+                let participant = run.participants().get(position).filter(|known| known.is_held());
                 let message = ToWorker::MasterSide { run: id, epoch, segment };
                 participant.map(|to| Output::SendTo(to.worker.clone(), to.incarnation, message)).into_iter().collect()
             }
@@ -130,11 +135,12 @@ impl Coordinator {
     }
 
     /// Declares the host lost, or stops a run that nobody hosts, when that is due.
-    pub(super) fn watch_host(&mut self, at: At<'_>) -> Vec<Output> {
-        self.hosts.tick(at.now.mono_us);
-        let Some((run, side)) = hosted(at).filter(|(_, side)| side.finished.is_none()) else { return Vec::new() };
+    pub(super) fn watch_host(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+        let Some(side) = run.master_side().filter(|side| side.finished.is_none()) else { return Vec::new() };
         let (id, epoch) = (run.id(), side.epoch);
-        if !self.hosts.is_overdue(id, side, at.now.mono_us) {
+        let watch = &mut self.control(id, at).host;
+        watch.tick(at.now.mono_us);
+        if !watch.is_overdue(id, side, at.now.mono_us) {
             Vec::new()
         } else if side.owner.is_some() {
             self.propose(Command::LoseHost { run: id, epoch, at_us: self.edit_instant_us(run, at) })
@@ -146,8 +152,8 @@ impl Coordinator {
     }
 
     /// Sends the owner a status if the run has advanced since the last one.
-    pub(super) fn push_status(&mut self, at: At<'_>) -> Option<Output> {
-        let (run, side) = hosted(at)?;
+    pub(super) fn push_status(&mut self, run: &Run, at: At<'_>) -> Option<Output> {
+        let side = run.master_side()?;
         let owner = side.owner.as_ref()?;
         let progress = Some(Progress {
             run: run.id(),
@@ -158,15 +164,16 @@ impl Coordinator {
             operator_edits: side.operator_edits,
             workers: taking_part(run).map(|(position, known)| (position, self.has_prepared(run, known))).collect(),
         });
-        if self.hosts.pushed == progress {
+        let pushed = &mut self.control(run.id(), at).host.pushed;
+        if *pushed == progress {
             return None;
         }
-        self.hosts.pushed = progress;
+        *pushed = progress;
         Some(self.status_for(owner.clone(), run, side, at))
     }
 
     fn status_for(&self, host: HostId, run: &Run, side: &MasterSide, at: At<'_>) -> Output {
-        let plan_us = self.clock.plan_us(run.id(), at.now.mono_us);
+        let plan_us = self.plan_us(run.id(), at.now.mono_us);
         let stage_us = self.instant_us(run, at).max(run.edited_at_us());
         let worker = |(position, participant): (usize, &Participant)| HostedWorker {
             position,
@@ -211,23 +218,19 @@ pub(super) fn relay_to_host(
     segment: Segment,
     at: At<'_>,
 ) -> Option<Output> {
-    let (run, side) = hosted(at).filter(|(run, side)| run.id() == id && side.epoch == epoch)?;
-    let (position, _) = run.participant(worker, incarnation).filter(|(_, known)| exchanges_segments(known))?;
+    let (run, side) = hosted(id, at).filter(|(_, side)| side.epoch == epoch)?;
+    let (position, _) = run.participant(worker, incarnation).filter(|(_, known)| known.is_held())?;
     Some(Output::SendToHost(side.owner.clone()?, ToHost::Relay { run: id, epoch, position, segment }))
 }
 
-/// The current run, ended or not, if it is hosted.
-fn hosted(at: At<'_>) -> Option<(&Run, &MasterSide)> {
-    let run = at.state.run()?;
+/// An open run, ended or not, if it is hosted.
+fn hosted(id: RunId, at: At<'_>) -> Option<(&Run, &MasterSide)> {
+    let run = at.state.open_run(id)?;
     Some((run, run.master_side()?))
 }
 
 fn taking_part(run: &Run) -> impl Iterator<Item = (usize, &Participant)> {
     run.participants().iter().enumerate().filter(|(_, participant)| participant.is_in())
-}
-
-fn exchanges_segments(participant: &Participant) -> bool {
-    participant.is_in() || participant.state == ParticipantState::Finished
 }
 
 /// The name goes into the state, logs and terminals.

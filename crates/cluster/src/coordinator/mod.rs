@@ -15,7 +15,9 @@ mod hosts;
 mod intent;
 mod operator_commands;
 mod plan_clock;
+mod queue;
 mod receive;
+mod run_control;
 mod session;
 mod throttle;
 mod work;
@@ -39,12 +41,10 @@ use akrida_state::{Applied, ClusterState};
 use crate::limits;
 use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, ToWorker};
-use deltas::Deltas;
 use duplicates::DuplicateWorker;
-use hooks::HookTimers;
-use hosts::HostWatch;
 use intent::Intent;
-use plan_clock::PlanClock;
+use queue::QueueWatch;
+use run_control::RunControl;
 use session::Session;
 pub use work::LeaderWork;
 
@@ -57,22 +57,12 @@ pub struct Coordinator {
     /// When it looked at the clock last.
     ticked_us: u64,
     sessions: BTreeMap<WorkerId, Session>,
-    clock: PlanClock,
-    deltas: Deltas,
+    runs: BTreeMap<RunId, RunControl>,
+    queue: QueueWatch,
     /// What was proposed, and neither applied nor lost so far.
     under_way: BTreeSet<Intent>,
-    /// The run in which this leader took the lead, or went on after it had stood still, until that is noted.
-    took_over: Option<RunId>,
-    /// Since when the participants of the run get ready.
-    preparing_since_us: u64,
-    /// When loads were looked at last.
-    balanced_us: u64,
-    /// When a worker last got rows of unique data, or found none left.
-    rows_moved_us: u64,
     /// Processes that were turned away because another one has their name.
     duplicates: BTreeMap<WorkerId, DuplicateWorker>,
-    hook_timers: HookTimers,
-    hosts: HostWatch,
     work: LeaderWork,
 }
 
@@ -114,7 +104,7 @@ impl Default for Settings {
 pub struct Now {
     /// Microseconds of a monotonic clock of this process.
     pub mono_us: u64,
-    /// Milliseconds since the Unix epoch. For records only: nothing is decided by it.
+    /// Milliseconds since the Unix epoch. It decides only how long a run was queued before this master led.
     pub unix_ms: u64,
 }
 
@@ -160,14 +150,16 @@ pub enum Input {
         /// What was proposed.
         command: Command,
     },
+    /// The client of a queued run still waits for it.
+    RenewQueued(RunId),
     /// Time has passed.
     Tick,
 }
 
-/// What an operator can ask for.
+/// What an operator can ask for. An order that names no run is for the only active one.
 #[derive(Clone, Debug)]
 pub enum OperatorCommand {
-    /// Start a run.
+    /// Start a run, or queue it if it may wait.
     Start(RunId, Box<RunSpec>),
     /// Change the load of the active run.
     Edit {
@@ -180,6 +172,8 @@ pub enum OperatorCommand {
     Reset,
     /// Stop the active run.
     Stop,
+    /// Take a run out of the queue.
+    Cancel(RunId),
     /// Keep this scenario for runs that bring none.
     SetScenario(Arc<Bundle>),
     /// Change what people say of a run, also of one of the past.
@@ -211,16 +205,22 @@ struct At<'a> {
 }
 
 impl<'a> At<'a> {
-    /// The run that goes on.
-    fn run(self) -> Option<&'a Run> {
-        self.state.run().filter(|run| run.phase() != RunPhase::Ended)
+    /// The runs that go on.
+    fn runs(self) -> impl Iterator<Item = &'a Run> {
+        self.state.open_runs().map(Arc::as_ref).filter(|run| run.phase() != RunPhase::Ended)
     }
 
-    /// The place of a worker's life in the run that goes on, if it takes part or gets ready to.
+    /// The run of an id, if it goes on.
+    fn run(self, id: RunId) -> Option<&'a Run> {
+        self.runs().find(|run| run.id() == id)
+    }
+
+    /// The place of a worker's life in a run that goes on, if it takes part or gets ready to.
     fn place(self, worker: &WorkerId, incarnation: Incarnation) -> Option<(&'a Run, usize, &'a Participant)> {
-        let run = self.run()?;
-        let (position, participant) = run.participant(worker, incarnation)?;
-        participant.is_in().then_some((run, position, participant))
+        self.runs().find_map(|run| {
+            let (position, participant) = run.participant(worker, incarnation)?;
+            participant.is_in().then_some((run, position, participant))
+        })
     }
 }
 
@@ -231,17 +231,12 @@ impl Coordinator {
     pub fn lead(settings: Settings, now: Now, state: &ClusterState) -> Self {
         let present = state.workers().filter(|(_, worker)| worker.is_present);
         let sessions = present.map(|(id, worker)| (id.clone(), Session::awaited(worker.incarnation, now))).collect();
-        let under_load = At { now, state }.run().filter(|run| run.was_launched()).map(Run::id);
         Self {
             settings,
             led_us: now.mono_us,
             ticked_us: now.mono_us,
             sessions,
-            clock: under_load.map(|run| PlanClock::unknown(run, now)).unwrap_or_default(),
-            took_over: under_load,
-            preparing_since_us: now.mono_us,
-            balanced_us: now.mono_us,
-            hosts: HostWatch::new(now.mono_us),
+            runs: state.open_runs().map(|run| (run.id(), RunControl::take_over(run, now))).collect(),
             ..Self::default()
         }
     }
@@ -276,6 +271,10 @@ impl Coordinator {
             Input::Applied { command, applied } => self.applied(&command, applied, at),
             Input::AppliedLate { command, applied } => self.follow_up(&command, applied, at),
             Input::Dropped { command } => self.dropped(&command, at),
+            Input::RenewQueued(run) => {
+                self.queue.renew(run, at);
+                Vec::new()
+            }
             Input::Tick => self.tick(at),
         }
     }
@@ -318,22 +317,26 @@ impl Coordinator {
 
     fn lose(&mut self, worker: &WorkerId, incarnation: Incarnation, reason: LossReason) -> Vec<Output> {
         // A batch that comes after the loss must not be refused because of them.
-        self.deltas.forget_worker(worker);
+        self.forget_deltas_of(worker);
         self.propose(Command::LoseWorker { worker: worker.clone(), incarnation, reason })
     }
 
     /// Takes a worker out of the run.
     fn exclude(&mut self, run: RunId, worker: &WorkerId, reason: Arc<str>) -> Vec<Output> {
         // As above.
-        self.deltas.forget_worker(worker);
+        self.forget_deltas_of(worker);
         self.propose(Command::ExcludeWorker { run, worker: worker.clone(), reason })
+    }
+
+    fn forget_deltas_of(&mut self, worker: &WorkerId) {
+        self.runs.values_mut().for_each(|control| control.deltas.forget_worker(worker));
     }
 
     fn applied(&mut self, command: &Command, applied: Applied, at: At<'_>) -> Vec<Output> {
         self.under_way.remove(&Intent::of(command));
         match (command, &applied.reply) {
-            (Command::MergeDeltas(_), Ok(_)) => self.deltas.settle(),
-            (Command::MergeDeltas(_), Err(_)) => return self.start_over(at),
+            (Command::MergeDeltas(batch), Ok(_)) => self.control(batch.run, at).deltas.settle(),
+            (Command::MergeDeltas(batch), Err(_)) => return self.start_over(batch.run, at),
             _ => {}
         }
         self.follow_up(command, applied, at)
@@ -344,25 +347,30 @@ impl Coordinator {
     fn follow_up(&mut self, command: &Command, applied: Applied, at: At<'_>) -> Vec<Output> {
         self.count_moves(command, &applied, at);
         match (command, &applied.reply) {
-            (Command::NoteElection { .. }, _) => self.took_over = None,
+            (Command::NoteElection { run, .. }, _) => self.control(*run, at).took_over = false,
             (Command::LoseWorker { worker, .. } | Command::ExcludeWorker { worker, .. }, Ok(_)) => {
-                self.deltas.forget_worker(worker);
+                self.forget_deltas_of(worker);
                 self.sessions.entry(worker.clone()).and_modify(Session::leave);
+            }
+            (Command::StartQueued { .. } | Command::Dequeue { .. } | Command::Hook { .. }, Ok(_)) => {
+                self.queue.checked_us = None;
             }
             _ => {}
         }
         let mut outputs: Vec<_> = applied.effects.into_iter().flat_map(|effect| self.carry_out(effect, at)).collect();
-        outputs.extend(self.drive_hooks(at));
-        outputs.extend(self.launch_if_all_are_ready(at));
-        outputs.extend(self.resend_turned_away(at));
-        outputs.extend(self.propose_batch(at));
-        outputs.extend(self.push_status(at));
+        for run in at.state.open_runs() {
+            outputs.extend(self.drive_hooks(run, at));
+            outputs.extend(self.launch_if_all_are_ready(run, at));
+            outputs.extend(self.resend_turned_away(run.id(), at));
+            outputs.extend(self.propose_batch(run.id(), at));
+            outputs.extend(self.push_status(run, at));
+        }
         outputs
     }
 
     fn dropped(&mut self, command: &Command, at: At<'_>) -> Vec<Output> {
         self.under_way.remove(&Intent::of(command));
-        if matches!(command, Command::MergeDeltas(_)) { self.start_over(at) } else { Vec::new() }
+        if let Command::MergeDeltas(batch) = command { self.start_over(batch.run, at) } else { Vec::new() }
     }
 
     /// Proposes a command, unless the same is under way.

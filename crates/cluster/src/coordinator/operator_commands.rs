@@ -1,6 +1,7 @@
 //! Turns the orders of operators into commands.
 
 use akrida_state::command::{Command, Refusal, RunSpec, StopReason};
+use akrida_state::queue::DequeueReason;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::{ClusterState, cluster_version};
 
@@ -23,21 +24,11 @@ impl Coordinator {
                 }
                 Ok(Command::StartRun { run, spec })
             }
-            OperatorCommand::Edit { users, rate } => {
-                let run = running(at)?;
-                Ok(Command::EditRun { run: run.id(), at_us: self.edit_instant_us(run, at), users, rate })
+            OperatorCommand::Edit { .. } | OperatorCommand::Reset | OperatorCommand::Stop => {
+                self.order_run(only_active_run(state)?, order, at)
             }
-            OperatorCommand::Reset => {
-                let run = running(at)?;
-                if run.phase() == RunPhase::Preparing {
-                    return Err(Refusal::RunIsPreparing);
-                }
-                Ok(Command::ResetStatistics { run: run.id(), at_us: self.instant_us(run, at), keep_series: false })
-            }
-            OperatorCommand::Stop => {
-                let run = running(at)?;
-                let at_us = self.instant_us(run, at);
-                Ok(Command::StopRun { run: run.id(), at_us, reason: StopReason::Requested })
+            OperatorCommand::Cancel(run) => {
+                state.find_queued(run).map(|_| Command::Dequeue { run, reason: DequeueReason::Cancelled })
             }
             OperatorCommand::SetScenario(bundle) => Ok(Command::SetScenario { bundle, replaces: true }),
             OperatorCommand::Describe(run, words) => match state.find_run(run) {
@@ -48,10 +39,36 @@ impl Coordinator {
                 Some(_) => Ok(Command::ReadmitWorker { worker }),
                 None => Err(Refusal::NoSuchWorker { worker }),
             },
-            OperatorCommand::To(run, order) => match state.run() {
-                Some(active) if active.id() == run && !active.is_over() => self.order(*order, now, state),
-                _ => Err(Refusal::NoSuchRun),
-            },
+            // It may start before this is applied, and is stopped then.
+            OperatorCommand::To(run, order)
+                if matches!(*order, OperatorCommand::Stop) && state.queued(run).is_some() =>
+            {
+                Ok(Command::StopRun { run, at_us: 0, reason: StopReason::Requested })
+            }
+            OperatorCommand::To(run, order) => {
+                let active = state.open_run(run).filter(|run| !run.is_over());
+                self.order_run(active.ok_or(Refusal::NoSuchRun)?, *order, at)
+            }
+        }
+    }
+
+    /// The same for an order to an active run.
+    fn order_run(&self, active: &Run, order: OperatorCommand, at: At<'_>) -> Result<Command, Refusal> {
+        let run = active.id();
+        match (order, active.phase()) {
+            // It has ended if its teardown runs.
+            (_, RunPhase::Stopping | RunPhase::Ended) => Err(Refusal::RunIsStopping),
+            (OperatorCommand::Edit { users, rate }, _) => {
+                Ok(Command::EditRun { run, at_us: self.edit_instant_us(active, at), users, rate })
+            }
+            (OperatorCommand::Reset, RunPhase::Preparing) => Err(Refusal::RunIsPreparing),
+            (OperatorCommand::Reset, _) => {
+                Ok(Command::ResetStatistics { run, at_us: self.instant_us(active, at), keep_series: false })
+            }
+            (OperatorCommand::Stop, _) => {
+                Ok(Command::StopRun { run, at_us: self.instant_us(active, at), reason: StopReason::Requested })
+            }
+            (other, _) => self.order(other, at.now, at.state),
         }
     }
 
@@ -71,26 +88,21 @@ impl Coordinator {
 
 /// One worker is enough. To wait for more is up to whoever starts a run.
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
-    if at.state.has_active_run() {
-        return Err(Refusal::RunIsActive);
-    }
     let tags = &spec.distribution.select_tags;
-    if at.state.selected(tags).next().is_some() {
-        return Ok(());
-    }
-    match at.state.selected(&[]).count() as u64 {
-        0 => Err(Refusal::NoWorkers),
-        connected => Err(Refusal::NoWorkerHasTags { tags: tags.join(", "), connected }),
+    match (at.state.check_start(spec), at.state.selected(&[]).count() as u64) {
+        (Err(Refusal::NoWorkers), connected @ 1..) => {
+            Err(Refusal::NoWorkerHasTags { tags: tags.join(", "), connected })
+        }
+        (checked, _) => checked,
     }
 }
 
-/// The run that goes on and was not told to stop.
-fn running(at: At<'_>) -> Result<&Run, Refusal> {
-    match at.run() {
-        Some(run) if run.phase() == RunPhase::Stopping => Err(Refusal::RunIsStopping),
-        Some(run) => Ok(run),
-        // Its teardown runs.
-        None if at.state.has_active_run() => Err(Refusal::RunIsStopping),
-        None => Err(Refusal::NoSuchRun),
+/// The run of an order that names none. Of several, nobody knows which one is meant.
+fn only_active_run(state: &ClusterState) -> Result<&Run, Refusal> {
+    let active: Vec<_> = state.active_runs().collect();
+    match active[..] {
+        [] => Err(Refusal::NoSuchRun),
+        [run] => Ok(run),
+        _ => Err(Refusal::several_runs(active.iter().map(|run| run.id()))),
     }
 }

@@ -45,7 +45,11 @@ impl Coordinator {
         match message {
             FromWorker::Hello { .. } => Vec::new(),
             FromWorker::Heartbeat { sent_us, running, vitals } => {
-                let mut outputs = vec![to(worker, ToWorker::HeartbeatHeard { sent_us, plan: self.plan_time(at) })];
+                // Its heartbeat may be older than its assignment.
+                let of_worker = || at.place(worker, incarnation).map(|(run, ..)| run.id());
+                let run = running.map(|running| running.run).filter(|run| at.run(*run).is_some()).or_else(of_worker);
+                let plan = run.and_then(|run| self.plan_time(run, at));
+                let mut outputs = vec![to(worker, ToWorker::HeartbeatHeard { sent_us, plan })];
                 outputs.extend(self.heartbeat(worker, incarnation, running, vitals, at));
                 outputs
             }
@@ -111,7 +115,7 @@ impl Coordinator {
             (ParticipantState::Joining, _) => {
                 self.propose(Command::AdmitWorker { run, worker: worker.clone(), incarnation })
             }
-            (_, RunPhase::Preparing) => self.launch_if_all_are_ready(at),
+            (_, RunPhase::Preparing) => self.launch_if_all_are_ready(active, at),
             _ => self.set_off(worker, active, position, at),
         }
     }
@@ -120,7 +124,7 @@ impl Coordinator {
         if let Some(session) = self.sessions.get_mut(worker) {
             session.confirm(run, epoch);
         }
-        self.release_slots(at)
+        at.run(run).map(|run| self.release_slots(run)).unwrap_or_default()
     }
 
     /// Passes on what workers say that concerns the run that they are in.
@@ -131,25 +135,25 @@ impl Coordinator {
         message: FromWorker,
         at: At<'_>,
     ) -> Vec<Output> {
-        let Some(active) = at.run() else { return Vec::new() };
-        let takes_part = at.place(worker, incarnation).is_some();
+        let own = at.place(worker, incarnation).map(|(run, ..)| run);
         let worker = worker.clone();
-        match message {
-            FromWorker::CannotRun { run, reason } if takes_part && run == active.id() => {
+        match (message, own) {
+            (FromWorker::CannotRun { run, reason }, Some(active)) if run == active.id() => {
                 self.exclude(run, &worker, excerpt(&reason))
             }
-            FromWorker::StopRun { run, at_us, reason } if takes_part && run == active.id() => {
-                self.hear_of_exhaustion(&worker, at_us, reason, at)
+            (FromWorker::StopRun { run, at_us, reason }, Some(active)) if run == active.id() => {
+                self.hear_of_exhaustion((active, &worker), at_us, reason, at)
             }
-            FromWorker::LeaseRows { run, feeder, request, used, want } if takes_part && run == active.id() => {
+            (FromWorker::LeaseRows { run, feeder, request, used, want }, Some(active)) if run == active.id() => {
                 self.propose(Command::LeaseRows { run, worker, incarnation, feeder, request, used, want })
             }
-            FromWorker::CloseRows { run, feeder, unused } if run == active.id() => {
+            (FromWorker::CloseRows { run, feeder, unused }, _) if at.run(run).is_some() => {
                 self.propose(Command::CloseRows { run, worker, incarnation, feeder, unused })
             }
-            FromWorker::Warning { run, text } if takes_part && run == active.id() => {
+            (FromWorker::Warning { run, text }, Some(active)) if run == active.id() => {
                 let text = one_line(&text);
-                let in_flight = self.under_way.iter().filter(|intent| matches!(intent, Intent::Warn(..)));
+                let in_flight =
+                    self.under_way.iter().filter(|intent| matches!(intent, Intent::Warn(of, ..) if *of == run));
                 if !active.accepts_warning(Some(&worker), &text) || in_flight.count() >= limits::WARNINGS_IN_FLIGHT_MAX
                 {
                     return Vec::new();
@@ -166,21 +170,22 @@ impl Coordinator {
             // A batch that comes after its exclusion would be refused because of it.
             return Vec::new();
         }
-        let place = at.state.run().filter(|known| known.id() == run);
-        let place = place.and_then(|known| known.participant(&worker, delta.incarnation));
+        let place = at.state.open_run(run).and_then(|known| known.participant(&worker, delta.incarnation));
         let known = at.state.worker(&worker).filter(|known| known.incarnation == delta.incarnation);
         let applied = known.map_or(Seq::default(), |known| known.last_seq);
         match place.map(|(_, participant)| &participant.state) {
-            Some(ParticipantState::Live) if at.run().is_some() => {}
+            Some(ParticipantState::Live) if at.run(run).is_some() => {}
             Some(ParticipantState::Finished) => {
                 self.work.repeated_deltas += 1;
-                return vec![to(&worker, ToWorker::Acknowledge { run, seq: applied })];
+                // Once the run has ended, the worker's count may be that of another one.
+                let seq = if at.run(run).is_some() { applied } else { delta.seq };
+                return vec![to(&worker, ToWorker::Acknowledge { run, seq })];
             }
             Some(ParticipantState::Joining) => return Vec::new(),
             // Nothing is added to a final result, or taken of who was given up.
             _ => return vec![to(&worker, ToWorker::Leave { run })],
         }
-        let receipt = self.deltas.receive(delta, applied, at.now.mono_us);
+        let receipt = self.control(run, at).deltas.receive(delta, applied, at.now.mono_us);
         self.work.repeated_deltas += u64::from(matches!(receipt, Receipt::Safe | Receipt::UnderWay));
         if matches!(receipt, Receipt::Kept | Receipt::TurnedAway)
             && let Some(session) = self.sessions.get_mut(&worker)
@@ -188,7 +193,7 @@ impl Coordinator {
             (session.progress_us, session.delta_us) = (at.now.mono_us, Some(at.now.mono_us));
         }
         match receipt {
-            Receipt::Kept => self.propose_batch(at),
+            Receipt::Kept => self.propose_batch(run, at),
             Receipt::Safe => vec![to(&worker, ToWorker::Acknowledge { run, seq: applied })],
             Receipt::Gap => self.welcome_again(&worker, at),
             Receipt::UnderWay | Receipt::TurnedAway => Vec::new(),
@@ -202,11 +207,12 @@ impl Coordinator {
         if asked_us == 0 || is_due { vec![self.welcome(worker, at)] } else { Vec::new() }
     }
 
-    pub(super) fn propose_batch(&mut self, at: At<'_>) -> Vec<Output> {
-        if self.under_way.contains(&Intent::Merge) {
+    pub(super) fn propose_batch(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
+        if self.under_way.contains(&Intent::Merge(run)) {
             return Vec::new();
         }
-        let Some(mut batch) = self.deltas.next_batch(at.now.mono_us, self.settings.sync_interval) else {
+        let sync_interval = self.settings.sync_interval;
+        let Some(mut batch) = self.control(run, at).deltas.next_batch(at.now.mono_us, sync_interval) else {
             return Vec::new();
         };
         if at.state.cluster_version() < UNTIMED_REQUESTS {
@@ -227,13 +233,13 @@ impl Coordinator {
     }
 
     /// After a refused or lost batch: forget what is buffered and let every worker send what is not safe.
-    pub(super) fn start_over(&mut self, at: At<'_>) -> Vec<Output> {
-        self.deltas.forget();
-        let Some(run) = at.run() else { return Vec::new() };
+    pub(super) fn start_over(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
+        self.control(run, at).deltas.forget();
+        let Some(run) = at.run(run) else { return Vec::new() };
         run.live().map(|(_, participant)| self.welcome(&participant.worker, at)).collect()
     }
 
-    pub(super) fn resend_turned_away(&mut self, at: At<'_>) -> Vec<Output> {
-        self.deltas.take_turned_away().iter().map(|worker| self.welcome(worker, at)).collect()
+    pub(super) fn resend_turned_away(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
+        self.control(run, at).deltas.take_turned_away().iter().map(|worker| self.welcome(worker, at)).collect()
     }
 }

@@ -21,11 +21,12 @@ impl Coordinator {
     /// The work of this leader so far.
     #[must_use]
     pub fn work(&self, now: Now, state: &ClusterState) -> LeaderWork {
-        LeaderWork { merge_lag_us: self.merge_lag_us(At { now, state }), ..self.work }
+        let at = At { now, state };
+        let lags = at.runs().filter(|run| run.phase() == RunPhase::Active).map(|run| self.merge_lag_us(run, at));
+        LeaderWork { merge_lag_us: lags.max().unwrap_or(0), ..self.work }
     }
 
-    fn merge_lag_us(&self, at: At<'_>) -> u64 {
-        let Some(run) = at.run().filter(|run| run.phase() == RunPhase::Active) else { return 0 };
+    fn merge_lag_us(&self, run: &Run, at: At<'_>) -> u64 {
         let Some(now_us) = self.plan_now_us(run.id(), at) else { return 0 };
         let stats = run.stats();
         // Who has only just joined has nothing to tell yet.
@@ -36,8 +37,9 @@ impl Coordinator {
 
     /// Takes note of slots that move because of a command. That their old owners have given them up is the end of a move.
     pub(super) fn count_moves(&mut self, command: &Command, applied: &Applied, at: At<'_>) {
-        let moves = applied.effects.iter().any(|effect| matches!(effect, Effect::Slots(_)));
+        let is_launched = |run| at.run(run).is_some_and(Run::was_launched);
+        let moves = applied.effects.iter().any(|effect| matches!(effect, Effect::Slots(run, _) if is_launched(*run)));
         let is_end = matches!(command, Command::ReleaseSlots { .. });
-        self.work.rebalances += u64::from(moves && !is_end && at.run().is_some_and(Run::was_launched));
+        self.work.rebalances += u64::from(moves && !is_end);
     }
 }

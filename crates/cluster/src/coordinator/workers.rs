@@ -1,11 +1,12 @@
 //! The list of workers, as this leader sees them.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
-use akrida_model::ids::WorkerId;
+use akrida_model::ids::{RunId, WorkerId};
 use akrida_state::ClusterState;
-use akrida_state::participant::ParticipantState;
-use akrida_state::run::RunPhase;
+use akrida_state::participant::{Participant, ParticipantState};
+use akrida_state::run::{Run, RunPhase};
 use akrida_state::view::workers::{WorkerState, WorkerView};
 use akrida_state::worker::Worker;
 
@@ -16,26 +17,29 @@ impl Coordinator {
     #[must_use]
     pub fn workers_view(&self, now: Now, state: &ClusterState) -> Vec<WorkerView> {
         let at = At { now, state };
-        let mut owned: BTreeMap<usize, u64> = BTreeMap::new();
-        at.run().into_iter().flat_map(|run| run.slots().owned()).for_each(|(_, owner)| {
-            *owned.entry(owner).or_default() += 1;
-        });
-        let slots = |id: &WorkerId, worker: &Worker| {
-            let place = at.run().and_then(|run| run.participant(id, worker.incarnation));
-            place.and_then(|(position, _)| owned.get(&position)).copied().unwrap_or(0)
-        };
+        let mut owned: BTreeMap<(RunId, usize), u64> = BTreeMap::new();
+        for run in at.runs() {
+            run.slots().owned().for_each(|(_, owner)| *owned.entry((run.id(), owner)).or_default() += 1);
+        }
+        let occupancy = state.occupancy();
         let view = |(id, worker): (&WorkerId, &Worker)| {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
             let heard = session.filter(|session| session.was_heard);
+            let holder = occupancy.holder(id, worker);
+            let place = holder
+                .and_then(|run| at.run(run))
+                .and_then(|run| Some((run, run.participant(id, worker.incarnation)?)));
+            let slots = place.and_then(|(run, (position, _))| owned.get(&(run.id(), position)));
             WorkerView {
                 worker: id.clone(),
                 incarnation: worker.incarnation,
                 profile: worker.profile.clone(),
-                state: self.state_of(id, worker, at),
+                state: self.state_of(worker, place.map(|(run, (_, participant))| (run, participant))),
                 heard_ms_ago: heard.map(|session| now.mono_us.saturating_sub(session.heard_us) / 1_000),
                 vitals: session.and_then(|session| session.vitals),
-                slots: slots(id, worker),
+                slots: slots.copied().unwrap_or(0),
                 losses: worker.losses,
+                run: holder,
             }
         };
         state.workers().map(view).collect()
@@ -50,11 +54,12 @@ impl Coordinator {
         state.workers().filter(is_heard).count()
     }
 
-    /// Whether workers that were there before this leader led may still be heard of. Until then nobody knows who could take
+    /// Whether free workers that were there before this leader led may still be heard of. Until then nobody knows who could take
     /// part in a run. One that goes on waits for nobody.
     #[must_use]
-    pub fn awaits_workers(&self, now: Now, state: &ClusterState) -> bool {
-        At { now, state }.run().is_none() && state.workers().any(|(id, worker)| self.is_awaited(id, worker))
+    pub fn awaits_workers(&self, state: &ClusterState) -> bool {
+        let occupancy = LazyCell::new(|| state.occupancy());
+        state.workers().any(|(id, worker)| self.is_awaited(id, worker) && occupancy.is_free(id, worker))
     }
 
     /// Whether a worker counts as there, and has not found this leader. One that has, and was not heard since this leader
@@ -64,17 +69,17 @@ impl Coordinator {
         worker.is_present && session.is_some_and(|session| !session.was_heard && !session.is_linked)
     }
 
-    fn state_of(&self, id: &WorkerId, worker: &Worker, at: At<'_>) -> WorkerState {
+    fn state_of(&self, worker: &Worker, place: Option<(&Run, &Participant)>) -> WorkerState {
         if !worker.is_present {
             let is_out = worker.losses > self.settings.losses_max;
             return if is_out { WorkerState::Quarantined } else { WorkerState::Gone };
         }
-        let Some(run) = at.run() else { return WorkerState::Idle };
-        match run.participant(id, worker.incarnation).map(|(_, participant)| &participant.state) {
-            Some(ParticipantState::Joining) => WorkerState::Preparing,
-            Some(ParticipantState::Live) if run.phase() == RunPhase::Preparing => WorkerState::Preparing,
-            Some(ParticipantState::Live) => WorkerState::Running,
-            Some(ParticipantState::Finished) => WorkerState::Finished,
+        let Some((run, participant)) = place else { return WorkerState::Idle };
+        match participant.state {
+            ParticipantState::Joining => WorkerState::Preparing,
+            ParticipantState::Live if run.phase() == RunPhase::Preparing => WorkerState::Preparing,
+            ParticipantState::Live => WorkerState::Running,
+            ParticipantState::Finished => WorkerState::Finished,
             _ => WorkerState::Idle,
         }
     }

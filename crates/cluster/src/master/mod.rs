@@ -12,7 +12,7 @@ mod reads;
 mod tests;
 mod unconfirmed;
 
-use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, WorkerId};
+use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, WorkerId};
 use akrida_replica::event::Committed;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::format::FormatError;
@@ -279,6 +279,11 @@ impl<A> Master<A> {
     /// A host of master-side code has sent a request. A follower drops it.
     pub fn handle_host(&mut self, message: FromHost, now: Now) {
         self.step(Input::Host(message), now);
+    }
+
+    /// The client of a queued run still waits for it. A follower drops that.
+    pub fn renew_queued(&mut self, run: RunId, now: Now) {
+        self.step(Input::RenewQueued(run), now);
     }
 
     /// The link of a worker's life has ended; `died` if its process is certainly gone.

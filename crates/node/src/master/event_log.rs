@@ -3,6 +3,7 @@
 //! Masters remember the latest runs and actions only; a log is kept for as long as its operator wants. Each master writes
 //! down what it applies. What was done before this life of it began stands in the logs of others, or of its last one.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -25,12 +26,10 @@ pub(super) struct EventLog {
 }
 
 /// How far it goes.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct LogCursor {
-    /// The newest run of which it says that it goes on.
-    begun: Option<RunId>,
-    /// The newest run of which it says that it has ended.
-    ended: Option<RunId>,
+    /// The kept runs whose start it has, and whether it has their end, too.
+    runs: BTreeMap<RunId, bool>,
     /// The number of the newest action.
     action: u64,
 }
@@ -40,6 +39,8 @@ struct LogCursor {
 struct PendingEvents {
     actions: Vec<Audited>,
     runs: Vec<Arc<Run>>,
+    /// Runs that the state has forgotten.
+    forgotten: Vec<RunId>,
 }
 
 impl EventLog {
@@ -50,7 +51,7 @@ impl EventLog {
 
     /// Writes down what has happened since the last time.
     pub(super) async fn write(&mut self, control: &Control) {
-        let told = self.told;
+        let told = self.told.clone();
         let looked = control.look(move |sight| (sight.state.time_ms(), told.news(sight.state))).await;
         let Ok((time_ms, news)) = looked else { return };
         // A master that was started again applies its log anew. There, runs go on that have ended long ago.
@@ -64,18 +65,16 @@ impl EventLog {
             }
         }
         news.runs.iter().for_each(|run| self.tell_run(run));
+        self.told.runs.retain(|run, _| !news.forgotten.contains(run));
     }
 
     fn tell_run(&mut self, run: &Run) {
-        let is_new = self.told.begun.replace(run.id()) != Some(run.id());
+        let is_new = self.told.runs.insert(run.id(), run.is_over()).is_none();
         if is_new && (!run.is_over() || self.saw(run.started_unix_ms())) {
             log_begin(&RunLine::of(run));
         }
-        if let Some(ended_unix_ms) = run.ended_unix_ms().filter(|_| run.is_over()) {
-            self.told.ended = Some(run.id());
-            if self.saw(ended_unix_ms) {
-                log_end(&RunLine::of(run));
-            }
+        if run.is_over() && run.ended_unix_ms().is_some_and(|ended_unix_ms| self.saw(ended_unix_ms)) {
+            log_end(&RunLine::of(run));
         }
     }
 
@@ -86,13 +85,12 @@ impl EventLog {
 }
 
 impl LogCursor {
-    fn news(self, state: &ClusterState) -> PendingEvents {
+    fn news(mut self, state: &ClusterState) -> PendingEvents {
         let actions = state.audit().actions_after(self.action).cloned().collect();
-        let untold = state.runs().take_while(|run| Some(run.id()) != self.ended);
-        let changed = untold.filter(|run| Some(run.id()) != self.begun || run.is_over());
+        let changed = state.runs().filter(|run| self.runs.remove(&run.id()) != Some(run.is_over()));
         let mut runs: Vec<_> = changed.cloned().collect();
         runs.reverse();
-        PendingEvents { actions, runs }
+        PendingEvents { actions, runs, forgotten: self.runs.into_keys().collect() }
     }
 }
 

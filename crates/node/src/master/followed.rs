@@ -18,6 +18,7 @@ use super::control::Control;
 
 /// A run, as the master has applied it.
 pub(super) struct Followed {
+    run: RunId,
     control: Arc<Control>,
     views: ViewReceiver,
     own_stop: LocalStop,
@@ -33,7 +34,7 @@ impl Followed {
     pub(super) fn of(run: RunId, control: &Arc<Control>) -> Self {
         let (sender, views) = watch::channel(None);
         actix_rt::spawn(publish(run, Arc::clone(control), sender));
-        Self { control: Arc::clone(control), views, own_stop: LocalStop::default() }
+        Self { run, control: Arc::clone(control), views, own_stop: LocalStop::default() }
     }
 
     /// Whether the run, which has ended, did so because somebody stopped it from here.
@@ -53,7 +54,7 @@ impl RunGroup for Followed {
 
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
         let is_stop = matches!(order, OperatorCommand::Stop);
-        let done = self.control.order(order, None).await;
+        let done = self.control.order(OperatorCommand::To(self.run, Box::new(order)), None).await;
         if is_stop {
             self.own_stop.note(&done);
         }

@@ -12,7 +12,6 @@ use akrida_coordinator::messages::CoordinatorSnapshot;
 use akrida_model::ids::WorkerId;
 use akrida_state::elections::Election;
 use akrida_state::member::Member;
-use akrida_state::run::Run;
 use akrida_state::view::line::RunLine;
 use akrida_state::view::workers::{WorkerState, WorkerView};
 use akrida_state::worker::Worker;
@@ -60,7 +59,7 @@ pub(super) struct Configured<'a> {
 impl Observation {
     pub(super) fn of(sight: CoordinatorSnapshot<'_>) -> Self {
         let now = Now { mono_us: sight.now_us, unix_ms: 0 };
-        let excluded = sight.state.run().into_iter().flat_map(Run::excluded);
+        let excluded = sight.state.open_runs().flat_map(|run| run.excluded());
         let contested = sight.core.into_iter().flat_map(|core| core.contested_names(now));
         Self {
             excluded: excluded.map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
@@ -103,6 +102,7 @@ fn unheard_of(id: &WorkerId, worker: &Worker) -> WorkerView {
         vitals: None,
         slots: 0,
         losses: worker.losses,
+        run: None,
     }
 }
 

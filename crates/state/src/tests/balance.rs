@@ -12,17 +12,17 @@ fn epoch(log: &Log) -> u64 {
 fn a_worker_that_comes_later_gets_ready_first_and_then_its_share_as_it_is_given_up() {
     let mut log = Log::running(&["a", "b"], spec(LossPolicy::Replace));
     log.register("c", 1);
-    assert!(log.state.needs_rebalance());
-    assert_eq!(rebalance(&mut log), [Effect::BeginRun(vec![2])]);
+    assert!(log.state.needs_rebalance(log.run()));
+    assert_eq!(rebalance(&mut log), [Effect::BeginRun(RUN, vec![2])]);
     assert_eq!(log.run().participants()[2].state, ParticipantState::Joining);
     assert_eq!(log.kept(), [SLOTS_U64 / 2, SLOTS_U64 / 2, 0], "nothing moves before it is ready");
-    assert!(!log.state.needs_rebalance(), "and nobody else is to come");
+    assert!(!log.state.needs_rebalance(log.run()), "and nobody else is to come");
     let effects = log.admit("c", 1);
-    assert_eq!(effects, [Effect::LaunchRun(vec![2]), Effect::Slots(vec![0, 1])]);
+    assert_eq!(effects, [Effect::LaunchRun(RUN, vec![2]), Effect::Slots(RUN, vec![0, 1])]);
     assert_eq!(log.kept()[2], 0, "nothing is given up yet");
     let given_up = epoch(&log);
     assert!(log.release("a", given_up - 1).is_empty(), "it knows an older distribution");
-    assert_eq!(log.release("a", given_up), [Effect::Slots(vec![2])]);
+    assert_eq!(log.release("a", given_up), [Effect::Slots(RUN, vec![2])]);
     log.release("b", given_up);
     let kept = log.kept();
     assert_eq!(kept.iter().sum::<u64>(), SLOTS_U64);
@@ -88,10 +88,10 @@ fn a_busy_worker_is_relieved_at_the_next_rebalance() {
     let mut log = Log::running(&["a", "b"], least);
     assert_eq!(log.kept(), [SLOTS_U64 / 2, SLOTS_U64 / 2], "equal at the start");
     log.apply(batch_with_cpu(vec![part("a", 1, 1), part("b", 1, 1)], 500)).expect("continues");
-    assert!(!log.state.needs_rebalance(), "they are equally busy");
+    assert!(!log.state.needs_rebalance(log.run()), "they are equally busy");
     log.apply(batch_with_cpu(vec![part("a", 2, 2)], 950)).expect("continues");
     log.apply(batch_with_cpu(vec![part("b", 2, 2)], 350)).expect("continues");
-    assert!(log.state.needs_rebalance());
+    assert!(log.state.needs_rebalance(log.run()));
     rebalance(&mut log);
     log.release("a", epoch(&log));
     let kept = log.kept();
@@ -112,9 +112,9 @@ fn a_worker_that_cannot_run_its_users_is_not_given_more_because_it_is_idle() {
     let mut log = with_many_users(&["a", "b"], Strategy::LeastLoaded);
     log.apply(held_back(batch_with_load(vec![part("a", 1, 3)], 2_500, 250))).expect("continues");
     log.apply(batch_with_load(vec![part("b", 1, 3)], 5_000, 500)).expect("continues");
-    assert!(!log.state.needs_rebalance());
+    assert!(!log.state.needs_rebalance(log.run()));
     log.apply(batch_with_load(vec![part("a", 4, 4)], 5_000, 250)).expect("continues");
-    assert!(log.state.needs_rebalance(), "it runs them all and has room");
+    assert!(log.state.needs_rebalance(log.run()), "it runs them all and has room");
 }
 
 #[test]
@@ -126,9 +126,9 @@ fn a_worker_that_cannot_run_its_users_inherits_none_while_others_have_room() {
     log.lose("c", LossReason::Died);
     assert_eq!(log.kept(), [before[0], SLOTS_U64 - before[0], 0]);
     log.apply(batch_with_load(vec![part("b", 4, 4)], 6_667, 0)).expect("continues");
-    assert!(!log.state.needs_rebalance(), "nor later");
+    assert!(!log.state.needs_rebalance(log.run()), "nor later");
     log.apply(batch_with_load(vec![part("a", 4, 4)], 3_333, 0)).expect("continues");
-    assert!(log.state.needs_rebalance(), "until it runs its own");
+    assert!(log.state.needs_rebalance(log.run()), "until it runs its own");
     log.lose("b", LossReason::Died);
     assert_eq!(log.kept(), [SLOTS_U64, 0, 0], "nobody else is left");
 }
@@ -176,9 +176,9 @@ fn a_worker_that_cannot_run_is_not_asked_again_in_the_same_life() {
     rebalance(&mut log);
     let exclude = Command::ExcludeWorker { run: RUN, worker: worker("b"), reason: "no such file".into() };
     log.apply(exclude).expect("joins");
-    assert!(!log.state.needs_rebalance());
+    assert!(!log.state.needs_rebalance(log.run()));
     log.register("b", 2);
-    assert!(log.state.needs_rebalance());
+    assert!(log.state.needs_rebalance(log.run()));
 }
 
 #[test]

@@ -119,7 +119,7 @@ fn a_client_that_was_lost_after_its_setup_may_come_back_and_no_other_client_may(
 fn actions_apply_once_in_order_and_only_in_the_owners_epoch() {
     let mut log = Log::hosted(false);
     assert_eq!(log.act(1, 4, 1, HostAction::Reset), Err(Refusal::HostActionOutOfOrder));
-    assert_eq!(log.act(1, 3, 1, HostAction::Reset), Ok(vec![Effect::UpdateRun]));
+    assert_eq!(log.act(1, 3, 1, HostAction::Reset), Ok(vec![Effect::UpdateRun(RUN)]));
     assert_eq!(log.act(1, 3, 2, HostAction::Reset), Ok(Vec::new()));
     assert_eq!((log.side().applied, log.run().stats().segment), (3, 1));
     log.lose_host(1, 3).expect("is the owner");
@@ -155,7 +155,7 @@ fn a_launch_keeps_the_arrivals_of_an_open_model_and_sets_their_end() {
 #[test]
 fn the_fallback_runs_from_the_loss_until_the_first_edit_of_the_next_host() {
     let mut log = Log::hosted(true);
-    assert_eq!(log.lose_host(1, 12), Ok(vec![Effect::UpdateRun]));
+    assert_eq!(log.lose_host(1, 12), Ok(vec![Effect::UpdateRun(RUN)]));
     log.claim(master("a"), 1, 14).expect("has no host");
     assert_eq!(log.users_at([5, 11, 12, 20, 29, 30]), [3, 3, 20, 5, 5, 0]);
     log.act(2, 1, 15, edit(8)).expect("is next");

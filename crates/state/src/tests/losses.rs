@@ -16,7 +16,7 @@ fn the_others_take_over_the_slots_of_a_lost_worker_at_once_and_evenly() {
     log.apply(batch(vec![part("a", 1, 4), part("b", 1, 2)])).expect("continues");
     let before = log.run().slots().kept_by(0);
     let effects = log.lose("b", LossReason::Silence);
-    assert_eq!(effects, [Effect::Slots(vec![0, 2])]);
+    assert_eq!(effects, [Effect::Slots(RUN, vec![0, 2])]);
     let kept = log.kept();
     assert!(kept[0].abs_diff(kept[2]) <= 2 && kept[1] == 0 && kept.iter().sum::<u64>() == SLOTS_U64, "{kept:?}");
     let now = log.run().slots().kept_by(0);
@@ -37,9 +37,9 @@ fn the_users_of_a_lost_worker_may_stay_away() {
     assert_eq!(log.kept(), [SLOTS_U64 / 2, 0]);
     assert_eq!((log.run().idle_users_max(), log.run().phase()), (500, RunPhase::Active));
     assert!(validity(&log).1.contains("up to 500 of 1000 users did not run"), "{:?}", validity(&log));
-    assert!(!log.state.needs_rebalance(), "nobody takes them over later");
+    assert!(!log.state.needs_rebalance(log.run()), "nobody takes them over later");
     log.register("c", 1);
-    assert!(log.state.needs_rebalance(), "but who comes later does");
+    assert!(log.state.needs_rebalance(log.run()), "but who comes later does");
     log.apply(Command::Rebalance { run: RUN }).expect("active");
     log.admit("c", 1);
     assert_eq!(log.kept(), [SLOTS_U64 / 2, 0, SLOTS_U64 / 2]);
@@ -50,7 +50,7 @@ fn a_run_that_is_to_fail_stops_when_a_worker_is_lost() {
     let mut log = Log::running(&["a", "b"], spec(LossPolicy::Fail));
     log.apply(batch(vec![part("a", 1, 4)])).expect("continues");
     let effects = log.lose("b", LossReason::Died);
-    assert!(effects.contains(&Effect::UpdateRun), "{effects:?}");
+    assert!(effects.contains(&Effect::UpdateRun(RUN)), "{effects:?}");
     assert_eq!(log.run().phase(), RunPhase::Stopping);
     assert_eq!(log.run().stop_reason(), Some(command::StopReason::WorkerLost));
     assert_eq!(log.run().plan().ends_at_us(), Some(4_000_000));
@@ -82,7 +82,7 @@ fn a_run_ends_when_its_last_worker_is_lost() {
     let mut log = Log::running(&["a", "b"], spec(LossPolicy::Replace));
     log.lose("a", LossReason::Silence);
     let effects = log.lose("b", LossReason::Goodbye);
-    assert_eq!(effects, [Effect::RunEnded]);
+    assert_eq!(effects, [Effect::RunEnded(RUN)]);
     assert_eq!(log.run().stop_reason(), Some(command::StopReason::WorkerLost));
 }
 

@@ -57,7 +57,7 @@ fn a_run_ends_with_the_last_delta_of_its_last_worker() {
     assert_ne!(log.run().phase(), RunPhase::Ended);
     let effects = log.apply(batch(vec![last_part("b", 1)])).expect("continues");
     assert_eq!(log.run().phase(), RunPhase::Ended);
-    assert_eq!(effects.last(), Some(&Effect::RunEnded));
+    assert_eq!(effects.last(), Some(&Effect::RunEnded(RUN)));
     assert!(log.apply(batch(vec![part("b", 2, 2)])).is_err(), "nothing is added to a final result");
 }
 

@@ -46,7 +46,7 @@ fn a_search_edits_the_plan_and_ends_the_run_with_the_thresholds_of_its_result() 
         if log.run().phase() == RunPhase::Active {
             let before = log.run().plan().clone();
             let effects = [log.serve("a", second), log.serve("b", second)].concat();
-            assert_eq!(effects.contains(&Effect::UpdateRun), *log.run().plan() != before);
+            assert_eq!(effects.contains(&Effect::UpdateRun(RUN)), *log.run().plan() != before);
         }
     }
     let view = RunView::of(log.run());

@@ -4,16 +4,16 @@ use crate::limits::LAUNCH_AHEAD;
 #[test]
 fn a_run_is_prepared_launched_stopped_and_ended() {
     let mut log = Log::with_workers(&["b", "a"]);
-    assert_eq!(log.start(spec(LossPolicy::Replace)).expect("starts"), [Effect::BeginRun(vec![0, 1])]);
+    assert_eq!(log.start(spec(LossPolicy::Replace)).expect("starts"), [Effect::BeginRun(RUN, vec![0, 1])]);
     assert_eq!(log.run().phase(), RunPhase::Preparing);
     assert_eq!(log.start(spec(LossPolicy::Replace)), Err(Refusal::RunIsActive));
     log.time_ms = 50_000;
     let launched = log.apply(Command::LaunchRun { run: RUN }).expect("launches");
-    assert_eq!(launched, [Effect::LaunchRun(vec![0, 1])]);
+    assert_eq!(launched, [Effect::LaunchRun(RUN, vec![0, 1])]);
     assert_eq!(log.run().phase(), RunPhase::Active);
     assert!(log.apply(Command::LaunchRun { run: RUN }).is_err(), "once");
     let stop = Command::StopRun { run: RUN, at_us: 5, reason: command::StopReason::Requested };
-    assert_eq!(log.apply(stop).expect("stops"), [Effect::UpdateRun]);
+    assert_eq!(log.apply(stop).expect("stops"), [Effect::UpdateRun(RUN)]);
     assert_eq!(log.run().phase(), RunPhase::Stopping);
     log.apply(batch(vec![last_part("a", 1), last_part("b", 1)])).expect("continues");
     assert_eq!(log.run().phase(), RunPhase::Ended);
@@ -56,7 +56,7 @@ fn a_run_that_is_stopped_before_it_was_launched_is_over() {
     log.start(spec(LossPolicy::Replace)).expect("starts");
     let stop = Command::StopRun { run: RUN, at_us: 0, reason: command::StopReason::Requested };
     let effects = log.apply(stop).expect("stops");
-    assert_eq!(effects, [Effect::Leave { run: RUN, worker: worker("a") }, Effect::RunEnded]);
+    assert_eq!(effects, [Effect::Leave { run: RUN, worker: worker("a") }, Effect::RunEnded(RUN)]);
     assert_eq!(log.run().phase(), RunPhase::Ended);
 }
 
@@ -66,7 +66,7 @@ fn a_run_that_nobody_can_prepare_ends_and_says_why() {
     log.start(spec(LossPolicy::Replace)).expect("starts");
     let exclude = |name: &str| Command::ExcludeWorker { run: RUN, worker: worker(name), reason: "no feeder".into() };
     let effects = log.apply(exclude("a")).expect("takes part");
-    assert_eq!(effects, [Effect::Leave { run: RUN, worker: worker("a") }, Effect::Slots(vec![1])]);
+    assert_eq!(effects, [Effect::Leave { run: RUN, worker: worker("a") }, Effect::Slots(RUN, vec![1])]);
     assert_eq!(log.kept(), [0, SLOTS_U64], "the rest is dealt again");
     log.apply(exclude("b")).expect("takes part");
     assert_eq!(log.run().phase(), RunPhase::Ended);

@@ -1,6 +1,6 @@
 //! The workers as `cluster status` shows them.
 
-use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use serde::{Deserialize, Serialize};
 
 use crate::worker::{Vitals, WorkerProfile};
@@ -24,6 +24,9 @@ pub struct WorkerView {
     pub slots: u64,
     /// How often it was lost in mid-run.
     pub losses: u32,
+    /// The run that holds it.
+    #[serde(default)]
+    pub run: Option<RunId>,
 }
 
 /// Where a worker stands.

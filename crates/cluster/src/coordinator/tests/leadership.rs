@@ -116,7 +116,7 @@ fn without_a_run_a_new_leader_soon_gives_up_the_workers_that_it_does_not_hear() 
     let mut leader = Leader::new(Settings::default());
     ["a", "b"].iter().for_each(|name| leader.hello(name, 1, None));
     leader.commit_all();
-    let awaits = |leader: &Leader| leader.coordinator.awaits_workers(leader.now, &leader.state);
+    let awaits = |leader: &Leader| leader.coordinator.awaits_workers(&leader.state);
     assert!(!awaits(&leader), "it has heard both");
     leader.fail_over();
     leader.hello("a", 1, None);

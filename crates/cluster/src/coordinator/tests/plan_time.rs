@@ -1,5 +1,6 @@
 use super::*;
 use crate::coordinator::plan_clock::Known;
+use crate::coordinator::plan_clock::PlanClock;
 
 fn now(mono_us: u64) -> Now {
     Now { mono_us, unix_ms: 0 }

@@ -168,8 +168,8 @@ impl MasterControl for Control {
 
     fn scenario_of(&self, run: RunId) -> Answering<'_, Option<Arc<Bundle>>> {
         Box::pin(async move {
-            let last = self.published.last_scenario.borrow().clone();
-            if let Some((_, bundle)) = last.filter(|(last, _)| *last == run) {
+            let of_open_run = self.published.scenarios.borrow().iter().find(|(known, _)| *known == run).cloned();
+            if let Some((_, bundle)) = of_open_run {
                 return Ok(Some(bundle));
             }
             self.look(move |sight| {

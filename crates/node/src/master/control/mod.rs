@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
-use akrida_cluster::coordinator::Now;
 use akrida_cluster::membership::roster;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_config::{MasterConfig, NodeConfig};
@@ -338,10 +337,7 @@ impl Control {
         if let Some(shortage) = self.resource_usage.shortage() {
             return Err(ControlError::Impossible(shortage));
         }
-        let awaits = |sight: CoordinatorSnapshot<'_>| {
-            let now = Now { mono_us: sight.now_us, unix_ms: 0 };
-            sight.core.is_some_and(|core| core.awaits_workers(now, sight.state))
-        };
+        let awaits = |sight: CoordinatorSnapshot<'_>| sight.core.is_some_and(|core| core.awaits_workers(sight.state));
         if self.look(awaits).await? { Err(ControlError::Unavailable) } else { Ok(()) }
     }
 

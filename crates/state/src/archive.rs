@@ -1,0 +1,75 @@
+//! Archives the runs that nothing refers to any more, and forgets the oldest of them.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use crate::cluster_version::SHARED_CLUSTER;
+use crate::participant::ParticipantState;
+use crate::run::Run;
+use crate::worker::LossReason;
+use crate::{ClusterState, limits};
+
+impl Run {
+    pub(super) fn is_archived(&self) -> bool {
+        self.kept_bytes > 0
+    }
+
+    /// Whether a host still runs its master-side code, which chooses the exit code after the end.
+    fn awaits_host(&self) -> bool {
+        self.master_side().is_some_and(|side| side.owner.is_some() && side.finished.is_none())
+    }
+}
+
+impl ClusterState {
+    /// Adds the newest run.
+    pub(super) fn push_run(&mut self, run: Run) {
+        let Some(last) = self.run.replace(Arc::new(run)) else { return };
+        self.history.push_front(last);
+        self.sharing.open_in_history += 1;
+        self.archive_ended_runs();
+        self.forget_old_runs();
+    }
+
+    fn archive_ended_runs(&mut self) {
+        let is_shared = self.cluster_version >= SHARED_CLUSTER;
+        let number = if is_shared { self.last_archive_number() + 1 } else { 0 };
+        let open = self.history.iter_mut().filter(|run| !run.is_archived()).take(self.sharing.open_in_history);
+        let mut leavers = Vec::new();
+        for run in open.filter(|run| run.is_over() && !(is_shared && run.awaits_host())).map(Arc::make_mut) {
+            let left =
+                run.participants.iter().filter(|known| known.state == ParticipantState::Lost(LossReason::Goodbye));
+            leavers.extend(left.map(|known| known.worker.clone()));
+            run.extension.archive_number = number;
+            run.thin();
+            self.sharing.open_in_history -= 1;
+        }
+        // Until now, their run had to name them.
+        leavers.iter().for_each(|worker| self.forget_leaver(worker));
+    }
+
+    fn last_archive_number(&self) -> u64 {
+        self.history.iter().map(|run| run.extension.archive_number).max().unwrap_or(0)
+    }
+
+    /// Forgets the runs that were archived first, so that every master has memory for the others. The last ones stay however
+    /// large they are: the result of a long run must not be gone because another one starts.
+    fn forget_old_runs(&mut self) {
+        let is_protected = |run: &Run| !run.is_archived();
+        let mut candidates: Vec<_> = self.history.iter().enumerate().filter(|(_, run)| !is_protected(run)).collect();
+        candidates.sort_by_key(|(_, run)| Reverse(run.extension.archive_number));
+        let room = (limits::RUNS_KEPT_MAX - 1).saturating_sub(self.history.len() - candidates.len());
+        let mut bytes = 0;
+        let fitting = candidates.iter().take(room).take_while(|(_, run)| {
+            bytes += run.kept_bytes;
+            bytes <= limits::HISTORY_BYTES_MAX as u64
+        });
+        let last_number = self.last_archive_number().max(1);
+        let last = candidates.iter().take_while(|(_, run)| run.extension.archive_number == last_number);
+        let kept = fitting.count().max(last.count()).max(1);
+        let mut forgotten: Vec<usize> = candidates.iter().skip(kept).map(|(position, _)| *position).collect();
+        forgotten.sort_unstable();
+        for position in forgotten.into_iter().rev() {
+            self.history.remove(position);
+        }
+    }
+}
