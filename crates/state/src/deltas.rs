@@ -19,6 +19,7 @@ impl ClusterState {
         for part in &batch.parts {
             self.workers.entry(part.worker.clone()).and_modify(|worker| worker.last_seq = part.last);
         }
+        self.prepare_breakdown(batch);
         let safe = batch.parts.iter().map(|part| (part.worker.clone(), part.last)).collect();
         let mut effects = vec![Effect::Acknowledge { run: batch.run, safe }];
         let run = self.active_run(batch.run)?;

@@ -11,6 +11,7 @@ mod admission;
 mod archive;
 pub mod audit;
 mod balance;
+mod breakdown;
 pub mod cluster_version;
 pub mod command;
 mod delivery;

@@ -7,6 +7,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::search::Search;
 use akrida_model::serialize_by_position;
+use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::RunStats;
 use akrida_model::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_model::threshold::result::{ThresholdResult, Verdict};
@@ -85,9 +86,14 @@ pub(super) struct Extension {
     /// Higher for a run that was archived later. From version 5 on.
     #[serde(default)]
     pub(super) archive_number: u64,
+    /// From version 5 on.
+    #[serde(default)]
+    pub(super) breakdown: Option<Arc<Breakdown>>,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional { delivery, search, hooks, loads, archive_number });
+serialize_by_position!(Extension { master_side, warnings } optional {
+    delivery, search, hooks, loads, archive_number, breakdown
+});
 
 impl Extension {
     fn is_empty(&self) -> bool {

@@ -70,6 +70,7 @@ impl Run {
             delivery.reset(at_us);
         }
         self.extension.loads.iter_mut().for_each(|load| load.delivery.reset(at_us));
+        self.reset_breakdown(next, keep_series);
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
@@ -99,6 +100,7 @@ impl Run {
         self.add_load(intervals);
         self.add_iterations(intervals);
         self.stats.merge(intervals);
+        self.add_to_breakdown(intervals);
         self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
         self.compare_load(complete_s);
@@ -140,6 +142,7 @@ impl Run {
         self.watch.close();
         self.extension.search.iter_mut().for_each(Search::stop);
         self.compare_last_load();
+        self.finish_breakdown();
         let mut effects = self.dismiss_joiners();
         let left_over = |participant: &&Participant| participant.is_live();
         let leave = |participant: &Participant| Effect::Leave { run: self.id, worker: participant.worker.clone() };

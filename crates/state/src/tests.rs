@@ -3,6 +3,7 @@
 
 mod access;
 mod balance;
+mod breakdown;
 mod delivery;
 mod history;
 mod hooks;

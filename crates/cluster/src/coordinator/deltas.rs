@@ -119,6 +119,7 @@ impl Deltas {
             self.open_ends -= usize::from(next.delta.last);
             let delta = next.delta;
             intervals.add(&delta.worker, &delta.interval);
+            intervals.count_worker(&delta.worker, &delta.interval);
             let part = parts.entry(delta.worker.clone()).or_insert_with(|| DeltaPart {
                 worker: delta.worker,
                 incarnation: delta.incarnation,

@@ -5,7 +5,7 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::delta::Delta;
-use akrida_state::cluster_version::{CLIENT_PATHS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
+use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
 use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::RunPhase;
@@ -215,6 +215,10 @@ impl Coordinator {
         let Some(mut batch) = self.control(run, at).deltas.next_batch(at.now.mono_us, sync_interval) else {
             return Vec::new();
         };
+        if at.state.cluster_version() < DETAILS {
+            let workers = batch.intervals.seconds.values_mut().flat_map(|second| second.workers.values_mut());
+            workers.for_each(|figures| figures.counts = None);
+        }
         if at.state.cluster_version() < UNTIMED_REQUESTS {
             batch.intervals.seconds.values_mut().for_each(|second| second.measurements.fold_untimed());
         }

@@ -5,6 +5,7 @@
 //! worker into a [`delta::Delta`], over workers and intervals into [`run::RunStats`]. Merging in any order and grouping
 //! equals recording in one place.
 
+pub mod breakdown;
 pub mod client_paths;
 pub mod delta;
 pub mod endpoint;

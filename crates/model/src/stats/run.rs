@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::breakdown::Counts;
 use super::delta::Interval;
 use super::endpoint::EndpointKey;
 use super::heat::HeatMap;
@@ -50,6 +51,9 @@ pub struct WorkerFigures {
     /// Whether users did not start because it had no memory for them.
     #[serde(default)]
     pub is_held_back: bool,
+    /// Its requests. Written only from cluster version 5 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts: Option<Counts>,
 }
 
 impl MergedIntervals {
@@ -77,6 +81,21 @@ impl MergedIntervals {
         self.seconds.values().any(|merged| !merged.measurements.metrics.is_empty())
     }
 
+    /// Whether any of them counts the requests of each worker.
+    #[must_use]
+    pub fn has_worker_counts(&self) -> bool {
+        self.seconds.values().flat_map(|merged| merged.workers.values()).any(|figures| figures.counts.is_some())
+    }
+
+    /// Credits a worker with the requests of an interval that was added.
+    pub fn count_worker(&mut self, worker: &WorkerId, interval: &Interval) {
+        let second = interval.from_us / limits::INTERVAL.as_micros() as u64;
+        let merged = self.seconds.get_mut(&(interval.segment, second));
+        if let Some(figures) = merged.and_then(|merged| merged.workers.get_mut(worker)) {
+            figures.counts.get_or_insert_default().merge(Counts::of_requests(&interval.measurements));
+        }
+    }
+
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
         let second = interval.from_us / limits::INTERVAL.as_micros() as u64;
@@ -91,6 +110,7 @@ impl MergedIntervals {
             cpu_permille: interval.cpu_permille,
             width_s,
             is_held_back: interval.is_held_back,
+            counts: merged.workers.get(worker).and_then(|known| known.counts),
         };
         merged.workers.insert(worker.clone(), figures);
         if let Some(report) = &interval.load {

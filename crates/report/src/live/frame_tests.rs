@@ -59,6 +59,7 @@ pub(in crate::live) fn view() -> RunView {
         incidents: akrida_state::view::Incidents::default(),
         validity: Validity { verdict: validity::Verdict::Valid, reasons: Vec::new() },
         heat: akrida_model::stats::heat::HeatMap::default(),
+        breakdown: akrida_state::view::breakdown::BreakdownView::default(),
         rounded_latencies: 0,
         master_side: None,
         hooks: akrida_state::view::hooks::HooksView::default(),

@@ -7,6 +7,7 @@ use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::Metrics;
 
+use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::validity::{Validity, Verdict};
 use super::{EndpointView, Incidents, RunInfo, RunView, Status};
@@ -55,6 +56,7 @@ impl RunView {
             incidents: Incidents::default(),
             validity: Validity { verdict: Verdict::Valid, reasons: Vec::new() },
             heat: HeatMap::default(),
+            breakdown: BreakdownView::default(),
             rounded_latencies: 0,
             master_side: None,
             hooks: HooksView::default(),

@@ -8,6 +8,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::stats::run::{RunStats, latencies_of_all};
 
+use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
 use super::search::SearchView;
@@ -59,6 +60,7 @@ impl RunView {
             validity: validity(run, &incidents),
             incidents,
             heat: stats.heat.clone(),
+            breakdown: BreakdownView::of(run),
             rounded_latencies: stats.total.rounded_latencies,
             master_side: run.master_side().map(MasterSideView::of),
             hooks: HooksView::of(run),

@@ -3,6 +3,7 @@
 //! A view is complete: whoever renders it needs nothing else, neither the state nor a clock.
 
 mod before;
+pub mod breakdown;
 pub mod build;
 mod history;
 pub mod hooks;
@@ -84,6 +85,9 @@ pub struct RunView {
     /// How latencies were spread over the time of the series.
     #[serde(default)]
     pub heat: HeatMap,
+    /// The time series of each endpoint and each worker.
+    #[serde(default, skip_serializing_if = "breakdown::BreakdownView::is_omitted")]
+    pub breakdown: breakdown::BreakdownView,
     /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds.
     #[serde(default)]
     pub rounded_latencies: u64,
