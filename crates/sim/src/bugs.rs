@@ -15,6 +15,8 @@ pub enum Bug {
     AckBeforeCommit,
     /// A batch is applied as far as its parts fit.
     PartialMerge,
+    /// The requests of several workers are credited to one of them.
+    MisattributeRequests,
     /// A worker says that slots are released while their users still stop.
     EarlyRelease,
     /// Users of a worker that was paused go on without a look at the lease.
@@ -61,9 +63,10 @@ pub enum Bug {
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 24] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
+        Self::MisattributeRequests,
         Self::EarlyRelease,
         Self::BlindWake,
         Self::ForgetFsync,
@@ -93,6 +96,7 @@ impl Bug {
         match self {
             Self::AckBeforeCommit => "ack-before-commit",
             Self::PartialMerge => "partial-merge",
+            Self::MisattributeRequests => "misattribute-requests",
             Self::EarlyRelease => "early-release",
             Self::BlindWake => "blind-wake",
             Self::ForgetFsync => "forget-fsync",
@@ -124,6 +128,7 @@ impl Bug {
         match self {
             Self::AckBeforeCommit => &[F],
             Self::PartialMerge => &[A, B],
+            Self::MisattributeRequests => &[Invariant::S],
             Self::EarlyRelease | Self::BlindWake => &[D, J],
             Self::ForgetFsync => &[F],
             Self::ForgetVote => &[C, E, F],

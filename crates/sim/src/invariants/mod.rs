@@ -13,6 +13,7 @@ pub(crate) mod load;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod rows;
+pub(crate) mod series;
 pub(crate) mod slots;
 pub(crate) mod terms;
 pub(crate) mod verdicts;
@@ -83,6 +84,8 @@ pub enum Invariant {
     Q,
     /// A load runs at most its iterations, exactly so many without a loss, and reports them truly.
     R,
+    /// The series of each endpoint adds up to its totals, and that of each worker to the deltas that it sent.
+    S,
 }
 
 /// A rule was broken.
@@ -229,6 +232,7 @@ pub(crate) struct Oracle {
     pub(crate) terms: TermWatch,
     pub(crate) actions: ActionWatch,
     pub(crate) rows: RowWatch,
+    pub(crate) series: series::SeriesWatch,
     pub(crate) arrivals: ArrivalWatch,
     pub(crate) autostart: AutostartWatch,
     pub(crate) verdicts: VerdictWatch,
@@ -288,6 +292,10 @@ impl Oracle {
         }
         let totals = self.ledger.check_totals(state);
         self.check(totals);
+        if done.applied.reply.is_ok() {
+            let sums = self.series.applied(&done.command, state);
+            self.check(sums);
+        }
     }
 
     fn started(&mut self, run: RunId, spec: &RunSpec) {
@@ -317,6 +325,7 @@ impl Oracle {
 
     /// A worker says a delta.
     pub(crate) fn sent(&mut self, delta: &Delta) {
+        self.series.sent(delta);
         let outcome = self.ledger.sent(delta);
         self.check(outcome);
     }

@@ -15,6 +15,7 @@ use super::Process;
 use super::host::{Asker, Effect, SimulatedHost};
 use super::raft::Inbox;
 use crate::bugs::Bug;
+use crate::invariants::series::misattribute;
 use crate::links::{ConnectionId, Up};
 use crate::world::World;
 
@@ -96,7 +97,10 @@ impl World {
         let leads = process.leads().is_some();
         self.with_wiring(at, |wiring, host| match (host.bug, event) {
             (Some(Bug::DeafLeader), LogEvent::Follows { .. }) if leads => {}
-            (Some(bug @ (Bug::OwnClock | Bug::PartialMerge)), LogEvent::Committed(entries)) => {
+            (
+                Some(bug @ (Bug::OwnClock | Bug::PartialMerge | Bug::MisattributeRequests)),
+                LogEvent::Committed(entries),
+            ) => {
                 for entry in entries {
                     let entry = spoil(entry, bug, wiring.master().state(), host.now);
                     pass_on(wiring, host, LogEvent::Committed(vec![entry]));
@@ -155,6 +159,7 @@ fn spoil(entry: Committed, bug: Bug, state: &ClusterState, now: Now) -> Committe
     let mut record = Record::from_bytes(&entry.record).expect("written by a master");
     match &mut record.command {
         _ if bug == Bug::OwnClock => record.time_ms = now.unix_ms,
+        Command::MergeDeltas(batch) if bug == Bug::MisattributeRequests => misattribute(batch),
         Command::MergeDeltas(batch) => keep_what_fits(batch, state),
         _ => {}
     }

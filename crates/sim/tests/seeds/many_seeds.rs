@@ -84,6 +84,11 @@ fn a_batch_that_is_applied_in_part_is_caught() {
 }
 
 #[test]
+fn requests_that_are_credited_to_another_worker_are_caught() {
+    is_caught(Bug::MisattributeRequests);
+}
+
+#[test]
 fn a_worker_that_releases_slots_before_their_users_have_stopped_is_caught() {
     is_caught(Bug::EarlyRelease);
 }
