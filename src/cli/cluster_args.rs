@@ -209,10 +209,13 @@ pub enum RunsCommand {
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 #[group(required = true, multiple = true)]
 pub struct ExportTo {
-    /// Write the statistics to PREFIX_stats.csv, PREFIX_stats_history.csv, PREFIX_failures.csv and
-    /// PREFIX_exceptions.csv
+    /// Write the statistics to PREFIX_stats.csv, PREFIX_stats_history.csv, PREFIX_failures.csv,
+    /// PREFIX_exceptions.csv, PREFIX_endpoint_series.csv and PREFIX_worker_series.csv
     #[arg(long, value_name = "PREFIX")]
     pub csv: Option<PathBuf>,
+    /// Add a row for each endpoint to PREFIX_stats_history.csv
+    #[arg(long, requires = "csv")]
+    pub csv_full_history: bool,
     /// Write a report
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,

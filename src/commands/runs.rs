@@ -6,7 +6,7 @@ use akrida_api::{MasterUrl, run_id};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::verdict::{Exit, reason_of_others};
 use akrida_model::ids::RunId;
-use akrida_os::stdio::print_all;
+use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::compare::Comparison;
 use akrida_report::csv::CsvWriter;
 use akrida_report::file::replace;
@@ -39,7 +39,7 @@ async fn done(client: &ClusterClient, command: &RunsCommand) -> anyhow::Result<E
                 return Ok(Exit::Failed { code: 1 });
             }
         }
-        RunsCommand::Export { run, to } => export(&view(client, run).await?, to)?,
+        RunsCommand::Export { run, to } => export(&client.view_with_series(named(client, run).await?).await?, to)?,
         RunsCommand::Stop { run } => client.stop(named(client, run).await?).await?,
     }
     Ok(Exit::Passed)
@@ -67,7 +67,8 @@ fn export(view: &RunView, to: &ExportTo) -> anyhow::Result<()> {
         None => anyhow::Ok(()),
     };
     if let Some(prefix) = &to.csv {
-        CsvWriter::write_past(prefix, view)?;
+        CsvWriter::write_past(prefix, view, to.csv_full_history)?;
+        view.series_unavailable().into_iter().for_each(|reason| print_to_stderr(&format!("{reason}\n")));
     }
     write(to.summary_json.as_deref(), &|| Ok(summary::to_text(view)))?;
     write(to.json_file.as_deref(), &|| Ok(json::to_text(view)))?;

@@ -32,6 +32,7 @@ mod raft;
 mod roles;
 mod scenarios;
 mod search;
+mod series;
 mod streams;
 mod target;
 mod thresholds;

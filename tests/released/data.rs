@@ -66,6 +66,9 @@ fn assert_released_responses(cluster: &Cluster) {
         let current = if expected.is_string() { reply.text().into() } else { reply.json() };
         assert_contains(&current, expected, path);
     }
+    let ranking = format!("/api/v1/runs/{}/workers", responses["/api/v1/runs"][0]["id"].as_str().expect("an id"));
+    let ranking = raw_http::send(&url, "GET", &ranking, &[("authorization", &authorization)], b"").expect("an answer");
+    assert!(ranking.json()["unavailable"].is_string(), "it says that it has no series: {}", ranking.text());
 }
 
 /// Objects may have gained keys; everything else is equal.

@@ -18,6 +18,7 @@ pub mod paths;
 mod requested_bundle;
 mod run_params;
 pub mod runs;
+pub mod series;
 mod start_run;
 mod worker_policy;
 

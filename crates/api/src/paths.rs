@@ -42,6 +42,15 @@ pub const RUN_DESCRIBE: &str = "/api/v1/runs/{id}/describe";
 /// How the latencies of a run were spread: heat map and percentiles.
 pub const RUN_LATENCIES: &str = "/api/v1/runs/{id}/latencies";
 
+/// The time series of an endpoint of a run.
+pub const RUN_ENDPOINT_SERIES: &str = "/api/v1/runs/{id}/series/endpoint";
+
+/// The time series of one or more workers of a run.
+pub const RUN_WORKER_SERIES: &str = "/api/v1/runs/{id}/series/worker";
+
+/// The workers of a run, ranked.
+pub const RUN_WORKERS: &str = "/api/v1/runs/{id}/workers";
+
 /// What has become worse in a run since another one.
 pub const RUN_COMPARE: &str = "/api/v1/runs/{id}/compare";
 

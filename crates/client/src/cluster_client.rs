@@ -125,6 +125,16 @@ impl ClusterClient {
         rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
     }
 
+    /// The same with the series of endpoints and workers, which the view of an active run otherwise leaves out.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::view`].
+    pub async fn view_with_series(&self, run: RunId) -> Result<RunView, ClientError> {
+        let path = paths::of_run(paths::RUN_VIEW, &run.to_string()) + "?series=true";
+        let answer = self.masters.send(&get(&path)).await?;
+        rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
+    }
+
     /// The summary of a run.
     ///
     /// # Errors

@@ -55,3 +55,5 @@ pub mod worker_report;
 
 #[cfg(test)]
 mod sample_view;
+#[cfg(test)]
+mod series_tests;

@@ -38,6 +38,10 @@ pub enum Document {
     RequestsCsv,
     /// The time series of the aggregate.
     HistoryCsv,
+    /// The time series of each endpoint.
+    EndpointSeriesCsv,
+    /// The time series of each worker.
+    WorkerSeriesCsv,
     /// The kinds of failures.
     FailuresCsv,
     /// The kinds of exceptions.

@@ -49,10 +49,12 @@ pub(super) fn configure(config: &mut ServiceConfig) {
 }
 
 /// The files of each run that is remembered, by name.
-const FILES: [(&str, Document); 7] = [
+const FILES: [(&str, Document); 9] = [
     ("report.html", Document::Report(Theme::System)),
     ("stats.csv", Document::RequestsCsv),
     ("history.csv", Document::HistoryCsv),
+    ("endpoint_series.csv", Document::EndpointSeriesCsv),
+    ("worker_series.csv", Document::WorkerSeriesCsv),
     ("failures.csv", Document::FailuresCsv),
     ("exceptions.csv", Document::ExceptionsCsv),
     ("metrics.csv", Document::MetricsCsv),
@@ -174,6 +176,8 @@ fn media_type(document: Document) -> &'static str {
         Document::Junit => "text/xml; charset=utf-8",
         Document::RequestsCsv
         | Document::HistoryCsv
+        | Document::EndpointSeriesCsv
+        | Document::WorkerSeriesCsv
         | Document::FailuresCsv
         | Document::ExceptionsCsv
         | Document::MetricsCsv => "text/csv",

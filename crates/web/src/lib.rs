@@ -39,6 +39,7 @@ mod routes;
 mod runs;
 mod scenario;
 mod security;
+mod series;
 mod serious_lines;
 mod server;
 mod statistics;

@@ -23,6 +23,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
     config.app_data(query);
     of_balancers(config);
     of_runs(config);
+    crate::series::configure(config);
     of_people(config);
     config
         .service(at(paths::OPENAPI).route(web::get().to(described)))

@@ -108,8 +108,24 @@ pub(super) async fn summary(request: HttpRequest, id: Path<String>, site: Data<A
     show(request, &id, &site, |view| Ok(HttpResponse::Ok().json(render(view)))).await
 }
 
+/// What a view includes.
+#[derive(Debug, Deserialize)]
+pub(super) struct ViewQuery {
+    /// The series of endpoints and workers, although the run is active.
+    #[serde(default)]
+    series: bool,
+}
+
 /// The whole view of a run.
-pub(super) async fn view(request: HttpRequest, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn view(
+    request: HttpRequest,
+    id: Path<String>,
+    query: Query<ViewQuery>,
+    site: Data<AppState>,
+) -> Answer {
+    if query.series {
+        return show(request, &id, &site, |view| packed(&view.clone().with_serialized_breakdown())).await;
+    }
     show(request, &id, &site, packed).await
 }
 

@@ -9,6 +9,7 @@
 pub(super) mod of_core;
 mod operations;
 mod run_summary;
+mod series;
 mod writer;
 
 use serde_json::Value;
@@ -25,6 +26,7 @@ const WAYS_IN: [&str; 3] = ["token", "login", "session"];
 pub fn document() -> Value {
     let mut writer = Writer::default();
     operations::write(&mut writer);
+    series::write(&mut writer);
     let (paths, schemas) = writer.finish();
     let schemes = [
         SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)),

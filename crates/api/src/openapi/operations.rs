@@ -30,7 +30,10 @@ fn runs(api: &mut Writer) {
     api.post("startRun", paths::RUNS, "Starts a run.").takes::<StartRun>().gives::<Started>(201);
     let summary = Ref::from_schema_name(run_summary::NAME);
     api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
-    api.get("getRunView", paths::RUN_VIEW, "The whole view of a run.").gives_as(200, MSGPACK, bytes());
+    api.get("getRunView", paths::RUN_VIEW, "The whole view of a run.")
+        .asked::<bool>("series", "Whether to include the series of endpoints and workers while the run is active.")
+        .fails(&[400])
+        .gives_as(200, MSGPACK, bytes());
     api.get(
         "getCurrentView",
         paths::CURRENT_VIEW,
@@ -58,7 +61,8 @@ fn runs(api: &mut Writer) {
     api.get(
         "getRunFile",
         paths::RUN_FILE,
-        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv, metrics.csv or junit.xml.",
+        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv, metrics.csv, \
+         endpoint_series.csv, worker_series.csv or junit.xml.",
     )
     .gives_texts(200, &["text/html", "text/csv", "text/xml"]);
     api.post("noteDrill", paths::RUN_DRILLS, "Notes in a run what a drill has cost it.")

@@ -65,6 +65,8 @@ fn text_of(document: Document, shown: &Shown, bundled: &Bundled<'_>) -> anyhow::
     Ok(match document {
         Document::RequestsCsv => csv::stats(view),
         Document::HistoryCsv => csv::history(view),
+        Document::EndpointSeriesCsv => csv::endpoint_series(view),
+        Document::WorkerSeriesCsv => csv::worker_series(view),
         Document::FailuresCsv => csv::failures(view),
         Document::ExceptionsCsv => csv::exceptions(view),
         Document::MetricsCsv => csv::metrics(view),
@@ -125,6 +127,8 @@ fn file_name(document: Document, shown: &Shown, now: Timestamp) -> String {
     let ending = match document {
         Document::RequestsCsv => "_requests.csv",
         Document::HistoryCsv => "_requests_full_history.csv",
+        Document::EndpointSeriesCsv => "_endpoint_series.csv",
+        Document::WorkerSeriesCsv => "_worker_series.csv",
         Document::FailuresCsv => "_failures.csv",
         Document::ExceptionsCsv => "_exceptions.csv",
         Document::MetricsCsv => "_metrics.csv",

@@ -1,9 +1,10 @@
-//! The four CSV files of `--csv PREFIX`, with Locust's names, columns, line ends and number formats, and a fifth for a run
-//! with custom metrics.
+//! The four CSV files of `--csv PREFIX`, with Locust's names, columns, line ends and number formats, and Akrida's own for
+//! custom metrics and for the series of endpoints and workers.
 //!
-//! Transactions are not in them: whoever adds up the rows must arrive at the Aggregated one.
+//! Transactions are not in Locust's files: whoever adds up the rows must arrive at the Aggregated one.
 
 mod rows;
+mod series;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +18,7 @@ use akrida_state::view::{RunView, Status};
 use crate::file::{self, WriteError};
 use crate::utc;
 pub use rows::{exceptions, failures, history, history_header, history_rows, metrics, stats};
+pub use series::{endpoint_series, full_history, worker_series};
 
 /// Writes the four files, each time it is given a view.
 #[derive(Debug)]
@@ -25,6 +27,8 @@ pub struct CsvWriter {
     failures: PathBuf,
     exceptions: PathBuf,
     metrics: PathBuf,
+    endpoint_series: PathBuf,
+    worker_series: PathBuf,
     history: PathBuf,
     history_file: File,
     /// Length of the history up to the end of its last whole row.
@@ -66,6 +70,8 @@ impl CsvWriter {
             failures,
             exceptions,
             metrics: with("_metrics.csv"),
+            endpoint_series: with("_endpoint_series.csv"),
+            worker_series: with("_worker_series.csv"),
             history,
             history_file,
             history_bytes,
@@ -93,18 +99,28 @@ impl CsvWriter {
         self.last_second_at = self.history_bytes;
         self.append(&history_rows(view, self.full_history))?;
         (self.last_unix_s, self.is_over) = (Some(unix_s), is_over);
-        Ok(())
+        if is_over { self.write_series(view) } else { Ok(()) }
     }
 
     /// Writes all files of a run that nobody has followed: its history is the whole time series.
     ///
     /// # Errors
     /// As [`Self::create`].
-    pub fn write_past(prefix: &Path, view: &RunView) -> Result<(), WriteError> {
+    pub fn write_past(prefix: &Path, view: &RunView, is_full: bool) -> Result<(), WriteError> {
         let mut files = Self::create(prefix, false)?;
         files.rewrite(view)?;
-        let history = history(view);
+        files.write_series(view)?;
+        let history = if is_full { full_history(view) } else { history(view) };
         files.append(history.strip_prefix(&history_header()).unwrap_or(&history))
+    }
+
+    /// They may have megabytes, so they are not rewritten every second.
+    fn write_series(&self, view: &RunView) -> Result<(), WriteError> {
+        if !view.breakdown.is_recorded() {
+            return Ok(());
+        }
+        file::replace(&self.endpoint_series, endpoint_series(view).as_bytes())?;
+        file::replace(&self.worker_series, worker_series(view).as_bytes())
     }
 
     fn rewrite(&self, view: &RunView) -> Result<(), WriteError> {

@@ -108,9 +108,14 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
 /// kept; what nobody knows any more is `N/A`.
 #[must_use]
 pub fn history(view: &RunView) -> String {
+    history_header() + &text(aggregate_history(view).map(|(_, row)| row))
+}
+
+/// The rows of [`history`], each with its timestamp.
+pub(super) fn aggregate_history(view: &RunView) -> impl Iterator<Item = (u64, Vec<String>)> {
     let (mut requests, mut failures, mut timed, mut sum_us) = (0_u64, 0_u64, 0_u64, 0.0);
     let mut is_warm_up = true;
-    let rows = view.history.iter().map(|point| {
+    view.history.iter().map(move |point| {
         if is_warm_up && point.unix_ms >= view.run.statistics_since_unix_ms {
             (is_warm_up, requests, failures, timed, sum_us) = (false, 0, 0, 0, 0.0);
         }
@@ -139,18 +144,17 @@ pub fn history(view: &RunView) -> String {
         }));
         row.extend([requests.to_string(), failures.to_string(), unknown(), shortest(mean_ms)]);
         row.extend([unknown(), unknown(), unknown()]);
-        row
-    });
-    history_header() + &text(rows)
+        (end_ms / 1_000, row)
+    })
 }
 
 /// A text as a cell. A target has a say in some, and spreadsheets would run what begins like a formula.
-fn cell(text: &str) -> String {
+pub(super) fn cell(text: &str) -> String {
     let apostrophe = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
     format!("{apostrophe}{text}")
 }
 
-fn unknown() -> String {
+pub(super) fn unknown() -> String {
     "N/A".to_owned()
 }
 
@@ -189,12 +193,12 @@ fn percentiles(requests: u64, latency: &Histogram) -> [String; REPORTED.len()] {
     })
 }
 
-fn header<T: Into<String>>(titles: impl IntoIterator<Item = T>) -> String {
+pub(super) fn header<T: Into<String>>(titles: impl IntoIterator<Item = T>) -> String {
     text(std::iter::once(titles.into_iter().map(T::into).collect()))
 }
 
 /// Rows as text with CRLF, quoted where a field needs it.
-fn text(rows: impl Iterator<Item = Vec<String>>) -> String {
+pub(super) fn text(rows: impl Iterator<Item = Vec<String>>) -> String {
     let mut writer = ::csv::WriterBuilder::new().terminator(::csv::Terminator::CRLF).from_writer(Vec::new());
     for row in rows {
         writer.write_record(&row).expect("rows are of equal length and memory takes all of them");

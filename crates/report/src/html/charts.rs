@@ -26,12 +26,13 @@ pub(super) fn figures(view: &RunView) -> Vec<String> {
 }
 
 /// The time series with its axis, from its first point, warm-up included, to the end of its last.
-struct Series {
+pub(super) struct Series {
     points: Vec<HistoryPoint>,
     since_unix_ms: u64,
     length_s: f64,
     /// Length of the part that does not count.
     warm_up_s: f64,
+    tooltips_max: usize,
 }
 
 /// A point that is wider than this is drawn as a step: its figures are of all that time.
@@ -39,14 +40,18 @@ const STEP_FROM_S: f64 = 1.999;
 
 impl Series {
     fn of(view: &RunView) -> Self {
+        let points = with_even_widths(&view.history, view.run.statistics_since_unix_ms);
+        Self::of_points(view, points, TOOLTIPS_MAX)
+    }
+
+    pub(super) fn of_points(view: &RunView, points: Vec<HistoryPoint>, tooltips_max: usize) -> Self {
         let counts_from_ms = view.run.statistics_since_unix_ms;
-        let since_unix_ms = view.history.iter().map(|point| point.unix_ms).min().unwrap_or(counts_from_ms);
-        let points = with_even_widths(&view.history, counts_from_ms);
-        let mut series = Self { points, since_unix_ms, length_s: 1.0, warm_up_s: 0.0 };
-        let ends_s = view.history.iter().map(|point| series.elapsed_s(point) + width_s(point));
+        let since_unix_ms = points.iter().map(|point| point.unix_ms).min().unwrap_or(counts_from_ms);
+        let mut series = Self { points, since_unix_ms, length_s: 1.0, warm_up_s: 0.0, tooltips_max };
+        let ends_s = series.points.iter().map(|point| series.elapsed_s(point) + width_s(point));
         series.length_s = ends_s.fold(1.0, f64::max);
         if view.run.warm_up_s > 0.0 {
-            let counts = view.history.iter().find(|point| point.unix_ms >= counts_from_ms);
+            let counts = series.points.iter().find(|point| point.unix_ms >= counts_from_ms);
             let whole = view.run.is_warming_up || counts.is_none();
             let counts_from_s = counts_from_ms.saturating_sub(since_unix_ms) as f64 / 1e3;
             series.warm_up_s = if whole { series.length_s } else { counts_from_s };
@@ -70,7 +75,7 @@ impl Series {
     }
 
     /// A chart of these values, each `None` where it does not exist.
-    fn chart<const N: usize>(
+    pub(super) fn chart<const N: usize>(
         &self,
         (title, unit): (&'static str, &'static str),
         lines: [(&'static str, &'static str); N],
@@ -87,7 +92,7 @@ impl Series {
             });
             Line { name, class, points: points.collect() }
         });
-        let stride = self.points.len().div_ceil(TOOLTIPS_MAX).max(1);
+        let stride = self.points.len().div_ceil(self.tooltips_max).max(1);
         let tooltips = self.points.iter().step_by(stride).map(|point| {
             let when = format!("{} ({})", axis::clock(self.elapsed_s(point) as u64), utc::for_people(point.unix_ms));
             Tooltip { at: middle(point), text: format!("{when}\n{}", tooltip(point)) }
@@ -102,7 +107,7 @@ fn width_s(point: &HistoryPoint) -> f64 {
     finite(point.width_s).max(0.0)
 }
 
-fn rates(series: &Series) -> Chart {
+pub(super) fn rates(series: &Series) -> Chart {
     series.chart(
         ("Requests per second", "1/s"),
         [("Requests", "requests"), ("Failures", "failures")],
@@ -114,7 +119,7 @@ fn rates(series: &Series) -> Chart {
     )
 }
 
-fn percentiles(series: &Series) -> Chart {
+pub(super) fn percentiles(series: &Series) -> Chart {
     series.chart(
         ("Response times", "ms"),
         [("50th percentile", "p50"), ("95th percentile", "p95"), ("99th percentile", "p99")],

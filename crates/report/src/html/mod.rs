@@ -6,6 +6,7 @@ mod even_widths;
 mod page;
 mod phases;
 mod search;
+mod series;
 mod svg_chart;
 #[cfg(test)]
 mod tests;
@@ -52,6 +53,7 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
     for (name, source) in [("report.html", include_str!("report.html")), ("report.css", include_str!("report.css"))] {
         templates.add_template(name, source).expect("the built-in templates are well-formed");
     }
+    templates.add_template("series.html", include_str!("series.html")).expect("it is well-formed");
     templates
 });
 
@@ -65,5 +67,6 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let (page, ratios) = (Serde(page::content(view)), Serde(ratios));
     let template = TEMPLATES.get_template("report.html")?;
     let (search, thresholds_title) = (view.search.as_ref().map(search::section), load_text::thresholds_title(view));
-    Ok(template.render(context! { page, charts, search, thresholds_title, ratios, theme => theme.as_str() })?)
+    let series = series::section(view);
+    Ok(template.render(context! { page, charts, series, search, thresholds_title, ratios, theme => theme.as_str() })?)
 }
