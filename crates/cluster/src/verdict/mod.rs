@@ -80,6 +80,26 @@ pub fn reason_of_others(view: &RunView) -> Option<String> {
     fatal_failure(view).or_else(|| of_others(view))
 }
 
+/// Why a run has failed, by the rules of [`reason_of_others`], or why an active one is failing so far. A threshold
+/// without data and an unfinished search count only once the run has ended.
+#[must_use]
+pub fn failure_reasons(view: &RunView) -> Vec<String> {
+    if let Some(reason) = fatal_failure(view) {
+        return vec![reason];
+    }
+    if view.status == Status::Stopped {
+        return flaws(view, false, true).into_iter().chain(listeners(view)).collect();
+    }
+    if view.search.is_some() {
+        return Vec::new();
+    }
+    let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
+    [thresholds(view).filter(|_| has_failed), failures(view), exceptions(view), listeners(view)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
 fn of_others(view: &RunView) -> Option<String> {
     let mut flaws = flaws(view, false, true);
     flaws.extend(listeners(view));
@@ -204,6 +224,18 @@ mod tests {
         };
         view.thresholds = thresholds.iter().map(result).collect();
         view
+    }
+
+    #[test]
+    fn a_threshold_without_data_fails_a_run_only_once_it_has_ended() {
+        let mut view = with_failures(&[("fail_ratio(/rare) < 1%", result::Verdict::NoData)]);
+        view.status = Status::Running;
+        assert_eq!(failure_reasons(&view), [""; 0]);
+        view.status = Status::Stopped;
+        assert_eq!(failure_reasons(&view), [thresholds(&view).expect("a reason")]);
+        let mut view = with_failures(&[]);
+        view.status = Status::Running;
+        assert_eq!(failure_reasons(&view), [failures(&view).expect("a reason")]);
     }
 
     #[test]

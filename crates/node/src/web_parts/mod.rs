@@ -63,12 +63,19 @@ pub fn renderers() -> Renderers {
     Renderers {
         summary: summary::summary,
         stats_requests: locust_stats,
-        live_run: live_run::live_run,
+        live_run: live_run_with_verdict,
         series: summary::series,
         latencies: latencies::latencies,
         comparison: |base, new, tolerance| Comparison::of(base, new, tolerance).to_json(),
         locust_page: locust_page::template_args,
     }
+}
+
+/// A run for the live feed. The web UI shows the verdict without having rules of its own.
+fn live_run_with_verdict(view: &RunView) -> Value {
+    let mut run = live_run::live_run(view);
+    run["failure_reasons"] = akrida_cluster::verdict::failure_reasons(view).into();
+    run
 }
 
 /// The answer of `/stats/requests`, with the workers.
