@@ -39,6 +39,8 @@ export default defineConfig({
   },
   server: {
     // `npm run dev` beside a master.
-    proxy: { "^/(api|swarm)": { target: process.env.AKRIDA_MASTER ?? "http://127.0.0.1:8089", ws: true } },
+    proxy: {
+      "^/(api|stats|exceptions|logs|tasks)": { target: process.env.AKRIDA_MASTER ?? "http://127.0.0.1:8089", ws: true },
+    },
   },
 });

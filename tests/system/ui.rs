@@ -51,6 +51,10 @@ impl Site {
     }
 
     fn start_as(more: &[&str], options: Options) -> Self {
+        Self::start_on(&["worker-1"], more, options)
+    }
+
+    fn start_on(workers: &[&str], more: &[&str], options: Options) -> Self {
         let target = Target::start(&[]);
         let folder = tempfile::tempdir().expect("a temporary folder");
         let scenario = folder.path().join(SCENARIO_NAME);
@@ -58,13 +62,19 @@ impl Site {
         std::fs::write(&scenario, &text).expect("a file");
         let scenario = scenario.to_str().expect("a path in UTF-8");
         let arguments = ["-f", scenario].iter().chain(more).map(|text| (*text).to_owned()).collect();
-        let cluster = Cluster::start(&Options { arguments, ..options }, &["worker-1"]);
+        let cluster = Cluster::start(&Options { arguments, ..options }, workers);
         Self { cluster, target, text, _folder: folder }
     }
 
-    /// The page of a master in a browser.
+    /// The Statistics page of a master in a browser.
     fn browse(&self, master: usize) -> Browser {
-        Browser::open(&format!("{}/", self.cluster.url(master)))
+        Browser::open(&format!("{}/#statistics", self.cluster.url(master)))
+    }
+
+    /// Waits for the cluster version that has the queue, owners and samples: a new cluster takes a moment to get there.
+    fn await_sharing(&self) {
+        let is_raised = |status: &Value| status["cluster_version"].as_u64() >= Some(5);
+        self.cluster.await_that("cluster version 5", || self.cluster.status().filter(is_raised));
     }
 
     /// Starts a run from outside of the pages, as the API takes it.
@@ -127,6 +137,8 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
 
     edit_run(&browser, 7);
 
+    browser.press("Overview");
+    browser.await_that("document.querySelector('.headline > .badge')?.innerText === 'Failing'");
     browser.press("Failures");
     browser.await_that("document.querySelectorAll('tbody tr').length === 1");
     for text in ["<script>document.title='owned'</script>", "<img src=y onerror=document.title='owned'>"] {
@@ -164,7 +176,7 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     extended::true_figures::await_marks_of_masters(&site, &browser, &runs);
     browser.click("[aria-label=\"Run 2\"] button");
     browser.fill("[name=notes]", "one class less");
-    browser.press("Keep");
+    browser.press("Save");
     browser.await_that("document.querySelector('tbody').innerText.includes('one class less')");
     assert_eq!(browser.value("document.title"), "Akrida");
     let scripts = browser.value("document.querySelectorAll('main script, main img, tbody script').length");
@@ -182,13 +194,13 @@ fn write_scenario(browser: &Browser, text: &str) {
 
 /// Spoils the scenario, mends it, and runs it for a moment with another host, and another class in place of its only one.
 fn run_an_edited_scenario(browser: &Browser, text: &str) {
-    browser.press("Scenario");
+    browser.press("Scenarios");
     browser.await_that("document.querySelector('.editor') !== null");
     write_scenario(browser, &text.replace("wait_time", "wait_tiem"));
     browser.await_that("document.querySelector('.problems')?.innerText.includes('Line 3, column 5') === true");
     write_scenario(browser, &(text.replace("Visitor", "Buyer").trim_end().to_owned() + "/shop\n"));
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Buyer') === true");
-    browser.press("Run this");
+    browser.press("Run…");
     browser.fill("dialog [name=time]", "2s");
     browser.fill("dialog [name=thresholds]", "requests < 1");
     assert_eq!(browser.value("document.querySelector('dialog [name=users]').value"), "7", "as the last one had");
@@ -298,7 +310,7 @@ fn lead_with_own_master(browser: &Browser) -> String {
     browser.await_that("document.querySelectorAll('[aria-label=Masters] tbody tr').length === 3");
     let own = browser.text(".facts div:nth-child(3) dd");
     if browser.value(&leads(&own)) != true {
-        browser.press(&format!("Hand over to {own}"));
+        browser.press(&format!("Transfer to {own}"));
         browser.await_that(&leads(&own));
     }
     own
@@ -314,10 +326,10 @@ fn edit_run(browser: &Browser, users: u64) {
 
 /// Takes what the link gives. Where a browser puts files is its own affair.
 fn download_statistics(browser: &Browser) {
-    browser.press("Download data");
+    browser.press("Downloads");
     browser.await_that("document.querySelector('.downloads a') !== null");
     browser.run(
-        "window.saved = ''; const link = document.querySelector('.downloads a[href=\"stats/requests/csv\"]');
+        "window.saved = ''; const link = document.querySelector('.downloads a[href^=\"stats/requests/csv\"]');
          fetch(link.href).then(answer => answer.text()).then(text => { window.saved = text; });",
     );
     browser.await_that("window.saved.startsWith('Type,Name,') && window.saved.includes('Aggregated')");
@@ -357,19 +369,21 @@ fn a_page_behind_haproxy_outlives_its_master_that_is_frozen() {
     a_page_outlives_its_master(Kind::Haproxy, None, |cluster, master| cluster.pause_master(master));
 }
 
-const PAGES: [&str; 13] = [
+const PAGES: [&str; 15] = [
+    "Overview",
     "Statistics",
     "Charts",
     "Failures",
     "Exceptions",
-    "Current ratio",
-    "Download data",
+    "Ratios",
+    "Downloads",
     "Workers",
     "Cluster",
     "Logs",
     "Access",
     "API",
-    "Scenario",
+    "Scenarios",
+    "Queue",
     "Runs",
 ];
 
@@ -407,7 +421,7 @@ fn a_viewer_sees_every_page_and_is_offered_nothing_that_is_refused() {
             browser.await_that("document.querySelector('[aria-label=Run]') !== null");
         }
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
-             .filter(text => /^(edit|stop|reset|new run|start$|hand over|run this|keep|label and)/i.test(text))";
+             .filter(text => /^(edit|stop|reset|new run|start$|transfer|run…|run again|save$|save as|pin |label and)/i.test(text))";
         assert_eq!(browser.value(offered), serde_json::json!([]), "{page}");
     }
     assert_eq!(browser.value("window.refused"), serde_json::json!([]));

@@ -9,7 +9,7 @@ const PATIENCE_MS = 30_000;
 /** Answers after which the same action is sent again, with the same key. */
 const MAY_PASS = new Set(["no_master", "no_leader", "not_leader", "timed_out", "busy", "draining", "body_timed_out"]);
 
-const NO_ANSWER = "no master answers";
+const NO_ANSWER = "no response from any master";
 
 /** What balancers say while they find no master, and whoever has not got the whole request in time. */
 const OF_GATEWAYS = [408, 502, 503, 504];
@@ -44,7 +44,7 @@ export function problemOf(error: unknown): string {
 export async function actOnce<T>(path: string, body: object): Promise<T> {
   const outcome = await attempt(path, requestOf(body));
   if (outcome.mayPass) {
-    throw new Error(`${outcome.reason}; whether it was done is not known`);
+    throw new Error(`${outcome.reason}; the action may have been applied, so check before you retry`);
   }
   return outcome.answer as T;
 }
@@ -59,7 +59,7 @@ export async function act(path: string, body: object | URLSearchParams): Promise
       return outcome.answer;
     }
     if (Date.now() + wait > until) {
-      throw new Error(`${outcome.reason}; whether it was done is not known`);
+      throw new Error(`${outcome.reason}; the action may have been applied, so check before you retry`);
     }
     await new Promise((resolve) => setTimeout(resolve, wait * (0.75 + Math.random() / 2)));
   }
@@ -110,7 +110,7 @@ function signedOut(): never {
   if (!isFillingIn()) {
     toLogin();
   }
-  throw new Error("you are signed out: sign in on another tab, then go on here");
+  throw new Error("you are signed out: sign in on another tab, then continue here");
 }
 
 function isFillingIn(): boolean {
@@ -130,7 +130,7 @@ async function bodyOf(answer: Response): Promise<ErrorBody> {
 }
 
 function wordsFor(status: number): string {
-  return OF_GATEWAYS.includes(status) ? NO_ANSWER : `the answer has status ${status}`;
+  return OF_GATEWAYS.includes(status) ? NO_ANSWER : `unexpected HTTP status ${status}`;
 }
 
 function address(path: string): string {

@@ -1,153 +1,146 @@
 import { useEffect, useState } from "preact/hooks";
 
-import { act, problemOf } from "./api";
-import type { Feed } from "./feed";
-import { EditForm } from "./forms/edit_form";
+import { linkTo, linkWithRun, selectedRun } from "./address";
+import { problemOf } from "./api";
+import type { Feed, FeedState } from "./feed";
 import { StartForm } from "./forms/start_form";
-import { useFeed, useHash, useLook, useTheme } from "./hooks";
+import { useAddressChanges, useFeed, useLook, useTheme } from "./hooks";
 import { type Identity, IdentityContext, signOut } from "./identity";
 import { useUnseen } from "./logs";
+import { currentPage, TITLES, tabOf } from "./page_names";
 import { About } from "./parts/about";
 import { Dialog } from "./parts/dialog";
 import { Navigation } from "./parts/navigation";
 import { Notice } from "./parts/notice";
 import { QuorumNotice } from "./parts/quorum_notice";
+import { RunControls } from "./parts/run_controls";
 import { StatusBar } from "./parts/status_bar";
-import { isPresent } from "./presence";
 import { quorumOf } from "./quorum";
-import { Page, pageOf } from "./routes";
-import type { Theme } from "./theme";
+import { Page } from "./routes";
+import { ClusterContext, supportsSharing } from "./sharing";
 import type { Cluster, Logs } from "./types";
-
-type Open = "start" | "edit" | "about" | null;
-
-type Order = "stop" | "reset";
 
 export function App({ feed }: { feed: Feed }) {
   const state = useFeed(feed);
-  const hash = useHash();
+  useAddressChanges();
+  useStableSelection(state);
   const [theme, toggleTheme] = useTheme();
-  const [open, setOpen] = useState<Open>(null);
+  const [open, setOpen] = useState<"start" | "about" | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
-  const [ordered, setOrdered] = useState<Order | null>(null);
-  const [page, title] = pageOf(hash);
-  const isClusterShown = page === "workers" || page === "cluster";
-  const cluster = useLook<Cluster>("api/v1/cluster", isClusterShown ? 2_000 : 5_000, state.master?.leader);
+  const page = currentPage();
+  const isClusterShown = page === "workers" || page === "cluster" || page === "queue";
+  const clusterKey = `${state.master?.leader} ${state.active} ${state.queued}`;
+  const cluster = useLook<Cluster>("api/v1/cluster", isClusterShown ? 2_000 : 5_000, clusterKey);
   // Elsewhere only warnings are counted, and hundreds of workers may have logs.
   const logPath = page === "logs" ? "logs" : "logs?serious=true";
   const logs = useLook<Logs>(logPath, page === "logs" ? 5_000 : 15_000, state.master?.leader);
   const unseen = useUnseen(logs.value, page === "logs");
-  const workers = cluster.value?.workers.filter(isPresent) ?? null;
   const isQuorumLost = cluster.value !== null && quorumOf(cluster.value).isLost;
   const run = state.run?.run ?? null;
   const isActive = run !== null && run.status !== "stopped";
   const identity = useLook<Identity>("api/v1/session", "until answered").value;
   const mayAct = identity?.role !== "viewer";
   // What was open or went wrong concerned another page.
+  useEffect(() => setOpen(null), [page]);
+  useEffect(() => setProblem(null), [page, isActive, run?.id]);
+  // The link that led to a page without a tab is gone, and may have been far down a table.
   useEffect(() => {
-    setOpen(null);
-    setProblem(null);
-  }, [page]);
-  // The same goes for another run, but not for what somebody has typed for the next one.
-  useEffect(() => {
-    setOpen((before) => (before === "edit" ? null : before));
-    setProblem(null);
-  }, [isActive, run?.id]);
-  const order = async (what: Order) => {
-    setProblem(null);
-    // While nobody leads, it is sent again and again.
-    setOrdered(what);
-    try {
-      await act(`api/v1/runs/${run?.id}/${what}`, {});
-    } catch (error) {
-      setProblem(problemOf(error));
-    } finally {
-      setOrdered(null);
+    if (tabOf(page) !== page) {
+      scrollTo(0, 0);
+      document.getElementById("main")?.focus({ preventScroll: true });
     }
-  };
+  }, [page]);
   const leave = () => signOut().catch((error: unknown) => setProblem(problemOf(error)));
-  const isStopping = run?.status === "stopping" || ordered === "stop";
-  const isBusy = isStopping || ordered !== null;
-  const isSearch = state.run?.search !== undefined;
+  const selected = selectedRun();
+  // Before the first run, the page itself is the form.
+  const offersStart = isActive ? supportsSharing(cluster.value) : run !== null || selected !== null;
   return (
     <IdentityContext.Provider value={identity}>
-      <a class="skip" href={`#${page}`} onClick={focusMain}>
-        To the content
-      </a>
-      <StatusBar feed={state} workers={workers?.length ?? null} isQuorumLost={isQuorumLost}>
-        {isActive && mayAct && (
-          <>
-            <button type="button" onClick={() => setOpen("edit")} disabled={isBusy || isSearch}>
-              Edit
+      <ClusterContext.Provider value={cluster.value}>
+        <a class="skip" href={linkTo(page)} onClick={focusMain}>
+          Skip to content
+        </a>
+        <StatusBar feed={state} isQuorumLost={isQuorumLost}>
+          {isActive && state.run !== null && <RunControls key={run.id} run={state.run} report={setProblem} />}
+          {offersStart && mayAct && (
+            <button type="button" class={isActive ? "" : "main"} onClick={() => setOpen("start")}>
+              New run
             </button>
-            <button type="button" class="danger" onClick={() => order("stop")} disabled={isBusy}>
-              {isStopping ? "Stopping…" : "Stop"}
-            </button>
-            <button type="button" onClick={() => order("reset")} disabled={isBusy || isSearch}>
-              {ordered === "reset" ? "Resetting…" : "Reset"}
-            </button>
-          </>
-        )}
-        {run?.status === "stopped" && mayAct && (
-          <button type="button" class="main" onClick={() => setOpen("start")}>
-            New run
+          )}
+          {!mayAct && (
+            <span class="muted" title="Your role cannot start, edit or stop runs">
+              Read-only
+            </span>
+          )}
+          <button
+            type="button"
+            class="plain"
+            onClick={toggleTheme}
+            aria-label={`Switch to the ${theme === "dark" ? "light" : "dark"} theme`}
+          >
+            {theme === "dark" ? "☀" : "☾"}
           </button>
-        )}
-        {!mayAct && (
-          <span class="muted" title="Only operators start, change and stop runs">
-            Read-only
-          </span>
-        )}
-        <button type="button" class="plain" onClick={toggleTheme} aria-label={`Change to ${other(theme)} colours`}>
-          {theme === "dark" ? "☀" : "☾"}
-        </button>
-        <button type="button" class="plain" onClick={() => setOpen("about")} aria-label="About Akrida">
-          ?
-        </button>
-        {identity?.may_sign_out && (
-          <button type="button" class="plain" onClick={leave} title={`${identity.name}, ${identity.role}`}>
-            Sign out
+          <button type="button" class="plain" onClick={() => setOpen("about")} aria-label="About Akrida">
+            ?
           </button>
+          {identity?.may_sign_out && (
+            <button type="button" class="plain" onClick={leave} title={`${identity.name}, ${identity.role}`}>
+              Sign out
+            </button>
+          )}
+        </StatusBar>
+        <Navigation
+          page={page}
+          counts={{
+            failures: state.run?.errors.length ?? 0,
+            exceptions: state.run?.exceptions.length ?? 0,
+            queue: state.queued.length,
+            logs: unseen,
+          }}
+        />
+        <main id="main" tabIndex={-1}>
+          <h1 class="hidden">{TITLES[page]}</h1>
+          {/* The Cluster page has the masters' own warnings, which include this one. */}
+          {cluster.value !== null && cluster.problem === null && page !== "cluster" && (
+            <QuorumNotice cluster={cluster.value} />
+          )}
+          {identity?.is_read_only && (
+            <Notice kind="hint">
+              This session is read-only: it was opened without a quorum. Sign in again once the quorum is restored.
+            </Notice>
+          )}
+          {selected !== null && run !== null && run.id !== selected && (
+            <Notice kind="warning">
+              This is run {run.id}, not {selected}: master {state.master?.name} must be upgraded to show other runs.
+            </Notice>
+          )}
+          {problem !== null && <Notice kind="problem">{problem}</Notice>}
+          <Page page={page} feed={feed} state={state} cluster={cluster} logs={logs} theme={theme} />
+        </main>
+        {open === "start" && (
+          <Dialog title="Start a new run" close={() => setOpen(null)}>
+            <StartForm last={run} done={() => setOpen(null)} />
+          </Dialog>
         )}
-      </StatusBar>
-      <Navigation
-        page={page}
-        news={{
-          failures: state.run?.errors.length ?? 0,
-          exceptions: state.run?.exceptions.length ?? 0,
-          logs: unseen,
-        }}
-      />
-      <main id="main" tabIndex={-1}>
-        <h1 class="hidden">{title}</h1>
-        {cluster.value !== null && cluster.problem === null && (
-          <QuorumNotice cluster={cluster.value} hasLink={page !== "cluster"} />
-        )}
-        {identity?.is_read_only && (
-          <Notice kind="hint">
-            This session is read-only, because it was opened without a quorum. Sign in again when the quorum is back.
-          </Notice>
-        )}
-        {problem !== null && <Notice kind="problem">{problem}</Notice>}
-        <Page page={page} feed={feed} state={state} cluster={cluster} logs={logs} theme={theme} workers={workers} />
-      </main>
-      {open === "edit" && isActive && (
-        <Dialog title="Edit the run" close={() => setOpen(null)}>
-          <EditForm run={run} done={() => setOpen(null)} />
-        </Dialog>
-      )}
-      {open === "start" && (
-        <Dialog title="Start a new run" close={() => setOpen(null)}>
-          <StartForm last={run} workers={workers} done={() => setOpen(null)} />
-        </Dialog>
-      )}
-      {open === "about" && <About version={cluster.value?.version ?? null} close={() => setOpen(null)} />}
+        {open === "about" && <About version={cluster.value?.version ?? null} close={() => setOpen(null)} />}
+      </ClusterContext.Provider>
     </IdentityContext.Provider>
   );
 }
 
-function other(theme: Theme): Theme {
-  return theme === "dark" ? "light" : "dark";
+/**
+ * Selects the shown run as soon as another one could replace it as the default run. Otherwise the page would switch when
+ * this run ends, and a click on Stop could hit the next one.
+ */
+function useStableSelection({ run, active, queued }: FeedState) {
+  const id = run?.run.id;
+  const isOneOfMany = id !== undefined && active.includes(id) && active.length + queued.length > 1;
+  const mustSelect = isOneOfMany && selectedRun() === null;
+  useEffect(() => {
+    if (mustSelect) {
+      location.replace(linkWithRun(id));
+    }
+  }, [mustSelect, id]);
 }
 
 function focusMain(event: Event) {

@@ -2,17 +2,17 @@
 
 import { type Dispatch, type StateUpdater, useEffect } from "preact/hooks";
 
+import { currentAddress, linkTo } from "./address";
 import { useLasting } from "./lasting";
 
 /** More runs side by side are no longer read. */
 export const CHOSEN_MAX = 4;
 
-const PAGE = "#runs";
+const PAGE = "runs";
 
 /** The runs that an address names: #runs/ID,ID. */
-function namedBy(hash: string): string[] {
-  const [, ids = ""] = hash.split("/");
-  return ids.split(",").filter(Boolean).slice(0, CHOSEN_MAX);
+function namedByAddress(): string[] {
+  return currentAddress().rest.split(",").filter(Boolean).slice(0, CHOSEN_MAX);
 }
 
 /** The chosen runs by their ids: those of the address, or else those of the last look at the page. */
@@ -20,7 +20,7 @@ export function useChosenRuns(): [string[], Dispatch<StateUpdater<string[]>>] {
   const [chosen, setChosen] = useLasting<string[]>("runs.chosen", []);
   useEffect(() => {
     const follow = () => {
-      const named = namedBy(location.hash);
+      const named = namedByAddress();
       // The way to this page names none; a new list has the address written anew.
       setChosen((before) => (named.length > 0 ? named : [...before]));
     };
@@ -30,9 +30,9 @@ export function useChosenRuns(): [string[], Dispatch<StateUpdater<string[]>>] {
   }, []);
   useEffect(() => {
     // Whoever leaves the page has another address already.
-    if (location.hash.split("/")[0] === PAGE) {
+    if (currentAddress().page === PAGE) {
       // Not a step of its own: the way back leads to the page before.
-      history.replaceState(null, "", chosen.length === 0 ? PAGE : `${PAGE}/${chosen.join(",")}`);
+      history.replaceState(null, "", linkTo(chosen.length === 0 ? PAGE : `${PAGE}/${chosen.join(",")}`));
     }
   }, [chosen]);
   return [chosen, setChosen];

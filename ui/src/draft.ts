@@ -15,13 +15,13 @@ const EDITED = / \(edited\)$/;
 type Change = (text: string | null, of?: Scenario | null) => void;
 
 /** The draft that was made from a scenario, and how to change it. What is served at an address may be another one later. */
-export function useDraft(scenario: Scenario | null): [string | null, Change] {
-  const place = placeOf(scenario);
+export function useDraft(scenario: Scenario | null, name: string | null): [string | null, Change] {
+  const place = placeOf(scenario, name);
   // Without storage they last as long as the page.
   const [drafts, setDrafts] = useState<Record<string, string | null>>({});
   const known = drafts[place];
   const change: Change = (text, of = scenario) => {
-    const changed = placeOf(of);
+    const changed = placeOf(of, name);
     setDrafts((before) => ({ ...before, [changed]: text }));
     text === null ? forget(changed) : keep(changed, text);
   };
@@ -29,6 +29,6 @@ export function useDraft(scenario: Scenario | null): [string | null, Change] {
 }
 
 /** Under which name the draft of a scenario is kept. */
-function placeOf(scenario: Scenario | null): string {
-  return `scenario.${(scenario?.name ?? UNNAMED).replace(EDITED, "")}`;
+function placeOf(scenario: Scenario | null, name: string | null): string {
+  return name !== null ? `named.${name}` : `scenario.${(scenario?.name ?? UNNAMED).replace(EDITED, "")}`;
 }

@@ -8,10 +8,10 @@ import type { Cluster, DrillNote, Point } from "./types";
 
 /** What can be done, by the names of `akrida drill`. */
 export const DRILLS = {
-  "pause-leader": { does: "The leader stands still for 4 s", kind: "freeze", toLeader: true },
-  "partition-leader": { does: "The leader is cut off for 4 s", kind: "cut_off", toLeader: true },
-  "kill-leader": { does: "The leader dies", kind: "die", toLeader: true },
-  "kill-follower": { does: "Another master dies", kind: "die", toLeader: false },
+  "pause-leader": { does: "Pause the leader for 4 s", kind: "freeze", toLeader: true },
+  "partition-leader": { does: "Partition the leader for 4 s", kind: "cut_off", toLeader: true },
+  "kill-leader": { does: "Kill the leader", kind: "die", toLeader: true },
+  "kill-follower": { does: "Kill a follower", kind: "die", toLeader: false },
 };
 
 export type DrillName = keyof typeof DRILLS;
@@ -44,12 +44,12 @@ export async function drill(name: DrillName, now: () => FeedState): Promise<Dril
   const before = await look<Cluster>("api/v1/cluster");
   const node = before.members.find((member) => (member.role === "leader") === toLeader)?.name;
   if (node === undefined || before.members.length < 3) {
-    throw new Error("a cluster that survives it has three masters");
+    throw new Error(`a drill needs at least 3 masters, and this cluster has ${before.members.length}`);
   }
   const away = before.members.filter((member) => member.role !== "leader" && member.is_reachable !== true);
   if (away.length > 0) {
     const names = away.map((member) => member.name).join(" and ");
-    throw new Error(`no answer from ${names}, and a drill would take one more master away`);
+    throw new Error(`cannot run a drill while a master is unreachable: ${names}`);
   }
   const started = audit(now());
   const begins = await actOnce<{ in_ms: number; at_unix_ms: number }>("api/v1/faults", {

@@ -1,16 +1,16 @@
 // Why runs end, in words.
 
 const WORDS: Record<string, string> = {
-  run_time: "time over",
+  run_time: "run time elapsed",
   requested: "stopped on request",
-  threshold: "a threshold failed",
+  threshold: "threshold failed",
   data_exhausted: "data exhausted",
-  worker_lost: "a worker was lost",
-  no_worker_ready: "no worker got ready",
-  search_ended: "search ended",
-  setup_failed: "its setup failed",
-  quit: "ended by its locustfile",
-  iterations: "iterations over",
+  worker_lost: "worker lost",
+  no_worker_ready: "no worker ready",
+  search_ended: "search completed",
+  setup_failed: "setup failed",
+  quit: "stopped by the locustfile",
+  iterations: "iterations completed",
 };
 
 export function endingOf(reason: string): string {

@@ -39,7 +39,10 @@ export class Feed {
   private leaderHeard = Date.now();
   private caughtUp = Date.now();
 
-  constructor(private readonly url: (after: number | null) => string) {
+  constructor(
+    private readonly url: (run: string | null, after: number | null) => string,
+    private selected: string | null,
+  ) {
     this.connect();
     // A page that was asleep does not wait for its next look.
     addEventListener("online", () => this.reconnect());
@@ -60,8 +63,19 @@ export class Feed {
     return () => this.listeners.delete(listener);
   }
 
+  /** Follows another run, or with null the default run. */
+  select(run: string | null) {
+    if (run === this.selected) {
+      return;
+    }
+    this.selected = run;
+    const isShown = run !== null && run === this.state.run?.run.id;
+    this.set({ ...this.state, index: null, ...(isShown ? {} : { run: null, series: [] }) });
+    this.reconnect();
+  }
+
   private connect() {
-    const socket = new WebSocket(this.url(this.state.index));
+    const socket = new WebSocket(this.url(this.selected, this.state.index));
     this.socket = socket;
     this.listen();
     socket.onmessage = ({ data }) => {
@@ -137,10 +151,14 @@ export class Feed {
 }
 
 /** The address of the feed of whoever served this page. */
-export function feedUrl(after: number | null): string {
+export function feedUrl(run: string | null, after: number | null): string {
   const url = new URL("api/v1/feed", document.baseURI);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   url.hash = "";
+  if (run !== null) {
+    // A malformed id would be rejected, which a browser cannot tell from an outage. This one is merely unknown.
+    url.searchParams.set("run", /^[0-9a-f]{16}$/i.test(run) ? run : "0".repeat(16));
+  }
   if (after !== null) {
     url.searchParams.set("after", String(after));
   }

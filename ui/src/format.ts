@@ -1,6 +1,6 @@
 // Figures as people read them.
 
-import type { Line } from "./types";
+import type { RunLabel } from "./types";
 
 const WHOLE = new Intl.NumberFormat("en-US");
 const TENTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
@@ -19,8 +19,18 @@ export function many(value: number, one: string, more = `${one}s`): string {
 }
 
 /** What a line of statistics is called: GET /cart. */
-export function requestName({ method, name }: Line): string {
+export function requestName({ method, name }: { method: string; name: string }): string {
   return `${method} ${name}`.trim();
+}
+
+/** What people call a run: shop.yml (release 7). */
+export function runTitle({ scenario, profile }: RunLabel): string {
+  return profile ? `${scenario} (${profile})` : scenario;
+}
+
+/** The start of a scenario's content hash. */
+export function shortVersion(version: string | undefined): string {
+  return version?.slice(0, 12) ?? NONE;
 }
 
 export function rate(value: number): string {
@@ -101,6 +111,9 @@ export function observed(value: number | null, unit: string | null): string {
       return count(value);
   }
 }
+
+/** Locust's durations, for the `pattern` of an input. */
+export const SPAN_PATTERN = "\\d+|(\\d+h)?(\\d+m)?(\\d+s)?";
 
 /** Milliseconds of one of Locust's spans: 20, 20s, 3m, 1h30m10s. */
 export function spanMs(span: string): number {

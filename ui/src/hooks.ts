@@ -10,15 +10,27 @@ export function useFeed(feed: Feed): FeedState {
   return state;
 }
 
-/** The part of the address behind `#`. */
-export function useHash(): string {
-  const [hash, setHash] = useState(location.hash.slice(1));
-  useEffect(() => {
-    const changed = () => setHash(location.hash.slice(1));
+/** Renders again whenever the address changes. */
+export function useAddressChanges() {
+  const [, setChanges] = useState(0);
+  useLayoutEffect(() => {
+    const changed = () => setChanges((before) => before + 1);
     addEventListener("hashchange", changed);
     return () => removeEventListener("hashchange", changed);
   }, []);
-  return hash;
+}
+
+/** The same width as in narrow.css. */
+const NARROW = matchMedia("(max-width: 700px)");
+
+export function useIsNarrow(): boolean {
+  const [isNarrow, setIsNarrow] = useState(NARROW.matches);
+  useEffect(() => {
+    const changed = () => setIsNarrow(NARROW.matches);
+    NARROW.addEventListener("change", changed);
+    return () => NARROW.removeEventListener("change", changed);
+  }, []);
+  return isNarrow;
 }
 
 export interface Looked<T> {

@@ -1,4 +1,4 @@
-// Who uses this page, and what they may do.
+// Who uses this page, and what they may do. The masters enforce it; pages only avoid offering what would be rejected.
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
@@ -7,18 +7,43 @@ import { act, toLogin } from "./api";
 
 export interface Identity {
   name: string;
-  role: "viewer" | "operator";
+  role: "viewer" | "tester" | "operator";
   may_sign_out: boolean;
   /** Whether the session was opened without a quorum. */
   is_read_only?: boolean;
+  /** Only without authentication, where the address identifies an owner. */
+  address?: string;
 }
 
-/** Null until a master has said it. */
+/** Null until a master has responded. */
 export const IdentityContext = createContext<Identity | null>(null);
 
-/** Whether to offer what changes something. Masters refuse it to whoever only looks on, whatever a page offers. */
+export function useIdentity(): Identity | null {
+  return useContext(IdentityContext);
+}
+
+/** Whether the user may start runs. */
 export function useMayAct(): boolean {
-  return useContext(IdentityContext)?.role !== "viewer";
+  return useIdentity()?.role !== "viewer";
+}
+
+/** Whether the user may change the cluster and its access. */
+export function useIsOperator(): boolean {
+  return (useIdentity()?.role ?? "operator") === "operator";
+}
+
+type Owner = string | null | undefined;
+
+export function isOwner(identity: Identity | null, owner: Owner): boolean {
+  if (identity === null || !owner) {
+    return false;
+  }
+  return identity.address === undefined ? owner === identity.name : owner.endsWith(`@${identity.address}`);
+}
+
+/** Whether the user may change a run or a named scenario of this owner. */
+export function mayChange(identity: Identity | null, owner: Owner): boolean {
+  return identity?.role === "tester" ? isOwner(identity, owner) : identity?.role !== "viewer";
 }
 
 export async function signOut() {

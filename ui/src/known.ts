@@ -8,18 +8,21 @@ export interface Known {
   master: Master | null;
   run: Run | null;
   series: Point[];
+  /** The ids of all active runs, and of the queued ones. */
+  active: string[];
+  queued: string[];
 }
 
-export const NOTHING: Known = { index: null, master: null, run: null, series: [] };
+export const NOTHING: Known = { index: null, master: null, run: null, series: [], active: [], queued: [] };
 
 /** What is known after an event. Points that come again replace themselves. */
 export function taken(known: Known, event: FeedEvent): Known {
   if (event.kind === "heartbeat") {
     return { ...known, master: event.master };
   }
-  const { index, master, run, series: news } = event;
+  const { index, master, run, series: news, active = [], queued = [] } = event;
   const series = news.is_whole ? news.points : merged(known.series, news.points);
-  return { index: isSumOf(series, news.sums) ? index : null, master, run, series };
+  return { index: isSumOf(series, news.sums) ? index : null, master, run, series, active, queued };
 }
 
 /** Whether nothing is left of what another master told and was taken back since. */

@@ -66,9 +66,9 @@ async function signIn(user: string, password: string): Promise<string | null> {
       return null;
     }
     const { reason } = (await answer.json()) as { reason?: string };
-    return reason ?? `the answer has status ${answer.status}`;
+    return reason ?? `unexpected HTTP status ${answer.status}`;
   } catch {
-    return "no master answers; try again";
+    return "no response from any master: retry in a moment";
   }
 }
 

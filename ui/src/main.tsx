@@ -1,5 +1,6 @@
 import { render } from "preact";
 
+import { selectedRun } from "./address";
 import { App } from "./app";
 import { Feed, feedUrl } from "./feed";
 import "./style/base.css";
@@ -8,6 +9,8 @@ import "./style/card.css";
 import "./style/pages.css";
 import "./style/tables.css";
 import "./style/charts.css";
+import "./style/overview.css";
+import "./style/samples.css";
 import "./style/forms.css";
 import "./style/scenario.css";
 import "./style/logs.css";
@@ -18,5 +21,7 @@ import "./style/print.css";
 
 const root = document.getElementById("app");
 if (root !== null) {
-  render(<App feed={new Feed(feedUrl)} />, root);
+  const feed = new Feed(feedUrl, selectedRun());
+  addEventListener("hashchange", () => feed.select(selectedRun()));
+  render(<App feed={feed} />, root);
 }

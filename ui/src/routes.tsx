@@ -1,52 +1,31 @@
-// Which pages there are, and what each shows.
+// What each page shows.
 
+import { currentAddress, selectedRun } from "./address";
 import type { Feed, FeedState } from "./feed";
 import { StartForm } from "./forms/start_form";
 import type { Looked } from "./hooks";
 import { useMayAct } from "./identity";
+import { type PageName, showsRun } from "./page_names";
 import { Access } from "./pages/access";
 import { ApiPage } from "./pages/api";
 import { Charts } from "./pages/charts";
 import { ClusterPage } from "./pages/cluster";
 import { Downloads } from "./pages/downloads";
+import { EndpointPage } from "./pages/endpoint";
 import { Exceptions } from "./pages/exceptions";
 import { Failures } from "./pages/failures";
 import { LogPage } from "./pages/logs";
+import { Overview } from "./pages/overview";
+import { QueuedRun, QueuePage } from "./pages/queue";
 import { RatioPage } from "./pages/ratios";
 import { Runs } from "./pages/runs";
-import { ScenarioPage } from "./pages/scenario";
+import { SamplesPage } from "./pages/samples";
+import { ScenariosPage } from "./pages/scenarios";
 import { Statistics } from "./pages/statistics";
+import { TrendPage } from "./pages/trend";
 import { Workers } from "./pages/workers";
 import type { Theme } from "./theme";
-import type { Cluster, Logs, Run, Worker } from "./types";
-
-/** Pages that show the run, and need one. */
-const OF_THE_RUN = {
-  statistics: "Statistics",
-  charts: "Charts",
-  failures: "Failures",
-  exceptions: "Exceptions",
-  ratios: "Current ratio",
-  downloads: "Download data",
-};
-
-const OF_THE_CLUSTER = { workers: "Workers", cluster: "Cluster", logs: "Logs", access: "Access", api: "API" };
-
-const OF_ALL_RUNS = { scenario: "Scenario", runs: "Runs" };
-
-/** The pages by what they are about. */
-export const GROUPS = [OF_THE_RUN, OF_THE_CLUSTER, OF_ALL_RUNS];
-
-const PAGES = { ...OF_THE_RUN, ...OF_THE_CLUSTER, ...OF_ALL_RUNS };
-
-export type PageName = keyof typeof PAGES;
-
-/** The page that an address names, and its title. What comes after a slash is up to the page. */
-export function pageOf(hash: string): [PageName, string] {
-  const [asked = ""] = hash.split("/");
-  const name = Object.hasOwn(PAGES, asked) ? (asked as PageName) : "statistics";
-  return [name, PAGES[name]];
-}
+import type { Cluster, Logs, Run } from "./types";
 
 interface Props {
   page: PageName;
@@ -55,35 +34,41 @@ interface Props {
   cluster: Looked<Cluster>;
   logs: Looked<Logs>;
   theme: Theme;
-  workers: Worker[] | null;
 }
 
 export function Page(props: Props) {
-  const { page, state, workers } = props;
+  const { page, state } = props;
   const mayAct = useMayAct();
-  const isFirst = state.run === null && state.index !== null && mayAct;
+  const isFirst = state.run === null && state.index !== null && selectedRun() === null && mayAct;
   return (
     <>
-      <Shown {...props} mayAct={mayAct} />
-      {/* It stays while one looks at other pages, with what was typed. */}
-      {isFirst && <Start workers={workers} isShown={page in OF_THE_RUN} />}
+      <Content {...props} mayAct={mayAct} />
+      {/* It stays mounted on other pages, so that it keeps its input. */}
+      {isFirst && <FirstRun isShown={showsRun(page)} />}
     </>
   );
 }
 
-function Shown({ page, feed, state, cluster, logs, theme, workers, mayAct }: Props & { mayAct: boolean }) {
-  if (page in OF_THE_RUN) {
+function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { mayAct: boolean }) {
+  const selected = selectedRun();
+  if (showsRun(page)) {
     if (state.run !== null) {
-      return <PageOfRun page={page} run={state.run} state={state} theme={theme} />;
+      return <RunPage key={state.run.run.id} page={page} run={state.run} state={state} theme={theme} />;
     }
     if (state.index === null) {
-      return <p class="muted">Waiting for the masters…</p>;
+      return <p class="muted">Connecting…</p>;
     }
-    return mayAct ? null : <p class="muted">There was no run yet.</p>;
+    if (selected !== null) {
+      return <QueuedRun id={selected} />;
+    }
+    return mayAct ? null : <p class="muted">No runs yet.</p>;
   }
+  const { query } = currentAddress();
+  // Changes whenever a run starts or ends.
+  const runsKey = `${state.run?.run.status} ${state.active}`;
   switch (page) {
     case "workers":
-      return <Workers cluster={cluster} />;
+      return <Workers cluster={cluster} run={state.run} theme={theme} />;
     case "cluster":
       return <ClusterPage cluster={cluster} feed={feed} state={state} />;
     case "logs":
@@ -93,34 +78,46 @@ function Shown({ page, feed, state, cluster, logs, theme, workers, mayAct }: Pro
     case "api":
       return <ApiPage />;
     case "scenario":
-      return <ScenarioPage run={state.run} workers={workers} />;
+      return <ScenariosPage name={query.get("name")} run={state.run} />;
+    case "queue":
+      return <QueuePage cluster={cluster} />;
+    case "trend":
+      return <TrendPage scenario={query.get("scenario") ?? ""} runsKey={runsKey} theme={theme} />;
     default:
-      return <Runs last={state.run?.run ?? null} workers={workers} theme={theme} />;
+      return <Runs runsKey={runsKey} theme={theme} />;
   }
 }
 
-function PageOfRun({ page, run, state, theme }: { page: PageName; run: Run; state: FeedState; theme: Theme }) {
+function RunPage({ page, run, state, theme }: { page: PageName; run: Run; state: FeedState; theme: Theme }) {
+  const { query } = currentAddress();
+  const endpoint = { method: query.get("method") ?? "", name: query.get("name") ?? "" };
   switch (page) {
+    case "statistics":
+      return <Statistics run={run} />;
+    case "endpoint":
+      return <EndpointPage run={run} {...endpoint} theme={theme} />;
     case "charts":
       return <Charts run={run} points={state.series} theme={theme} />;
     case "failures":
       return <Failures run={run} />;
+    case "samples":
+      return <SamplesPage run={run} {...endpoint} error={query.get("error") ?? ""} />;
     case "exceptions":
       return <Exceptions run={run} />;
     case "ratios":
-      return <RatioPage />;
+      return <RatioPage run={run.run} />;
     case "downloads":
       return <Downloads run={run.run} theme={theme} />;
     default:
-      return <Statistics run={run} />;
+      return <Overview run={run} points={state.series} theme={theme} />;
   }
 }
 
-function Start({ workers, isShown }: { workers: Worker[] | null; isShown: boolean }) {
+function FirstRun({ isShown }: { isShown: boolean }) {
   return (
     <section class="card start" hidden={!isShown}>
       <h2>Start a run</h2>
-      <StartForm last={null} workers={workers} isShown={isShown} done={() => undefined} />
+      <StartForm last={null} isShown={isShown} done={() => undefined} />
     </section>
   );
 }

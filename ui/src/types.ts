@@ -1,5 +1,7 @@
 // What masters say: the keys of docs/http.md and docs/summary.schema.json that these pages show.
 
+import type { QueueEntry } from "./sharing";
+
 export interface Distribution {
   count: number;
   min: number | null;
@@ -76,11 +78,10 @@ export interface Validity {
   reasons: { verdict: string; reason: string }[];
 }
 
-export interface Point {
-  second: number;
+/** A point of any time series. */
+export interface Interval {
   unix_ms: number;
   width_s: number;
-  users: number;
   requests: number;
   rps: number;
   failures_per_s: number;
@@ -89,13 +90,27 @@ export interface Point {
   p99_us: number | null;
 }
 
+/** A point of a run's aggregate series. */
+export interface Point extends Interval {
+  second: number;
+  users: number;
+}
+
 export type RunStatus = "ready" | "spawning" | "running" | "stopping" | "stopped";
 
-export interface RunHead {
+/** What identifies a run or a queue entry. Runs of 0.1.0 have none of the optional keys. */
+export interface RunLabel {
   id: string;
   scenario: string;
-  host: string | null;
   profile: string | null;
+  owner?: string | null;
+  /** The content hash of its scenario. */
+  version?: string;
+  is_baseline?: boolean;
+}
+
+export interface RunHead extends RunLabel {
+  host: string | null;
   notes: string;
   /** Whether users decide when the next request is made, or arrivals come at a rate. */
   model: "closed" | "open" | "mixed";
@@ -215,6 +230,8 @@ export interface Run {
   incidents: Incidents;
   arrivals: Arrivals | null;
   search?: Search;
+  /** Why the run failed, or is failing. Only in the live feed. */
+  failure_reasons?: string[];
   /** How late the generator started what it had planned. */
   schedule_lag_us: Distribution | null;
 }
@@ -237,6 +254,8 @@ export type FeedEvent =
       index: number;
       master: Master;
       run: Run | null;
+      active?: string[];
+      queued?: string[];
       series: { is_whole: boolean; points: Point[]; sums: { points: number; requests: number } };
     };
 
@@ -263,6 +282,8 @@ export interface Worker {
   version: string;
   losses: number;
   heard_ms_ago: number | null;
+  /** The id of the run that it is in. */
+  run?: string | null;
 }
 
 export interface Cluster {
@@ -282,6 +303,9 @@ export interface Cluster {
   elections: Election[];
   /** Missing while a master of 0.1.0 leads. */
   drills_enabled?: boolean;
+  cluster_version?: number;
+  active_runs?: RunListed[];
+  queue?: QueueEntry[];
 }
 
 export interface Election {
@@ -292,10 +316,7 @@ export interface Election {
   at_unix_ms: number;
 }
 
-export interface RunListed {
-  id: string;
-  scenario: string;
-  profile: string | null;
+export interface RunListed extends RunLabel {
   notes: string;
   status: RunStatus;
   started_unix_ms: number;
@@ -321,6 +342,8 @@ export interface Load {
   run_time_ms: number | null;
   stop_timeout_ms: number;
   reset_stats: boolean;
+  /** Only of a named scenario. */
+  profile?: string | null;
   /** Beside those of the scenario. */
   thresholds: string[];
   /** Only from masters that were started with --arrival-rate. */
@@ -432,6 +455,8 @@ export interface Audited {
 export interface Token {
   name: string;
   role: string;
+  /** A narrower role, which clients of 0.1.0 do not know. */
+  restricted_to?: string;
   made_by: string;
   made_unix_ms: number;
   expires_unix_ms: number | null;
@@ -443,30 +468,4 @@ export interface Session {
   from: string;
   since_unix_ms: number;
   used_unix_ms: number;
-}
-
-/** What the page on the API reads of an OpenAPI document. */
-export interface ApiDocument {
-  info: { description: string };
-  paths: Record<string, Record<string, Operation>>;
-  components: { schemas: Record<string, Schema> };
-}
-
-export interface Operation {
-  tags: string[];
-  summary: string;
-  parameters?: { name: string; in: string; description?: string }[];
-  requestBody?: { content: Record<string, { schema: Schema }> };
-  responses: Record<string, { content?: Record<string, { schema: Schema }> }>;
-}
-
-export interface Schema {
-  $ref?: string;
-  type?: string | string[];
-  description?: string;
-  enum?: (string | null)[];
-  items?: Schema;
-  oneOf?: Schema[];
-  properties?: Record<string, Schema>;
-  required?: string[];
 }

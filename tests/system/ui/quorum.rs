@@ -23,14 +23,19 @@ fn an_operator_sees_why_the_cluster_stopped(kind: Kind) {
     assert_eq!(browser.value("document.querySelector('form.drill')"), json!(null));
 
     site.cluster.kill_master(1);
-    for page in ["Cluster", "Statistics", "Runs"] {
+    for page in ["Overview", "Statistics", "Runs"] {
         browser.press(page);
-        browser.await_that(&shows("One more loss stops the cluster: 2 of 3 masters reachable"));
+        browser.await_that(&shows("Quorum at risk: 2 of 3 masters reachable"));
     }
+    browser.press("Cluster");
+    browser
+        .await_that("document.querySelector('.notice.warning .warning-line')?.innerText.includes('master-2') === true");
+    assert_eq!(browser.value("document.querySelectorAll('.notice.warning').length"), 1, "the masters' warning only");
+    browser.press("Runs");
     site.cluster.kill_master(0);
     browser.await_that(&shows("Quorum lost: 1 of 3 masters reachable, 2 needed"));
     browser.press("Cluster");
-    browser.await_that(&shows("Hand over"));
+    browser.await_that(&shows("Transfer to"));
     let roles = "[...document.querySelectorAll('[aria-label=Masters] .badge')].map(badge => badge.textContent)";
     assert_eq!(browser.value(roles), json!(["unreachable", "unreachable", "follower"]));
     assert_eq!(browser.value("document.querySelector('[aria-label=Masters] tbody button:enabled')"), json!(null));
@@ -43,14 +48,14 @@ fn an_operator_sees_why_the_cluster_stopped(kind: Kind) {
     });
     let browser = Browser::open(&format!("{}/#cluster", balancer.tls_url()));
     sign_in(&browser, "ann", "of-ann");
-    browser.await_that(&shows("Quorum lost"));
+    browser.await_that("document.querySelector('.notice.problem .warning-line') !== null");
     browser.await_that(&shows("This session is read-only"));
-    assert!(!browser.text("main").contains("Hand over"));
+    assert!(!browser.text("main").contains("Transfer to"));
 
     site.cluster.start_master(0);
     browser.await_that(SHOWS_LOGIN);
     sign_in(&browser, "ann", "of-ann");
-    browser.await_that(&shows("Hand over"));
+    browser.await_that(&shows("Transfer to"));
 }
 
 #[test]

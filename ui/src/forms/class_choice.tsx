@@ -8,17 +8,15 @@ export function ClassChoice({ classes }: { classes: UserClass[] }) {
     <details>
       <summary>User classes</summary>
       <fieldset class="classes">
-        <legend class="hidden">User classes that run</legend>
+        <legend class="hidden">User classes to run</legend>
         <span />
         <span aria-hidden="true">Weight</span>
-        <span aria-hidden="true">Exactly</span>
+        <span aria-hidden="true">Fixed count</span>
         {classes.map((known, place) => (
           <ClassRow key={known.name} known={known} place={place} />
         ))}
       </fieldset>
-      <p class="muted hint">
-        Classes share the users by their weights. A number under “Exactly” gives a class that many, whatever its weight.
-      </p>
+      <p class="muted hint">Users are distributed by weight. A fixed count overrides the weight of its class.</p>
     </details>
   );
 }
@@ -48,7 +46,7 @@ function ClassRow({ known, place }: { known: UserClass; place: number }) {
         placeholder="–"
         defaultValue={known.fixed_count === 0 ? "" : String(known.fixed_count)}
         disabled={!isChosen}
-        aria-label={`Exact number of users of ${known.name}`}
+        aria-label={`Fixed user count of ${known.name}`}
       />
       {isChosen && <ClassDetails known={known} place={place} />}
     </>
@@ -85,7 +83,7 @@ export function chosenClasses(form: FormData, classes: UserClass[]) {
     return wish?.weight === weight && wish.fixed_count === fixed_count && wish.host === null && wish.tasks === null;
   });
   if (wishes.length === 0 && classes.length > 0) {
-    throw new Error("choose at least one user class");
+    throw new Error("select at least one user class");
   }
   return isAsWritten ? [] : wishes;
 }

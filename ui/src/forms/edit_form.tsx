@@ -14,7 +14,7 @@ export function EditForm({ run, done }: { run: RunHead; done: () => void }) {
   if (run.loads !== undefined || run.model === "mixed") {
     return (
       <Notice kind="hint">
-        A run with iterations, start_after or a load for a class cannot be edited. Stop it and change its scenario.
+        A run with iterations, start_after or per-class loads cannot be edited. Stop it and edit its scenario.
       </Notice>
     );
   }
@@ -27,7 +27,7 @@ export function EditForm({ run, done }: { run: RunHead; done: () => void }) {
         model={run.model}
       />
       {run.stages_ahead > 0 && (
-        <Notice kind="hint">The scenario has more stages to come. A change cuts them off, and holds to the end.</Notice>
+        <Notice kind="hint">This load replaces the scenario's remaining stages until the run ends.</Notice>
       )}
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       <button type="submit" class="main" disabled={isBusy}>

@@ -13,8 +13,8 @@ interface Props {
 const LEAST_RATE = 0.001;
 
 const LABELS = {
-  closed: ["Number of users at the peak", "Ramp up (users per second)"],
-  open: ["Users that serve arrivals, at most", "Arrivals per second"],
+  closed: ["Number of users (peak)", "Ramp up (users per second)"],
+  open: ["Maximum users", "Arrivals per second"],
 } as const;
 
 /** How much load, with what is proposed: where there are no arrivals now, the least that a form takes. */

@@ -11,7 +11,7 @@ export function OptionFields({ options }: { options: OwnOption[] }) {
   }
   return (
     <details open>
-      <summary>Options of the locustfile</summary>
+      <summary>Locustfile options</summary>
       {shown.map((option) => (
         <OptionField key={option.name} option={option} />
       ))}
@@ -61,7 +61,7 @@ function OptionField({ option }: { option: OwnOption }) {
     return (
       <label>
         <Title option={option} />
-        <input type="password" placeholder="as it is" {...field} />
+        <input type="password" placeholder="unchanged" {...field} />
       </label>
     );
   }

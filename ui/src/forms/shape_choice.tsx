@@ -29,13 +29,11 @@ export function ShapeChoice({ shapes, children }: Props) {
                 {name}
               </option>
             ))}
-            <option value={NONE}>none: the users below</option>
+            <option value={NONE}>none: use the load below</option>
           </select>
         </label>
       )}
-      {isSaid && (
-        <Notice kind="hint">This {shape ? "load shape" : "scenario"} says itself how much load it makes.</Notice>
-      )}
+      {isSaid && <Notice kind="hint">The {shape ? "load shape" : "scenario"} defines the load.</Notice>}
       <div hidden={isSaid}>{children}</div>
     </>
   );

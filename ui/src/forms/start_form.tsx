@@ -1,22 +1,30 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import { act } from "../api";
 import { useDraft } from "../draft";
-import { spanMs, spanOf } from "../format";
-import { useLook } from "../hooks";
+import { SPAN_PATTERN, spanMs, spanOf } from "../format";
 import { forget, keep, kept } from "../kept";
+import { showStarted } from "../page_names";
 import { Field, useAction } from "../parts/form";
 import { Notice } from "../parts/notice";
-import type { Load, RunHead, Scenario, Worker } from "../types";
+import { isPresent } from "../presence";
+import {
+  isInUse,
+  type StartResponse,
+  scenarioPath,
+  supportsSharing,
+  useCluster,
+  useNamedScenarios,
+  useScenario,
+} from "../sharing";
+import type { Load, RunHead, Scenario } from "../types";
 import { ClassChoice, chosenClasses } from "./class_choice";
 import { LabelField } from "./label_field";
 import { LoadFields } from "./load_fields";
 import { chosenOptions, OptionFields } from "./option_fields";
+import { QueueChoice, queueKeys } from "./queue_choice";
 import { ShapeChoice } from "./shape_choice";
-import { WorkerChoice } from "./worker_choice";
-
-/** Locust's spans: 20, 20s, 3m, 1h30m10s. */
-const SPAN = "\\d+|(\\d+h)?(\\d+m)?(\\d+s)?";
+import { WorkerChoice, workerKeys } from "./worker_choice";
 
 /** Until the masters have said what they offer. */
 const LEAST: Load = {
@@ -32,37 +40,48 @@ const LEAST: Load = {
 const ARRIVAL_USERS = 1000;
 
 interface Props {
+  /** The run whose load is proposed. */
   last: RunHead | null;
-  /** A run whose load is offered in place of that of the last one. */
-  like?: RunHead;
-  /** The workers that are there; null while that is not known. */
-  workers: Worker[] | null;
-  /** A scenario whose text was edited, in place of that of the masters. */
+  /** The named scenario to start; without one, the form offers a choice. */
+  named?: string | null;
+  /** An edited text of that scenario, to run in its place. */
   edited?: Scenario;
   /** Whether somebody sees the form. */
   isShown?: boolean;
   done: () => void;
 }
 
-/** Starts a run of the scenario that the masters have, or of an edited one. */
-export function StartForm({ last, like, workers, edited, isShown = true, done }: Props) {
+/** Starts a run of the default scenario, a named one or an edited text. */
+export function StartForm({ last, named, edited, isShown = true, done }: Props) {
+  const cluster = useCluster();
+  const scenarios = useNamedScenarios(isShown);
+  const [picked, setPicked] = useState<string | null>(null);
+  const name = named === undefined ? picked : named;
   // Asked for whenever the form is shown, and not every few seconds: masters read all data of the scenario to answer.
-  const ofMasters = useLook<Scenario>(edited === undefined ? "api/v1/scenario" : null, "until answered", isShown);
+  const ofMasters = useScenario(edited === undefined ? scenarioPath(name) : null, isShown);
   const scenario = edited ?? ofMasters.value;
-  const [draft] = useDraft(ofMasters.value);
+  const lacksDefault = name === null && ofMasters.refusal === "no_scenario";
+  useEffect(() => {
+    if (lacksDefault) {
+      setPicked(scenarios[0]?.name ?? null);
+    }
+  }, [lacksDefault, scenarios[0]?.name]);
+  const [draft] = useDraft(ofMasters.value, name);
   const isWithoutDraft = ofMasters.value !== null && draft !== null && draft !== ofMasters.value.text;
   // The load of a run that somebody else starts meanwhile does not get into a form that is being filled in.
-  const [before] = useState(like ?? last);
-  const load = offered(before, scenario);
+  const [before] = useState(last);
+  // A named scenario has its own load.
+  const load = offered(name === null ? before : null, scenario);
   const arrivalRate = load.arrival_rate_per_s;
-  const isTaken = last !== null && last.status !== "stopped";
+  const isTaken = last !== null && last.status !== "stopped" && !supportsSharing(cluster);
   // Only what somebody typed: the host of the last run may have been that of its scenario, which has another one now.
-  const ownHost = `host.${scenario?.name}`;
-  const ownThresholds = `thresholds.${scenario?.name}`;
+  const ownHost = `host.${name ?? scenario?.name}`;
+  const ownThresholds = `thresholds.${name ?? scenario?.name}`;
   const offeredThresholds = load.thresholds.join("\n");
   const [isBusy, problem, submit] = useAction(async (form) => {
     const text = (name: string) => String(form.get(name) ?? "").trim();
-    await act("api/v1/runs", {
+    const started = await act(name === null ? "api/v1/runs" : "api/v1/scenarios/start", {
+      ...(name === null ? {} : { name }),
       text: edited?.text ?? null,
       ...(arrivalRate === undefined
         ? { users: Number(form.get("users")), spawn_rate_per_s: Number(form.get("rate")) }
@@ -73,7 +92,8 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
       host: text("host") || null,
       profile: text("label") || null,
       thresholds: linesOf(text("thresholds")),
-      select_tags: form.getAll("tag"),
+      ...workerKeys(form),
+      ...queueKeys(form),
       classes: chosenClasses(form, scenario?.users ?? []),
       options: chosenOptions(form, scenario?.options ?? []),
       shape: form.get("shape"),
@@ -83,6 +103,7 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
     // One with a password is not for this browser to remember.
     text("host") === "" || text("host").includes("@") ? forget(ownHost) : keep(ownHost, text("host"));
     done();
+    showStarted(started as StartResponse, isInUse(cluster));
   });
   const [isTooShort, setIsTooShort] = useState(false);
   const cannot = scenario?.problem ?? ofMasters.problem;
@@ -94,27 +115,40 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
     );
   return (
     <form onSubmit={submit} onInput={(event) => setIsTooShort(endsTooSoon(new FormData(event.currentTarget)))}>
+      {named === undefined && scenarios.length > 0 && (
+        <label>
+          Scenario
+          <select name="scenario" value={name ?? ""} onChange={(event) => setPicked(event.currentTarget.value || null)}>
+            <option value="">default scenario</option>
+            {scenarios.map(({ name }) => (
+              <option key={name} value={name}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
       {scenario !== null && (
         <p>
-          Scenario <strong>{scenario.name}</strong>
+          Scenario <strong>{name ?? scenario.name}</strong>
           {scenario.classes.length > 0 && <span class="muted"> with {scenario.classes.join(", ")}</span>}
         </p>
       )}
       {cannot !== null && <Notice kind="problem">{cannot}</Notice>}
       {isWithoutDraft && (
         <Notice kind="hint">
-          This is the text that the masters keep, without your changes to it. Run those from the page Scenario.
+          This runs the saved scenario, without your unsaved changes. To run those, open Scenarios.
         </Notice>
       )}
-      {isTaken && !isBusy && <Notice kind="hint">A run goes on. The next one can start once it has ended.</Notice>}
-      {workers?.length === 0 && <Notice kind="hint">No worker has connected yet.</Notice>}
+      {isTaken && !isBusy && <Notice kind="hint">Another run is active. Stop it, or wait until it ends.</Notice>}
+      {cluster?.workers.some(isPresent) === false && <Notice kind="hint">No workers are connected.</Notice>}
       {scenario?.warnings.map((warning) => (
         <Notice key={warning} kind="hint">
           {warning}
         </Notice>
       ))}
       {scenario?.says_load && arrivalRate === undefined ? (
-        <ShapeChoice key={`shapes of ${scenario.name}`} shapes={scenario.shapes}>
+        <ShapeChoice key={`shapes of ${name} ${scenario.name}`} shapes={scenario.shapes}>
           {loadFields}
         </ShapeChoice>
       ) : (
@@ -124,50 +158,55 @@ export function StartForm({ last, like, workers, edited, isShown = true, done }:
         label="Host"
         name="host"
         type="url"
-        placeholder={scenario?.host ?? "as the scenario says"}
+        placeholder={scenario?.host ?? "from the scenario"}
         value={kept(ownHost) ?? ""}
       />
       <div class="pair">
         <Field
           label="Run time (20s, 3m, 1h30m)"
           name="time"
-          pattern={SPAN}
-          placeholder={scenario?.says_load ? "as the scenario says" : "until it is stopped"}
+          pattern={SPAN_PATTERN}
+          placeholder={scenario?.says_load ? "from the scenario" : "until stopped"}
           value={load.run_time_ms === null ? "" : spanOf(load.run_time_ms)}
         />
-        <LabelField />
+        <LabelField value={(name !== null && load.profile) || ""} />
       </div>
       <label>
-        Thresholds, one on each line
+        Thresholds, one per line
         <textarea
           name="thresholds"
           rows={2}
-          placeholder={scenario?.thresholds.length ? "only those of the scenario" : "p95 < 300ms"}
+          placeholder={scenario?.thresholds.length ? "in addition to the scenario's" : "p95 < 300ms"}
           defaultValue={kept(ownThresholds) ?? offeredThresholds}
         />
       </label>
-      <WorkerChoice workers={workers ?? []} />
-      {scenario !== null && scenario.users.length > 0 && <ClassChoice key={scenario.name} classes={scenario.users} />}
+      <WorkerChoice />
+      {scenario !== null && scenario.users.length > 0 && (
+        <ClassChoice key={`${name} ${scenario.name}`} classes={scenario.users} />
+      )}
       <details>
-        <summary>Beginning and end</summary>
+        <summary>Advanced</summary>
         <Field
-          label="How long running tasks may take to end (10s, 1m)"
+          label="Stop timeout: time for running tasks to finish (10s, 1m)"
           name="grace"
-          pattern={SPAN}
-          placeholder="no time: they are cut off"
+          pattern={SPAN_PATTERN}
+          placeholder="0s: interrupt them"
           value={spanOf(load.stop_timeout_ms)}
         />
         <label class="tick">
           <input type="checkbox" name="reset" defaultChecked={load.reset_stats} />
-          Statistics start afresh once all users are there
+          Reset statistics after ramp-up
         </label>
       </details>
-      {scenario !== null && <OptionFields key={`options of ${scenario.name}`} options={scenario.options} />}
+      {scenario !== null && <OptionFields key={`options of ${name} ${scenario.name}`} options={scenario.options} />}
       {isTooShort && !scenario?.says_load && arrivalRate === undefined && (
-        <Notice kind="hint">This run ends before all users have started: ramp up faster, or let it run longer.</Notice>
+        <Notice kind="hint">
+          This run ends before all users have started: ramp up faster or increase the run time.
+        </Notice>
       )}
+      <QueueChoice />
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
-      <button type="submit" class="main" disabled={isBusy}>
+      <button type="submit" class="main" disabled={isBusy || (name !== null && scenario === null)}>
         {isBusy ? "Starting…" : "Start"}
       </button>
     </form>
@@ -189,7 +228,7 @@ const linesOf = (text: string) =>
 
 /** The load of the last run, or else what the masters offer. How long a run lasts may also be up to its scenario. */
 function offered(last: RunHead | null, scenario: Scenario | null): Load {
-  const load = scenario?.load ?? LEAST;
+  const load = { ...LEAST, ...scenario?.load };
   // That of an open model is one of arrivals, which the form asks for only if the masters offer it.
   if (last === null || last.model === "open" || last.loads !== undefined) {
     return load;

@@ -1,30 +1,43 @@
 import { useState } from "preact/hooks";
 
 import { count } from "../format";
-import type { Worker } from "../types";
+import { isPresent } from "../presence";
+import { supportsSharing, useCluster } from "../sharing";
 
-/** Chooses workers by their tags; nothing when they have none. */
-export function WorkerChoice({ workers }: { workers: Worker[] }) {
+/** Selects the workers of a run by tags and by number; nothing where there is no choice. */
+export function WorkerChoice() {
+  const cluster = useCluster();
   const [chosen, setChosen] = useState<string[]>([]);
+  const workers = cluster?.workers.filter(isPresent) ?? [];
   const tags = [...new Set(workers.flatMap((worker) => worker.tags))].sort();
-  if (tags.length === 0) {
+  const offersCount = supportsSharing(cluster) && workers.length > 1;
+  if (tags.length === 0 && !offersCount) {
     return null;
   }
-  const selected = workers.filter((worker) => chosen.every((tag) => worker.tags.includes(tag)));
+  const matching = workers.filter((worker) => chosen.every((tag) => worker.tags.includes(tag)));
+  const free = matching.filter((worker) => !worker.run);
   const toggle = (tag: string) =>
     setChosen(chosen.includes(tag) ? chosen.filter((known) => known !== tag) : [...chosen, tag]);
   return (
     <fieldset class="tags">
-      <legend>Only workers with the tags</legend>
+      <legend>Workers</legend>
+      {offersCount && <input name="workers" type="number" min={1} placeholder="all" aria-label="Number of workers" />}
       {tags.map((tag) => (
         <label key={tag} class="tick">
           <input type="checkbox" name="tag" value={tag} checked={chosen.includes(tag)} onChange={() => toggle(tag)} />
           {tag}
         </label>
       ))}
-      <output class={selected.length === 0 ? "bad" : "muted"}>
-        {count(selected.length)} of {count(workers.length)} workers take part
+      <output class={matching.length === 0 ? "bad" : "muted"}>
+        {count(matching.length)} of {count(workers.length)} workers match
+        {offersCount && `, ${count(free.length)} free`}
       </output>
     </fieldset>
   );
+}
+
+/** The keys of a start for that choice. */
+export function workerKeys(form: FormData): object {
+  const workers = form.get("workers");
+  return { select_tags: form.getAll("tag"), ...(workers ? { workers: Number(workers) } : {}) };
 }

@@ -1,25 +1,28 @@
-import { useContext, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 
 import { act, actOnce, problemOf } from "../api";
 import { dateTime, NONE } from "../format";
 import { useLook } from "../hooks";
-import { IdentityContext } from "../identity";
+import { useIdentity } from "../identity";
 import { Field, useAction } from "../parts/form";
 import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
+import { supportsSharing, useCluster } from "../sharing";
 import type { Audited, Session, Token } from "../types";
 
 /** Who may come in, and what was done by whom. */
 export function Access() {
-  const identity = useContext(IdentityContext);
-  if (identity?.role === "viewer") {
-    return <Notice kind="hint">Only operators see who has access, and who did what.</Notice>;
+  const identity = useIdentity();
+  if (identity !== null && identity.role !== "operator") {
+    return <Notice kind="hint">The audit log, API tokens and sessions require the operator role.</Notice>;
   }
   return (
     <>
       {identity?.may_sign_out === false && (
-        <Notice kind="hint">Nobody has to sign in here: the configuration of the masters names no users.</Notice>
+        <Notice kind="hint">
+          Authentication is disabled. To require a login, set master.web.auth_hash on every master.
+        </Notice>
       )}
       <Audit />
       {identity?.may_sign_out === true && (
@@ -33,19 +36,19 @@ export function Access() {
 }
 
 const AUDIT: Column<Audited>[] = [
-  { key: "time", title: "When", show: (row) => dateTime(row.unix_ms), isText: true },
-  { key: "who", title: "Who", show: (row) => row.who, sort: (row) => row.who, isText: true },
-  { key: "from", title: "From", show: (row) => row.from, sort: (row) => row.from, isText: true },
+  { key: "time", title: "Time", show: (row) => dateTime(row.unix_ms), isText: true },
+  { key: "who", title: "User", show: (row) => row.who, sort: (row) => row.who, isText: true },
+  { key: "from", title: "Address", show: (row) => row.from, sort: (row) => row.from, isText: true },
   {
     key: "what",
-    title: "What",
+    title: "Action",
     show: (row) => <span class="what">{`${row.what} ${row.detail}`}</span>,
     isText: true,
     isWide: true,
   },
   {
     key: "outcome",
-    title: "Outcome",
+    title: "Result",
     show: ({ refusal }) => <Badge word={refusal ?? "done"} tone={refusal === null ? "good" : "bad"} />,
     isText: true,
   },
@@ -55,20 +58,23 @@ function Audit() {
   const audit = useLook<Audited[]>("api/v1/audit", 5_000);
   return (
     <>
-      <h2>Actions and logins</h2>
+      <h2>Audit log</h2>
       {audit.problem !== null && <Waiting looked={audit} />}
       <Table
-        label="Actions and logins"
+        label="Audit log"
         columns={AUDIT}
         rows={audit.value ?? []}
         rowKey={(row) => String(row.number)}
-        empty={audit.value === null ? ASKING : "Nothing yet."}
+        empty={audit.value === null ? ASKING : "No entries."}
       />
     </>
   );
 }
 
+const roleOf = (token: Token) => token.restricted_to ?? token.role;
+
 function Tokens() {
+  const hasTesters = supportsSharing(useCluster());
   const [made, setMade] = useState<{ name: string; token: string } | null>(null);
   const [change, setChange] = useState(0);
   const [problem, setProblem] = useState<string | null>(null);
@@ -90,12 +96,12 @@ function Tokens() {
   };
   const columns: Column<Token>[] = [
     { key: "name", title: "Token", show: (row) => row.name, sort: (row) => row.name, isText: true, isWide: true },
-    { key: "role", title: "Role", show: (row) => row.role, sort: (row) => row.role, isText: true },
-    { key: "by", title: "Made by", show: (row) => row.made_by, isText: true },
-    { key: "made", title: "Made", show: (row) => dateTime(row.made_unix_ms), isText: true },
+    { key: "role", title: "Role", show: roleOf, sort: roleOf, isText: true },
+    { key: "by", title: "Created by", show: (row) => row.made_by, isText: true },
+    { key: "made", title: "Created", show: (row) => dateTime(row.made_unix_ms), isText: true },
     {
       key: "ends",
-      title: "Ends",
+      title: "Expires",
       show: ({ expires_unix_ms: at }) => (at === null ? NONE : dateTime(at)),
       isText: true,
     },
@@ -120,25 +126,26 @@ function Tokens() {
         columns={columns}
         rows={tokens.value ?? []}
         rowKey={(row) => row.name}
-        empty={tokens.value === null ? ASKING : "No program has one yet."}
+        empty={tokens.value === null ? ASKING : "No API tokens."}
       />
       {made !== null && (
         <Notice kind="hint">
-          This is the token {made.name}. Keep it now, it is not shown again: <code data-token>{made.token}</code>
+          Copy the token {made.name} now. It is shown only once: <code data-token>{made.token}</code>
         </Notice>
       )}
       <form class="card line" onSubmit={submit}>
-        <Field label="Name of a new token" name="name" maxLength={100} placeholder="such as ci" />
+        <Field label="Token name" name="name" maxLength={100} placeholder="ci" />
         <label>
           Role
           <select name="role">
             <option value="operator">operator</option>
+            {hasTesters && <option value="tester">tester</option>}
             <option value="viewer">viewer</option>
           </select>
         </label>
-        <Field label="Days that it lives (0 for ever)" name="days" type="number" min={0} value={90} />
+        <Field label="Expires in days (0: never)" name="days" type="number" min={0} value={90} />
         <button type="submit" class="main" disabled={isBusy}>
-          Make token
+          Create token
         </button>
         {refusal !== null && <Notice kind="problem">{refusal}</Notice>}
       </form>
@@ -148,8 +155,8 @@ function Tokens() {
 
 const SESSIONS: Column<Session>[] = [
   { key: "user", title: "User", show: (row) => row.user, sort: (row) => row.user, isText: true, isWide: true },
-  { key: "from", title: "From", show: (row) => row.from, sort: (row) => row.from, isText: true },
-  { key: "since", title: "Since", show: (row) => dateTime(row.since_unix_ms), isText: true },
+  { key: "from", title: "Address", show: (row) => row.from, sort: (row) => row.from, isText: true },
+  { key: "since", title: "Signed in", show: (row) => dateTime(row.since_unix_ms), isText: true },
   { key: "used", title: "Last used", show: (row) => dateTime(row.used_unix_ms), isText: true },
 ];
 
@@ -174,15 +181,15 @@ function Sessions() {
   };
   return (
     <>
-      <h2>Signed in</h2>
+      <h2>Sessions</h2>
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {sessions.problem !== null && <Waiting looked={sessions} />}
       <Table
-        label="Signed in"
+        label="Sessions"
         columns={[...SESSIONS, endColumn]}
         rows={sessions.value ?? []}
         rowKey={(row) => `${row.user} ${row.from} ${row.since_unix_ms}`}
-        empty={sessions.value === null ? ASKING : "Nobody."}
+        empty={sessions.value === null ? ASKING : "No sessions."}
       />
     </>
   );

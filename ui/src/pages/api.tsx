@@ -1,7 +1,7 @@
 import { useLook } from "../hooks";
+import type { ApiDocument, Operation, Schema } from "../openapi";
 import { Waiting } from "../parts/notice";
 import { Badge } from "../parts/verdict";
-import type { ApiDocument, Operation, Schema } from "../types";
 
 /** Deeper than any body is. */
 const DEPTH_MAX = 4;
@@ -20,8 +20,7 @@ export function ApiPage() {
   return (
     <div class="api">
       <p>
-        {api.info.description} <a href="api/v1/openapi.json">The same as an OpenAPI document</a> makes clients in many
-        languages.
+        {api.info.description} Generate a client from the <a href="api/v1/openapi.json">OpenAPI document</a>.
       </p>
       {topics.map((topic) => (
         <section key={topic}>
@@ -60,13 +59,13 @@ function Described({ operation, schemas }: { operation: Operation; schemas: Sche
         </dd>
       ))}
       {taken.map(([media, { schema }]) => (
-        <Body key={media} title="Takes" media={media} schema={schema} schemas={schemas} />
+        <Body key={media} title="Request body" media={media} schema={schema} schemas={schemas} />
       ))}
       {Object.entries(good?.content ?? {}).map(([media, { schema }]) => (
-        <Body key={media} title={`Answers ${status}`} media={media} schema={schema} schemas={schemas} />
+        <Body key={media} title={`Response ${status}`} media={media} schema={schema} schemas={schemas} />
       ))}
-      {good !== null && good.content === undefined && <dt>Answers {status}</dt>}
-      <dt>Or fails with</dt>
+      {good !== null && good.content === undefined && <dt>Response {status}</dt>}
+      <dt>Error statuses</dt>
       <dd>{failures.join(", ")}</dd>
     </dl>
   );

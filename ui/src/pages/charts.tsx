@@ -1,39 +1,25 @@
 import { useMemo } from "preact/hooks";
 
-import { count, duration, rate, requestName, timeSince } from "../format";
-import { useLook } from "../hooks";
+import { count, duration, requestName, timeSince } from "../format";
 import { useLasting } from "../lasting";
-import { Chart, type Curve, countedFromS, type Limit, settled } from "../parts/chart";
+import { Chart, type Curve, countedFromS, settled } from "../parts/chart";
+import { FAILURES, LATENCIES, latencyTitle, limitsOf, P95, RATES, RPS } from "../parts/curves";
 import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
 import { Notice } from "../parts/notice";
 import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
-import type { Incidents, Latencies, Line, Point, Run, RunHead, Threshold } from "../types";
-
-const toMs = (us: number | null) => (us === null ? null : us / 1_000);
-const showMs = (value: number) => `${value < 10 ? value.toFixed(2) : count(Math.round(value))} ms`;
-
-const RPS: Curve = { label: "RPS", color: "--curve-1", of: (point) => point.rps, show: rate };
-const FAILURES: Curve = { label: "Failures/s", color: "--curve-bad", of: (point) => point.failures_per_s, show: rate };
-const P50: Curve = { label: "50th percentile", color: "--curve-1", of: (point) => toMs(point.p50_us), show: showMs };
-const P95: Curve = { label: "95th percentile", color: "--curve-2", of: (point) => toMs(point.p95_us), show: showMs };
-const P99: Curve = { label: "99th percentile", color: "--curve-3", of: (point) => toMs(point.p99_us), show: showMs };
-
-const RATES = [RPS, FAILURES];
-const LATENCIES = [P50, P95, P99];
+import { useRunResource } from "../series";
+import type { Incidents, Latencies, Line, Point, Run, RunHead } from "../types";
 
 /** What runs are held against each other by, over their time. */
 export const COMPARED = [
   { title: "Requests per second", curve: RPS },
-  { title: "95th percentile of response times (ms)", curve: P95 },
+  { title: "Response time, 95th percentile (ms)", curve: P95 },
   { title: "Failures per second", curve: FAILURES },
 ];
 
-const USERS: Curve[] = [{ label: "Users", color: "--curve-1", of: (point) => point.users, show: count }];
-
-/** How often the distribution of latencies is asked for while a run goes on. */
-const LATENCIES_EVERY_MS = 3_000;
+const USERS: Curve<Point>[] = [{ label: "Users", color: "--curve-1", of: (point) => point.users, show: count }];
 
 interface Props {
   run: Run;
@@ -44,7 +30,6 @@ interface Props {
 /** The run over time, and how its latencies are spread. */
 export function Charts({ run, points, theme }: Props) {
   const { run: head, incidents, thresholds } = run;
-  const times = head.model !== "closed" ? "Response times from when requests were due (ms)" : "Response times (ms)";
   const shown = useMemo(() => settled(head, points), [head.status, points]);
   const shared = { run: head, points: shown, incidents, theme };
   return (
@@ -52,18 +37,10 @@ export function Charts({ run, points, theme }: Props) {
       <MarkLegend run={head} incidents={incidents} />
       {run.search && <SearchChart search={run.search} theme={theme} />}
       <Chart title="Total requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...shared} />
-      <Chart title={times} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...shared} />
+      <Chart title={latencyTitle(head)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...shared} />
       <Chart title="Number of users" curves={USERS} {...shared} />
       <LatencyCharts run={head} endpoints={run.endpoints} endMs={endOf(shown)} incidents={incidents} theme={theme} />
     </div>
-  );
-}
-
-/** The limits of figures that these curves show: those of all requests. */
-function limitsOf(thresholds: Threshold[], unit: "us" | "per_s"): Limit[] {
-  const scale = unit === "us" ? 1_000 : 1;
-  return thresholds.flatMap(({ text, limit }) =>
-    limit !== null && limit.of === null && limit.unit === unit ? [{ text, value: limit.value / scale }] : [],
   );
 }
 
@@ -83,12 +60,10 @@ interface LatencyProps {
 function LatencyCharts({ run, endpoints, endMs, incidents, theme }: LatencyProps) {
   const [chosen, setChosen] = useLasting("charts.endpoint", "");
   const endpoint = endpoints.find((line) => requestName(line) === chosen);
-  const path = `api/v1/runs/${run.id}/latencies`;
-  const ofEndpoint = endpoint && `${path}?${new URLSearchParams({ method: endpoint.method, name: endpoint.name })}`;
-  const pace = run.status === "stopped" ? "until answered" : LATENCIES_EVERY_MS;
-  // Asked for by itself, so that the charts stay while another endpoint is chosen.
-  const { value, problem } = useLook<Latencies>(path, pace, run.status);
-  const beside = useLook<Latencies>(ofEndpoint ?? null, pace, run.status);
+  // Requested separately, so that the charts stay while another endpoint is chosen.
+  const { value, problem } = useRunResource<Latencies>(run, "latencies");
+  const query = { method: endpoint?.method ?? "", name: endpoint?.name ?? "" };
+  const beside = useRunResource<Latencies>(run, endpoint ? "latencies" : null, query);
   const shapes = useMemo(
     () => [
       { label: "All requests", spectrum: value?.spectrum ?? [] },
@@ -109,7 +84,7 @@ function LatencyCharts({ run, endpoints, endMs, incidents, theme }: LatencyProps
       )}
       <SpectrumChart shapes={shapes} theme={theme}>
         <label class="choice">
-          Beside it
+          Compare with
           <select value={endpoint ? chosen : ""} onChange={(event) => setChosen(event.currentTarget.value)}>
             <option value="">no endpoint</option>
             {endpoints.map((line) => (
@@ -132,10 +107,10 @@ function MarkLegend({ run, incidents }: { run: RunHead; incidents: Incidents }) 
   };
   const begins = countedFromS(run);
   const lines = [
-    ...(begins > 0 ? [<li key="begins">The statistics count from {at(begins)}</li>] : []),
+    ...(begins > 0 ? [<li key="begins">Statistics start at {at(begins)}</li>] : []),
     ...incidents.leader_changes_s.map((second) => (
       <li key={second} class="election">
-        Another master took the lead at {at(second)}
+        Leader changed at {at(second)}
       </li>
     )),
     ...incidents.lost_workers.map((lost) => (

@@ -1,19 +1,23 @@
 import type { TargetedInputEvent } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 
+import { linkTo } from "../address";
 import { act } from "../api";
 import { endingOf } from "../endings";
-import { dateTime, duration, many } from "../format";
+import { dateTime, duration, many, shortVersion } from "../format";
 import { LabelField } from "../forms/label_field";
+import { RunAgain } from "../forms/run_again";
 import { useLooks } from "../hooks";
-import { useMayAct } from "../identity";
+import { mayChange, useIdentity } from "../identity";
 import { useLasting } from "../lasting";
+import { BaselineButton } from "../parts/baseline";
 import { useAction } from "../parts/form";
 import { Notice, Waiting } from "../parts/notice";
 import { RunsChart } from "../parts/runs_chart";
 import { SpectrumChart } from "../parts/spectrum";
-import { Thresholds, ValidityView } from "../parts/verdict";
-import type { Compared, Latencies, RunHead, Summary } from "../types";
+import { Badge, Thresholds, ValidityView } from "../parts/verdict";
+import { supportsSharing, useCluster } from "../sharing";
+import type { Compared, Latencies, Summary } from "../types";
 import { Charts, COMPARED } from "./charts";
 import { Comparison } from "./comparison";
 
@@ -31,13 +35,11 @@ interface Props {
   /** Runs are asked for anew when this changes. */
   again: unknown;
   changed: () => void;
-  /** Offers to start another run with the load of this one. */
-  repeat: (run: RunHead) => void;
   theme: string;
 }
 
 /** One run in full, or several against each other. */
-export function ChosenRuns({ ids, again, changed, repeat, theme }: Props) {
+export function ChosenRuns({ ids, again, changed, theme }: Props) {
   const summaries = useLooks<Summary>(
     ids.map((id) => `api/v1/runs/${id}`),
     again,
@@ -45,11 +47,7 @@ export function ChosenRuns({ ids, again, changed, repeat, theme }: Props) {
   // The charts of a single run ask for their own.
   const latencies = useLooks<Latencies>(ids.length > 1 ? ids.map((id) => `api/v1/runs/${id}/latencies`) : [], again);
   const problem = summaries.problem ?? latencies.problem;
-  // The oldest one is what the others are held against.
-  const runs = useMemo(
-    () => [...summaries.values].sort((one, other) => one.run.started_unix_ms - other.run.started_unix_ms),
-    [summaries],
-  );
+  const runs = useMemo(() => [...summaries.values].sort(baseFirst), [summaries]);
   const [first] = runs;
   const comparisons = runs.slice(1).map(({ run }) => `api/v1/runs/${run.id}/compare?base=${first?.run.id}`);
   const compared = useLooks<Compared>(comparisons, again);
@@ -67,13 +65,7 @@ export function ChosenRuns({ ids, again, changed, repeat, theme }: Props) {
       {(runs.length === 0 || problem !== null) && <Waiting looked={{ problem }} />}
       <div class="cards">
         {runs.map((run, place) => (
-          <RunCard
-            key={run.run.id}
-            run={run}
-            number={runs.length > 1 ? place + 1 : null}
-            changed={changed}
-            repeat={repeat}
-          />
+          <RunCard key={run.run.id} run={run} number={runs.length > 1 ? place + 1 : null} changed={changed} />
         ))}
       </div>
       {runs.length > 0 && <Comparison runs={runs} compared={comparisons.map((path) => compared.byPath[path])} />}
@@ -90,6 +82,13 @@ export function ChosenRuns({ ids, again, changed, repeat, theme }: Props) {
   );
 }
 
+/** The others are compared with the first: the baseline if it is among them, or else the oldest. */
+function baseFirst({ run: one }: Summary, { run: other }: Summary): number {
+  return (
+    Number(other.is_baseline ?? false) - Number(one.is_baseline ?? false) || one.started_unix_ms - other.started_unix_ms
+  );
+}
+
 /** What people say of a run. */
 interface Words {
   label: string;
@@ -100,11 +99,11 @@ interface CardProps {
   run: Summary;
   number: number | null;
   changed: () => void;
-  repeat: (run: RunHead) => void;
 }
 
-function RunCard({ run: { run, validity, thresholds }, number, changed, repeat }: CardProps) {
-  const mayAct = useMayAct();
+function RunCard({ run: { run, validity, thresholds }, number, changed }: CardProps) {
+  const mayAct = mayChange(useIdentity(), run.owner);
+  const cluster = useCluster();
   // Who writes notes looks at other pages for the figures. Nothing while nobody writes.
   const [typed, setTyped] = useLasting<Words | null>(`words of ${run.id}`, null);
   const button = useRef<HTMLButtonElement>(null);
@@ -120,7 +119,8 @@ function RunCard({ run: { run, validity, thresholds }, number, changed, repeat }
     <section class="card" aria-label={title}>
       <header>
         <h2>
-          {title} {run.profile !== null && <span class="label">{run.profile}</span>}
+          {title} {run.profile !== null && <span class="label">{run.profile}</span>}{" "}
+          {run.is_baseline && <Badge word="baseline" tone="calm" />}
         </h2>
         {mayAct && (
           <button ref={button} type="button" onClick={toggle} aria-expanded={typed !== null}>
@@ -131,20 +131,21 @@ function RunCard({ run: { run, validity, thresholds }, number, changed, repeat }
       {typed !== null && <WordsForm id={run.id} typed={typed} type={setTyped} done={done} />}
       {typed === null && run.notes !== "" && <p class="notes">{run.notes}</p>}
       <p>
-        {run.scenario}
+        {run.scenario} {run.version && <code title="Scenario version">{shortVersion(run.version)}</code>}
         {run.host !== null && <span class="muted"> against {run.host}</span>}
         <br />
         <span class="muted">
           {dateTime(run.started_unix_ms)}
+          {run.owner && ` by ${run.owner}`}
           {run.ended_unix_ms !== null && `, ${duration(run.ended_unix_ms - run.started_unix_ms)}`},{" "}
           {many(run.users_max, "user")}
-          {run.stop_reason !== null && `, ended: ${endingOf(run.stop_reason)}`}
+          {run.stop_reason !== null && `, ${endingOf(run.stop_reason)}`}
         </span>
       </p>
       <ValidityView validity={validity} />
       <Thresholds thresholds={thresholds} isOver={run.status === "stopped"} />
       <p class="files">
-        Save{" "}
+        Download{" "}
         {Object.entries(FILES).map(([file, what]) => (
           <a key={file} href={`api/v1/runs/${run.id}/files/${file}`} download="">
             {what}
@@ -154,11 +155,13 @@ function RunCard({ run: { run, validity, thresholds }, number, changed, repeat }
           JSON
         </a>
       </p>
-      {/* How an open model loads a target is up to its scenario. */}
-      {mayAct && run.model === "closed" && run.loads === undefined && (
-        <button type="button" onClick={() => repeat(run)}>
-          Same load again…
-        </button>
+      {supportsSharing(cluster) && (
+        <div class="buttons">
+          <RunAgain run={run} />
+          {run.status === "stopped" && <BaselineButton run={run} changed={changed} />}
+          <a href={linkTo("overview", { run: run.id })}>Overview</a>
+          <a href={linkTo("trend", { scenario: run.scenario })}>Trend</a>
+        </div>
       )}
     </section>
   );
@@ -190,7 +193,7 @@ function WordsForm({ id, typed, type, done }: WordsProps) {
       </label>
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       <button type="submit" class="main" disabled={isBusy}>
-        {isBusy ? "Keeping…" : "Keep"}
+        {isBusy ? "Saving…" : "Save"}
       </button>
     </form>
   );

@@ -4,13 +4,14 @@ import { act, problemOf } from "../api";
 import type { Feed, FeedState } from "../feed";
 import { count, NONE } from "../format";
 import type { Looked } from "../hooks";
-import { useMayAct } from "../identity";
+import { useIsOperator } from "../identity";
 import { Drills } from "../parts/drills";
 import { Facts } from "../parts/facts";
 import { Leaders } from "../parts/leaders";
 import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
+import { quorumOf } from "../quorum";
 import type { Cluster, Member } from "../types";
 
 interface Props {
@@ -27,14 +28,14 @@ export function ClusterPage({ cluster, feed, state }: Props) {
   const known = cluster.value;
   // What was known stays on the screen while no master answers.
   const isLed = known?.ready === true && cluster.problem === null;
-  const mayAct = useMayAct();
+  const mayAct = useIsOperator();
   const transfer = async (to: string) => {
     setWanted(to);
     setProblem(null);
     try {
       await act("api/v1/cluster/transfer", { to });
     } catch (error) {
-      setProblem(`${to} does not lead: ${problemOf(error)}`);
+      setProblem(`cannot transfer leadership to ${to}: ${problemOf(error)}`);
     }
     setWanted(null);
   };
@@ -47,24 +48,24 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       sort: roleOf,
       isText: true,
     },
-    { key: "reachable", title: "Answers", show: reachable, isText: true },
+    { key: "reachable", title: "Reachable", show: reachable, isText: true },
     { key: "lag", title: "Lag (entries)", show: (row) => (row.lag === null ? NONE : count(row.lag)) },
-    { key: "match", title: "Log up to", show: (row) => (row.match_index === null ? NONE : count(row.match_index)) },
+    { key: "match", title: "Match index", show: (row) => (row.match_index === null ? NONE : count(row.match_index)) },
     { key: "priority", title: "Priority", show: (row) => count(row.priority), sort: (row) => row.priority },
     { key: "address", title: "Address", show: (row) => `${row.host}:${row.port}, web ${row.web_port}`, isText: true },
     {
       key: "transfer",
-      title: "Lead",
+      title: "Leadership",
       show: (row) =>
         roleOf(row) === "leader" || !mayAct ? (
-          <span class="muted">{roleOf(row) === "leader" ? "leads" : NONE}</span>
+          <span class="muted">{NONE}</span>
         ) : (
           <button
             type="button"
             disabled={wanted !== null || !isLed || roleOf(row) !== "follower"}
             onClick={() => transfer(row.name)}
           >
-            {wanted === row.name ? "Handing over…" : `Hand over to ${row.name}`}
+            {wanted === row.name ? "Transferring…" : `Transfer to ${row.name}`}
           </button>
         ),
       isText: true,
@@ -74,24 +75,28 @@ export function ClusterPage({ cluster, feed, state }: Props) {
     <>
       <Facts
         of={[
-          ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none at the moment"],
+          ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none"],
           ["Term", master === null ? NONE : String(master.term)],
-          ["This page is served by", master?.name ?? NONE],
-          ["Log applied up to", known === null ? NONE : count(known.applied)],
-          ["Log committed up to", known === null ? NONE : count(known.committed)],
+          ["Connected to", master?.name ?? NONE],
+          ["Applied index", known === null ? NONE : count(known.applied)],
+          ["Commit index", known === null ? NONE : count(known.committed)],
         ]}
       />
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {cluster.problem !== null && <Waiting looked={cluster} />}
-      {known?.warnings.map((warning) => (
-        <Notice kind="hint" key={warning}>
-          {warning}
+      {known !== null && known.warnings.length > 0 && (
+        <Notice kind={quorumOf(known).isLost ? "problem" : "warning"}>
+          {known.warnings.map((warning) => (
+            <span class="warning-line" key={warning}>
+              {warning}
+            </span>
+          ))}
         </Notice>
-      ))}
+      )}
       <Table label="Masters" columns={columns} rows={known?.members ?? []} rowKey={(row) => row.name} empty={ASKING} />
       {known !== null && (
         <section class="part">
-          <h2>Who led</h2>
+          <h2>Leader history</h2>
           <Leaders cluster={known} isLed={isLed} />
         </section>
       )}

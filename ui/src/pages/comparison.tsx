@@ -1,5 +1,7 @@
 import { count, ms, NONE, percent, rate, requestName } from "../format";
+import { useIsNarrow } from "../hooks";
 import { Path } from "../parts/path";
+import { primaryFirst } from "../parts/table";
 import type { Compared, Figures, Summary } from "../types";
 
 interface Measure {
@@ -8,15 +10,16 @@ interface Measure {
   show: (value: number) => string;
   /** What masters call it when they compare runs; they do not compare counts. */
   key?: string;
+  isPrimary?: boolean;
 }
 
 const MEASURES: Measure[] = [
   { title: "#\u00a0Requests", of: (figures) => figures.requests, show: count },
   { title: "RPS", of: (figures) => figures.rps, show: rate, key: "rps" },
   { title: "Failures", of: (figures) => figures.fail_ratio, show: percent, key: "fail_ratio" },
-  { title: "Median (ms)", of: (figures) => figures.latency_us.p50, show: ms, key: "p50_us" },
-  { title: "95%ile (ms)", of: (figures) => figures.latency_us.p95, show: ms, key: "p95_us" },
-  { title: "99%ile (ms)", of: (figures) => figures.latency_us.p99, show: ms, key: "p99_us" },
+  { title: "Median (ms)", of: (figures) => figures.latency_us.p50, show: ms, key: "p50_us", isPrimary: true },
+  { title: "95%ile (ms)", of: (figures) => figures.latency_us.p95, show: ms, key: "p95_us", isPrimary: true },
+  { title: "99%ile (ms)", of: (figures) => figures.latency_us.p99, show: ms, key: "p99_us", isPrimary: true },
 ];
 
 interface Props {
@@ -27,6 +30,7 @@ interface Props {
 
 /** Runs line by line, the later ones with their difference to the first. */
 export function Comparison({ runs, compared }: Props) {
+  const measures = useIsNarrow() ? primaryFirst(MEASURES) : MEASURES;
   const worse = [undefined, ...compared].map((of) => {
     const lines = of?.figures.filter((line) => line.regression) ?? [];
     return new Set(lines.map((line) => `${line.figure} ${line.endpoint}`));
@@ -43,15 +47,15 @@ export function Comparison({ runs, compared }: Props) {
         <thead>
           <tr>
             <th class="text" scope="col">
-              Request
+              Endpoint
             </th>
             {runs.length > 1 && (
               <th class="text" scope="col">
                 Run
               </th>
             )}
-            {MEASURES.map((measure) => (
-              <th class={runs.length > 1 ? "figure changing" : "figure"} scope="col" key={measure.title}>
+            {measures.map((measure) => (
+              <th class="figure" scope="col" key={measure.title}>
                 {measure.title}
               </th>
             ))}
@@ -59,11 +63,11 @@ export function Comparison({ runs, compared }: Props) {
         </thead>
         {rows.map((row) => (
           <tbody key={row.title}>
-            <Rows title={row.title} figures={row.figures} worse={worse} />
+            <Rows title={row.title} figures={row.figures} worse={worse} measures={measures} />
           </tbody>
         ))}
         <tfoot>
-          <Rows title="Aggregated" figures={runs.map((run) => run.totals)} worse={worse} />
+          <Rows title="Aggregated" figures={runs.map((run) => run.totals)} worse={worse} measures={measures} />
         </tfoot>
       </table>
     </section>
@@ -75,10 +79,11 @@ interface RowsProps {
   figures: (Figures | undefined)[];
   /** The figures of each run that are worse than those of the first, with their request. */
   worse: Set<string>[];
+  measures: Measure[];
 }
 
 /** A line of each run. */
-function Rows({ title, figures, worse }: RowsProps) {
+function Rows({ title, figures, worse, measures }: RowsProps) {
   // Masters write names without line breaks and the like.
   const endpoint = title.replace(/\p{Cc}/gu, "?");
   return (
@@ -91,13 +96,13 @@ function Rows({ title, figures, worse }: RowsProps) {
             </td>
           )}
           {figures.length > 1 && <td class="text">{place + 1}</td>}
-          {MEASURES.map((measure) => (
+          {measures.map((measure) => (
             <td class="figure" key={measure.title}>
               {shown(measure, of)}
-              {figures.length > 1 && (
+              {place > 0 && (
                 <Change
                   measure={measure}
-                  from={place > 0 ? figures[0] : undefined}
+                  from={figures[0]}
                   to={of}
                   isBad={worse[place]?.has(`${measure.key} ${endpoint}`) === true}
                 />
@@ -126,19 +131,19 @@ interface ChangeProps {
 function Change({ measure, from, to, isBad }: ChangeProps) {
   const [before, after] = [from && measure.of(from), to && measure.of(to)];
   if (typeof before !== "number" || typeof after !== "number") {
-    return <span class="change" />;
+    return null;
   }
   const change = after / before - 1;
   const sign = change > 0 ? "+" : change < 0 ? "−" : "±";
   return (
     <span class={isBad ? "change bad" : "change muted"}>
-      {before !== 0 && `${sign}${percent(Math.abs(change))}`}
       {isBad && (
         <span role="img" aria-label="worse">
-          {" "}
-          ▲
+          ⚠{" "}
         </span>
       )}
+      {before !== 0 &&
+        `${sign}${Math.abs(change) < 0.1 ? percent(Math.abs(change)) : `${count(Math.round(Math.abs(change) * 100))} %`}`}
     </span>
   );
 }

@@ -1,3 +1,5 @@
+import { linkTo } from "../address";
+import { supportsSharing, useCluster } from "../sharing";
 import type { RunHead } from "../types";
 
 interface Download {
@@ -10,39 +12,48 @@ const ofLocust: Download[] = [
   {
     path: "stats/requests/csv",
     title: "Request statistics (CSV)",
-    holds: "a line for each endpoint, the aggregate last",
+    holds: "one row per endpoint, and the aggregate",
   },
   {
     path: "stats/requests_full_history/csv",
     title: "Full history (CSV)",
-    holds: "rates, users and latencies second by second",
+    holds: "throughput, users and response times per second",
   },
-  { path: "stats/failures/csv", title: "Failures (CSV)", holds: "each kind of failure with how often and when" },
+  { path: "stats/failures/csv", title: "Failures (CSV)", holds: "each distinct failure, with its count and times" },
   { path: "exceptions/csv", title: "Exceptions (CSV)", holds: "each exception with its traceback" },
+];
+
+const SERIES: Download[] = [
+  { path: "endpoint_series.csv", title: "Endpoint history (CSV)", holds: "the time series of each endpoint" },
+  { path: "worker_series.csv", title: "Worker history (CSV)", holds: "the time series of each worker" },
 ];
 
 /** The run as files, in Locust's forms and in ours. */
 export function Downloads({ run, theme }: { run: RunHead; theme: string }) {
   const files = [
     {
-      path: `stats/report?download=1&theme=${theme}`,
+      path: `stats/report?download=1&theme=${theme}&run=${run.id}`,
       title: "Report (HTML)",
-      holds: "one page with tables and charts, to send or to keep",
+      holds: "a self-contained page with tables and charts",
     },
-    ...ofLocust,
+    ...ofLocust.map((file) => ({ ...file, path: `${file.path}?run=${run.id}` })),
+    ...(supportsSharing(useCluster()) ? SERIES : []).map((file) => ({
+      ...file,
+      path: `api/v1/runs/${run.id}/files/${file.path}`,
+    })),
     {
       path: `api/v1/runs/${run.id}`,
       title: "Summary (JSON)",
-      holds: "everything above for programs, with the time series",
+      holds: "all results and the time series, for scripts",
     },
   ];
   return (
     <section class="card downloads">
-      <h2>Download data of this run</h2>
+      <h2>Download this run's data</h2>
       <ul>
         {files.map(({ path, title, holds }) => (
           <li key={path}>
-            <a href={path} download={path.startsWith("api/") ? `akrida_${run.id}.json` : ""}>
+            <a href={path} download={path.endsWith(`runs/${run.id}`) ? `akrida_${run.id}.json` : ""}>
               {title}
             </a>
             <span class="muted">{holds}</span>
@@ -50,7 +61,7 @@ export function Downloads({ run, theme }: { run: RunHead; theme: string }) {
         ))}
       </ul>
       <p class="muted">
-        Files of earlier runs are on the page <a href="#runs">Runs</a>.
+        For earlier runs, see <a href={linkTo("runs")}>Runs</a>.
       </p>
     </section>
   );

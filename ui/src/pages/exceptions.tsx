@@ -28,6 +28,6 @@ function told(row: Exception) {
 /** What the code of users, or what the scenario asks for, could not do. */
 export function Exceptions({ run }: { run: Run }) {
   const keyOf = (row: Exception) => `${row.message} ${row.traceback}`;
-  const empty = "No exception. Requests that fail are under Failures; here is what went wrong in the scenario itself.";
+  const empty = "No exceptions in the scenario's code. For failed requests, see Failures.";
   return <Table label="Exceptions" columns={COLUMNS} rows={run.exceptions} rowKey={keyOf} empty={empty} />;
 }

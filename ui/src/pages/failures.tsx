@@ -1,7 +1,10 @@
+import { linkTo } from "../address";
 import { count, dateTime } from "../format";
 import { Path } from "../parts/path";
 import { type Column, Table } from "../parts/table";
 import type { Failure, Run } from "../types";
+
+const samplesLink = ({ method, name, error }: Failure) => linkTo("samples", { method, name, error });
 
 const COLUMNS: Column<Failure>[] = [
   {
@@ -19,8 +22,17 @@ const COLUMNS: Column<Failure>[] = [
     sort: (row) => row.name,
     isText: true,
     isWide: true,
+    isPrimary: true,
   },
-  { key: "message", title: "Message", show: (row) => row.error, sort: (row) => row.error, isText: true, isWide: true },
+  {
+    key: "message",
+    title: "Message",
+    show: (row) => <a href={samplesLink(row)}>{row.error || "(no message)"}</a>,
+    sort: (row) => row.error,
+    isText: true,
+    isWide: true,
+    isPrimary: true,
+  },
   {
     key: "first",
     title: "First seen",
@@ -35,8 +47,25 @@ const COLUMNS: Column<Failure>[] = [
   },
 ];
 
-/** What went wrong, by kind. */
 export function Failures({ run }: { run: Run }) {
-  const keyOf = (row: Failure) => `${row.method} ${row.name} ${row.error}`;
-  return <Table label="Failures" columns={COLUMNS} rows={run.errors} rowKey={keyOf} empty="No request has failed." />;
+  return (
+    <>
+      {run.errors.length > 0 && <p class="muted caption">Select a failure to see its requests and responses.</p>}
+      <FailureTable failures={run.errors} />
+    </>
+  );
+}
+
+/** Distinct failures; a row opens its samples. */
+export function FailureTable({ failures, isOfOneEndpoint }: { failures: Failure[]; isOfOneEndpoint?: boolean }) {
+  return (
+    <Table
+      label="Failures"
+      columns={isOfOneEndpoint ? COLUMNS.filter(({ key }) => key !== "method" && key !== "name") : COLUMNS}
+      rows={failures}
+      rowKey={(row) => `${row.method} ${row.name} ${row.error}`}
+      rowLink={samplesLink}
+      empty="No failed requests."
+    />
+  );
 }

@@ -19,7 +19,7 @@ export function LogPage({ logs: { value, problem } }: { logs: Looked<Logs> }) {
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
       <div class="filters">
         <label class="search">
-          Lines with
+          Filter
           <input type="search" value={text} onInput={(event) => setText(event.currentTarget.value)} />
         </label>
         <label class="tick">
@@ -33,7 +33,7 @@ export function LogPage({ logs: { value, problem } }: { logs: Looked<Logs> }) {
           {Object.entries(value.workers).map(([worker, lines]) => (
             <Log key={worker} title={worker} lines={lines} isShown={isShown} />
           ))}
-          {Object.keys(value.workers).length === 0 && <p class="muted">No worker has sent its log yet.</p>}
+          {Object.keys(value.workers).length === 0 && <p class="muted">No worker logs yet.</p>}
         </>
       )}
     </>
@@ -67,7 +67,7 @@ function Lines({ title, lines }: { title: string; lines: string[] }) {
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached with the keyboard.
     <section tabIndex={0} aria-label={`Log of ${title}`}>
       <pre>
-        {lines.length === 0 && <span class="muted">No such line.</span>}
+        {lines.length === 0 && <span class="muted">No matching lines.</span>}
         {/* The newest line is on top: it is what one looks for. */}
         {[...lines].reverse().map((line, place) => (
           <span key={place} class={levelOf(line)}>

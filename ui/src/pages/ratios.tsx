@@ -2,20 +2,20 @@ import { percent } from "../format";
 import { useLook } from "../hooks";
 import { Waiting } from "../parts/notice";
 import { Share } from "../parts/share";
-import type { Ratios, RatioTree } from "../types";
+import type { Ratios, RatioTree, RunHead } from "../types";
 
 /** How often each class and each task runs, as the users are now. */
-export function RatioPage() {
-  const { value, problem } = useLook<Ratios>("tasks", 5_000);
+export function RatioPage({ run }: { run: RunHead }) {
+  const { value, problem } = useLook<Ratios>(`tasks?run=${run.id}`, 5_000);
   const isEmpty = value !== null && Object.keys(value.total).length === 0;
   return (
     <>
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
-      {isEmpty && <p class="muted">The masters do not have the scenario of this run any more.</p>}
+      {isEmpty && <p class="muted">This run's scenario is not stored, so its task ratios are unavailable.</p>}
       {value !== null && !isEmpty && (
         <div class="cards">
-          <Tree title="Per class" hint="of the tasks of the same class or set" tree={value.per_class} />
-          <Tree title="Total" hint="of all tasks that run" tree={value.total} />
+          <Tree title="Per class" hint="share within the class or task set" tree={value.per_class} />
+          <Tree title="Total" hint="share of all tasks" tree={value.total} />
         </div>
       )}
     </>

@@ -2,14 +2,12 @@ import { useState } from "preact/hooks";
 
 import { CHOSEN_MAX, useChosenRuns } from "../chosen";
 import { count, dateTime, duration, NONE, percent } from "../format";
-import { StartForm } from "../forms/start_form";
 import { useLook } from "../hooks";
 import { useLasting } from "../lasting";
-import { Dialog } from "../parts/dialog";
 import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge, ValidityBadge } from "../parts/verdict";
-import type { RunHead, RunListed, Worker } from "../types";
+import type { RunListed } from "../types";
 import { ChosenRuns } from "./chosen_runs";
 
 const COLUMNS: Column<RunListed>[] = [
@@ -26,19 +24,21 @@ const COLUMNS: Column<RunListed>[] = [
     title: "Label",
     show: (row) => (
       <>
-        {row.profile ?? (row.notes === "" ? NONE : "")} <span class="muted">{firstLine(row.notes)}</span>
+        {row.profile ?? (row.notes === "" ? NONE : "")} {row.is_baseline && <Badge word="baseline" tone="calm" />}{" "}
+        <span class="muted">{firstLine(row.notes)}</span>
       </>
     ),
     isText: true,
     isWide: true,
     sort: (row) => row.profile ?? "",
   },
-  { key: "length", title: "Length", show: lengthOf, sort: (row) => (row.ended_unix_ms ?? 0) - row.started_unix_ms },
+  { key: "owner", title: "Owner", show: (row) => row.owner ?? NONE, sort: (row) => row.owner ?? "", isText: true },
+  { key: "length", title: "Duration", show: lengthOf, sort: (row) => (row.ended_unix_ms ?? 0) - row.started_unix_ms },
   { key: "requests", title: "#\u00a0Requests", show: (row) => count(row.requests), sort: (row) => row.requests },
   { key: "failures", title: "Failures", show: (row) => percent(failRatio(row)), sort: failRatio },
   {
     key: "thresholds",
-    title: "Thresholds missed",
+    title: "Failed thresholds",
     show: (row) => (row.thresholds_missed === 0 ? "0" : <Badge word={count(row.thresholds_missed)} tone="bad" />),
     sort: (row) => row.thresholds_missed,
   },
@@ -52,19 +52,17 @@ const COLUMNS: Column<RunListed>[] = [
 ];
 
 interface Props {
-  /** The run that goes on, or the last one. */
-  last: RunHead | null;
-  workers: Worker[] | null;
+  /** Changes when a run starts or ends. */
+  runsKey: string;
   theme: string;
 }
 
 /** The runs that the masters remember; one is shown in full, or several against each other. */
-export function Runs({ last, workers, theme }: Props) {
+export function Runs({ runsKey, theme }: Props) {
   const [chosen, setChosen] = useChosenRuns();
   const [changes, setChanges] = useState(0);
   const [text, setText] = useLasting("runs.text", "");
-  const [repeated, setRepeated] = useState<RunHead | null>(null);
-  const again = `${last?.status ?? "ready"} ${changes}`;
+  const again = `${runsKey} ${changes}`;
   const listed = useLook<RunListed[]>("api/v1/runs", 10_000, again);
   const toggle = (id: string) =>
     setChosen((before) => {
@@ -97,15 +95,15 @@ export function Runs({ last, workers, theme }: Props) {
     <>
       <div class="filters">
         <label class="search">
-          Runs with
+          Filter
           <input
             type="search"
             value={text}
-            placeholder="scenario, label, notes, date, verdict"
+            placeholder="scenario, label, owner, notes, date"
             onInput={(event) => setText(event.currentTarget.value)}
           />
         </label>
-        <span class="muted">Tick one run to see it, or up to {CHOSEN_MAX} to compare them.</span>
+        <span class="muted">Select one run to view it, or up to {CHOSEN_MAX} to compare them.</span>
       </div>
       {listed.problem !== null && <Waiting looked={listed} />}
       <Table
@@ -115,28 +113,14 @@ export function Runs({ last, workers, theme }: Props) {
         rowKey={(row) => row.id}
         empty={emptyText(listed.value, isFiltered)}
       />
-      {isForgotten && <Notice kind="hint">The masters do not remember all runs that this address names.</Notice>}
+      {isForgotten && <Notice kind="hint">This link names a run that is unknown or was deleted by retention.</Notice>}
       {chosenRows.length > 0 && (
         <ChosenRuns
           ids={chosenRows.map((row) => row.id)}
           again={`${again} ${requests}`}
           changed={() => setChanges(changes + 1)}
-          repeat={setRepeated}
           theme={theme}
         />
-      )}
-      {repeated !== null && (
-        <Dialog title="Start a run with the same load" close={() => setRepeated(null)}>
-          <StartForm
-            last={last}
-            like={repeated}
-            workers={workers}
-            done={() => {
-              setRepeated(null);
-              location.hash = "statistics";
-            }}
-          />
-        </Dialog>
       )}
     </>
   );
@@ -146,7 +130,7 @@ function emptyText(listed: RunListed[] | null, isFiltered: boolean): string {
   if (listed === null) {
     return ASKING;
   }
-  return isFiltered ? "No run has all these words." : "No run has been started yet.";
+  return isFiltered ? "No runs match the filter." : "No runs yet.";
 }
 
 /** What a word must look like to be looked for in dates: "release 12" is not every run of December. */
@@ -154,9 +138,19 @@ const OF_DATES = /^\d{4}$|[-:]/;
 
 /** Whether the filter finds a run by this word. */
 function has(row: RunListed, word: string): boolean {
-  const missed = row.thresholds_missed > 0 ? "missed" : "";
+  const missed = row.thresholds_missed > 0 ? "failed missed" : "";
   const date = OF_DATES.test(word) ? dateTime(row.started_unix_ms) : "";
-  const words = [row.scenario, row.profile, row.notes, date, row.validity, row.status, missed];
+  const words = [
+    row.scenario,
+    row.profile,
+    row.owner,
+    row.notes,
+    date,
+    row.validity,
+    row.status,
+    missed,
+    row.is_baseline ? "baseline" : "",
+  ];
   return words.join(" ").toLowerCase().includes(word);
 }
 

@@ -1,25 +1,32 @@
 import { useEffect, useState } from "preact/hooks";
 
+import { linkTo } from "../address";
 import { act, look, problemOf } from "../api";
 import { useDraft } from "../draft";
 import { count, many } from "../format";
+import { SaveForm } from "../forms/save_form";
 import { StartForm } from "../forms/start_form";
-import { useLook } from "../hooks";
-import { useMayAct } from "../identity";
+import { mayChange, useIdentity, useIsOperator, useMayAct } from "../identity";
 import { Dialog } from "../parts/dialog";
 import { Editor } from "../parts/editor";
 import { Notice, Waiting } from "../parts/notice";
 import { Thresholds } from "../parts/verdict";
-import type { Run, Scenario, Worker } from "../types";
+import {
+  type NamedScenario,
+  outlineOf,
+  type ScenarioResponse,
+  scenarioPath,
+  supportsSharing,
+  useCluster,
+  useScenario,
+} from "../sharing";
+import type { Run, Scenario } from "../types";
 
 /** How long nothing is typed before the masters look at the text. */
 const PAUSE_MS = 300;
 
 /** After how long they are asked again when they did not answer. */
 const RETRY_MS = 5_000;
-
-/** Where the scenario of the masters is. */
-const OF_MASTERS = "api/v1/scenario";
 
 /** Formats of scenarios whose users are code. */
 const CODE = ["program", "locustfile"];
@@ -37,27 +44,34 @@ users:
 `;
 
 /** Why a text is not kept at once. */
-const CHANGED =
-  "Somebody else has changed the scenario of the masters. Keep yours again to replace it, or take your changes back.";
+const CHANGED = "Someone else changed this scenario. Save again to overwrite their version, or discard your changes.";
 
 interface Props {
+  /** Null for the default scenario. */
+  name: string | null;
+  scenarios: NamedScenario[];
   run: Run | null;
-  workers: Worker[] | null;
+  saved: () => void;
 }
 
-/** The scenario of the masters: read, edited, checked by them, and run as it stands. */
-export function ScenarioPage({ run, workers }: Props) {
+/** A stored scenario: read, edited, validated by the masters, and run as it stands. */
+export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   const [changes, setChanges] = useState(0);
-  const ofMasters = useLook<Scenario>(OF_MASTERS, "until answered", changes);
+  const identity = useIdentity();
+  const cluster = useCluster();
+  const ofMasters = useScenario(scenarioPath(name), changes);
+  const isOperator = useIsOperator();
+  const maySave = name === null ? isOperator : mayChange(identity, scenarios.find((one) => one.name === name)?.owner);
   const isKnown = ofMasters.value !== null || ofMasters.refusal === "no_scenario";
   const original = ofMasters.value?.text ?? null;
-  const [draft, setDraft] = useDraft(ofMasters.value);
+  const [draft, setDraft] = useDraft(ofMasters.value, name);
   const text = draft ?? original ?? FIRST;
   const mayAct = useMayAct();
   const isCode = CODE.includes(ofMasters.value?.format ?? "");
-  const [ofText, checkProblem] = useChecked(mayAct && isKnown && !isCode ? text : null);
+  const [ofText, checkProblem] = useChecked(mayAct && isKnown && !isCode ? text : null, name);
   const checked = mayAct ? ofText : ofMasters.value;
   const [isStarting, setIsStarting] = useState(false);
+  const [isNaming, setIsNaming] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
   const [takenBack, setTakenBack] = useState<string | null>(null);
   const edit = (next: string) => {
@@ -69,10 +83,10 @@ export function ScenarioPage({ run, workers }: Props) {
     setDraft(null);
     setTakenBack(draft);
   };
-  const keepAtMasters = async () => {
+  const save = async () => {
     setProblem(null);
     // Without an answer, it is sent until there is one.
-    const theirs = await look<Scenario>(OF_MASTERS).catch(() => ofMasters.value);
+    const theirs = await look<ScenarioResponse>(scenarioPath(name)).then(outlineOf, () => ofMasters.value);
     if ((theirs?.text ?? null) !== original) {
       // Theirs may have another name, and yours is to stay on the screen.
       setDraft(text, theirs);
@@ -81,7 +95,8 @@ export function ScenarioPage({ run, workers }: Props) {
       return;
     }
     try {
-      await act(OF_MASTERS, { text });
+      await (name === null ? act("api/v1/scenario", { text }) : act("api/v1/scenarios", { name, text }));
+      saved();
       setDraft(null);
       setTakenBack(null);
       setChanges(changes + 1);
@@ -89,46 +104,60 @@ export function ScenarioPage({ run, workers }: Props) {
       setProblem(problemOf(error));
     }
   };
+  const savedAs = (newName: string) => {
+    setIsNaming(false);
+    setDraft(null);
+    setChanges(changes + 1);
+    saved();
+    location.hash = linkTo("scenario", { name: newName });
+  };
   if (ofMasters.value !== null && isCode) {
-    return <p class="muted">The users of {ofMasters.value.name} are code of that program: there is no text to edit.</p>;
+    return <p class="muted">{ofMasters.value.name} defines its users in code, so it cannot be edited here.</p>;
   }
   if (!isKnown) {
     return <Waiting looked={ofMasters} />;
   }
   if (ofMasters.value === null && !mayAct) {
-    return <p class="muted">The masters have no scenario.</p>;
+    return <p class="muted">No scenario is stored.</p>;
   }
-  const isActive = run !== null && run.run.status !== "stopped";
+  const isBlocked = run !== null && run.run.status !== "stopped" && !supportsSharing(cluster);
   const isGood = checked !== null && checked.problem === null;
   const isDraft = mayAct && (draft !== null || original === null);
   return (
     <div class="scenario">
-      <section aria-label="Text of the scenario">
+      <section aria-label="Scenario text">
         <header class="tools">
           <h2>
-            {ofMasters.value?.name ?? "New scenario"} {isDraft && <span class="muted">not kept by the masters</span>}
+            {name ?? ofMasters.value?.name ?? "New scenario"} {isDraft && <span class="muted">unsaved</span>}
           </h2>
           {mayAct ? (
             <>
               <button
                 type="button"
                 class="main"
-                disabled={!isGood || isActive}
-                title={isActive ? "A run goes on" : ""}
+                disabled={!isGood || isBlocked}
+                title={isBlocked ? "Another run is active" : ""}
                 onClick={() => setIsStarting(true)}
               >
-                Run this…
+                Run…
               </button>
-              <button type="button" disabled={!isGood || !isDraft} onClick={keepAtMasters}>
-                Keep at the masters
-              </button>
+              {maySave && (
+                <button type="button" disabled={!isGood || !isDraft} onClick={save}>
+                  Save
+                </button>
+              )}
+              {supportsSharing(cluster) && (
+                <button type="button" disabled={!isGood} onClick={() => setIsNaming(true)}>
+                  Save as…
+                </button>
+              )}
             </>
           ) : (
-            <span class="muted">Operators can read, change and run it.</span>
+            <span class="muted">Your role cannot edit or run scenarios.</span>
           )}
           {mayAct && draft !== null && original !== null && (
             <button type="button" onClick={takeBack}>
-              Take changes back
+              Discard changes
             </button>
           )}
           {mayAct && draft === null && takenBack !== null && (
@@ -140,25 +169,29 @@ export function ScenarioPage({ run, workers }: Props) {
         {mayAct ? (
           <Editor text={text} edit={edit} problems={checked?.problems ?? []} />
         ) : (
-          <p class="muted">The text is not shown to viewers: it may have passwords for the target.</p>
+          <p class="muted">Viewers cannot read the scenario's text, because it may contain credentials.</p>
         )}
       </section>
-      <aside aria-label="What the masters make of it">
+      <aside aria-label="Validation">
         {problem !== null && <Notice kind="problem">{problem}</Notice>}
         {checkProblem !== null && <Notice kind="problem">{checkProblem}</Notice>}
-        {checked !== null && <Outline scenario={checked} run={isDraft ? null : run} />}
+        {checked !== null && <Outline scenario={checked} name={name} run={isDraft ? null : run} />}
       </aside>
       {isStarting && checked !== null && (
         <Dialog title="Run this scenario" close={() => setIsStarting(false)}>
           <StartForm
             last={run?.run ?? null}
-            workers={workers}
-            edited={checked}
-            done={() => {
-              setIsStarting(false);
-              location.hash = "statistics";
-            }}
+            named={name}
+            {...(isDraft || name === null
+              ? { edited: { ...checked, load: ofMasters.value?.load ?? checked.load } }
+              : {})}
+            done={() => setIsStarting(false)}
           />
+        </Dialog>
+      )}
+      {isNaming && checked !== null && (
+        <Dialog title="Save as a named scenario" close={() => setIsNaming(false)}>
+          <SaveForm scenario={{ ...checked, text }} existing={scenarios} done={savedAs} />
         </Dialog>
       )}
     </div>
@@ -166,7 +199,7 @@ export function ScenarioPage({ run, workers }: Props) {
 }
 
 /** What the masters say of a text, a moment after it was changed; nothing is asked without one. */
-function useChecked(text: string | null): [Scenario | null, string | null] {
+function useChecked(text: string | null, name: string | null): [Scenario | null, string | null] {
   const [checked, setChecked] = useState<Scenario | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   useEffect(() => {
@@ -177,7 +210,7 @@ function useChecked(text: string | null): [Scenario | null, string | null] {
     let timer = 0;
     const check = async () => {
       try {
-        const answer = (await act("api/v1/scenario/check", { text })) as Scenario;
+        const answer = (await act("api/v1/scenario/check", name === null ? { text } : { text, name })) as Scenario;
         if (!isOver) {
           setChecked(answer);
           setProblem(null);
@@ -198,12 +231,12 @@ function useChecked(text: string | null): [Scenario | null, string | null] {
   return [checked, problem];
 }
 
-function Outline({ scenario, run }: { scenario: Scenario; run: Run | null }) {
+function Outline({ scenario, name, run }: { scenario: Scenario; name: string | null; run: Run | null }) {
   if (scenario.problem !== null) {
     const { problems } = scenario;
     return (
       <section class="card">
-        <h2>{problems.length === 0 ? "It cannot run" : many(problems.length, "problem")}</h2>
+        <h2>{problems.length === 0 ? "Invalid scenario" : many(problems.length, "error")}</h2>
         {problems.length === 0 && <p>{scenario.problem}</p>}
         <ul class="problems">
           {problems.map((one) => (
@@ -226,21 +259,21 @@ function Outline({ scenario, run }: { scenario: Scenario; run: Run | null }) {
     );
   }
   // What the run of this scenario is held to has figures already. It may have had another text, or more thresholds.
-  const ofRun = run?.run.scenario === scenario.name ? run.thresholds : [];
+  const ofRun = run?.run.scenario === (name ?? scenario.name) ? run.thresholds : [];
   const judged = ofRun.filter(({ text }) => scenario.thresholds.includes(text));
   const others = scenario.thresholds.filter((text) => judged.every((threshold) => threshold.text !== text));
   return (
     <section class="card">
-      <h2>It can run</h2>
+      <h2>Valid scenario</h2>
       <dl class="outline">
         <dt>Host</dt>
-        <dd>{scenario.host ?? "each class has its own"}</dd>
+        <dd>{scenario.host ?? "set per user class"}</dd>
         {scenario.users.map((known) => (
           <ClassOutline key={known.name} known={known} />
         ))}
         {scenario.files.length > 0 && (
           <>
-            <dt>Comes with</dt>
+            <dt>Files</dt>
             <dd>{scenario.files.join(", ")}</dd>
           </>
         )}
@@ -251,7 +284,7 @@ function Outline({ scenario, run }: { scenario: Scenario; run: Run | null }) {
         </Notice>
       ))}
       <h2>Thresholds</h2>
-      {scenario.thresholds.length === 0 && <p class="muted">None: any failed request makes the run fail.</p>}
+      {scenario.thresholds.length === 0 && <p class="muted">None: any failed request fails the run.</p>}
       {judged.length > 0 && <Thresholds thresholds={judged} isOver={run?.run.status === "stopped"} />}
       {others.length > 0 && (
         <ul class="thresholds">
@@ -267,7 +300,7 @@ function Outline({ scenario, run }: { scenario: Scenario; run: Run | null }) {
 }
 
 function ClassOutline({ known }: { known: Scenario["users"][number] }) {
-  const share = known.fixed_count > 0 ? `exactly ${count(known.fixed_count)}` : `weight ${known.weight}`;
+  const share = known.fixed_count > 0 ? `fixed count ${count(known.fixed_count)}` : `weight ${known.weight}`;
   return (
     <>
       <dt>

@@ -1,3 +1,4 @@
+import { endpointLink } from "../address";
 import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
 import { HooksView } from "../parts/hooks";
@@ -9,21 +10,25 @@ import { type Column, Table } from "../parts/table";
 import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView } from "../parts/verdict";
 import type { Line, Run } from "../types";
 
-const COLUMNS: Column<Line>[] = [
+/** A row of the table. The aggregate has no page of its own. */
+type Row = Line & { isAggregate?: boolean };
+
+const COLUMNS: Column<Row>[] = [
   { key: "type", title: "Type", show: (line) => line.method, sort: (line) => line.method, isText: true },
   {
     key: "name",
     title: "Name",
-    show: (line) => <Path name={line.name} />,
+    show: nameOf,
     sort: (line) => line.name,
     isText: true,
     isWide: true,
+    isPrimary: true,
   },
   { key: "requests", title: "#\u00a0Requests", show: (line) => count(line.requests), sort: (line) => line.requests },
-  { key: "fails", title: "#\u00a0Fails", show: fails, sort: (line) => line.failures },
-  latency("median", "Median (ms)", (line) => line.latency_us.p50),
-  latency("p95", "95%ile (ms)", (line) => line.latency_us.p95),
-  latency("p99", "99%ile (ms)", (line) => line.latency_us.p99),
+  { key: "fails", title: "#\u00a0Fails", show: fails, sort: (line) => line.failures, isPrimary: true },
+  { ...latency("median", "Median (ms)", (line) => line.latency_us.p50), isPrimary: true },
+  { ...latency("p95", "95%ile (ms)", (line) => line.latency_us.p95), isPrimary: true },
+  { ...latency("p99", "99%ile (ms)", (line) => line.latency_us.p99), isPrimary: true },
   latency("average", "Average (ms)", (line) => line.latency_us.mean),
   latency("min", "Min (ms)", (line) => line.latency_us.min),
   latency("max", "Max (ms)", (line) => line.latency_us.max),
@@ -54,11 +59,22 @@ const MEAN_RATES: Column<Line>[] = [
 ];
 
 /** The columns of a run: service times stand beside the latencies. */
-function columnsOf({ run: { model, status } }: Run): Column<Line>[] {
+function columnsOf({ run: { model, status } }: Run): Column<Row>[] {
   const end = COLUMNS.findIndex((column) => column.key === "average");
   const service = model === "closed" ? [] : SERVICE;
   const rates = status === "stopped" ? MEAN_RATES : CURRENT_RATES;
   return [...COLUMNS.slice(0, end), ...service, ...COLUMNS.slice(end), ...rates];
+}
+
+function nameOf(row: Row) {
+  return row.isAggregate ? (
+    row.name
+  ) : (
+    <a href={endpointLink(row)}>
+      <span class="narrow-only">{row.method} </span>
+      <Path name={row.name} />
+    </a>
+  );
 }
 
 function fails(line: Line) {
@@ -82,7 +98,7 @@ function perSecond(key: string, title: string, of: (line: Line) => number): Colu
 /** How the run stands, in two words. */
 function Verdicts({ run: { run, thresholds, validity } }: { run: Run }) {
   const tones = thresholds.map(({ verdict }) => toneOf(verdict, run.status === "stopped"));
-  const kept = `${count(tones.filter((tone) => tone === "good").length)} of ${count(tones.length)} thresholds kept`;
+  const kept = `${count(tones.filter((tone) => tone === "good").length)} of ${count(tones.length)} thresholds passed`;
   const worst = (["bad", "calm"] as const).find((tone) => tones.includes(tone)) ?? "good";
   return (
     <>
@@ -98,23 +114,24 @@ export function Statistics({ run }: { run: Run }) {
   const words = text.toLowerCase().split(/\s+/);
   const isFound = (line: Line) => words.every((word) => requestName(line).toLowerCase().includes(word));
   const columns = columnsOf(run);
-  const notFound = "No line has all these words.";
+  const notFound = "No rows match the filter.";
   return (
     <>
       {run.search && <SearchSteps search={run.search} />}
-      <Table
+      <Table<Row>
         label="Requests"
         columns={columns}
         rows={run.endpoints.filter(isFound)}
         rowKey={requestName}
-        last={{ ...run.totals, method: "", name: "Aggregated" }}
-        empty={run.endpoints.length === 0 ? "No request has ended." : notFound}
+        rowLink={endpointLink}
+        last={{ ...run.totals, method: "", name: "Aggregated", isAggregate: true }}
+        empty={run.endpoints.length === 0 ? "No completed requests yet." : notFound}
         sortedBy="name"
         choiceKept="requests"
         head={
           <>
             <label class="search">
-              Lines with
+              Filter
               <input type="search" value={text} onInput={(event) => setText(event.currentTarget.value)} />
             </label>
             <Verdicts run={run} />
@@ -129,6 +146,7 @@ export function Statistics({ run }: { run: Run }) {
             columns={columns}
             rows={run.groups.filter(isFound)}
             rowKey={requestName}
+            rowLink={endpointLink}
             empty={notFound}
             sortedBy="name"
           />

@@ -2,15 +2,18 @@ import { useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
 import { date, NONE, time, timeSince } from "../format";
-import type { Incidents, Point, RunHead } from "../types";
+import type { Incidents, Interval, RunHead } from "../types";
 import { axisOf, colorOf, type Options, Plot } from "./plot";
 
-export interface Curve {
+interface CurveStyle {
   label: string;
   /** The name of a CSS variable. */
   color: string;
-  of: (point: Point) => number | null;
   show: (value: number) => string;
+}
+
+export interface Curve<P = Interval> extends CurveStyle {
+  of: (point: P) => number | null;
 }
 
 /** What a run is held to, in the unit of the chart. */
@@ -22,11 +25,10 @@ export interface Limit {
 interface Props {
   title: string;
   run: RunHead;
-  points: Point[];
-  curves: Curve[];
   incidents: Incidents;
   limits?: Limit[];
   theme: string;
+  height?: number;
 }
 
 /** Seconds between two marks of the time axis: labels have no fractions. */
@@ -40,11 +42,32 @@ const STEP_FROM_S = 1.999;
 
 const NO_LIMITS: Limit[] = [];
 
-/** Curves over the time of a run. All charts of a page have one cursor. */
-export function Chart({ title, run, points, curves, incidents, limits = NO_LIMITS, theme }: Props) {
+/** Curves of one time series. */
+export function Chart<P extends Interval>({ points, curves, ...props }: Props & { points: P[]; curves: Curve<P>[] }) {
+  const data = useMemo(() => dataOf(points, curves, 0), [points, curves]);
+  return <TimeChart {...props} data={data} curves={curves} points={points.length} />;
+}
+
+interface TimeChartProps extends Props {
+  data: uPlot.AlignedData;
+  curves: CurveStyle[];
+  points: number;
+}
+
+/** Curves over the time of a run. All charts of a run share one cursor and one zoom. */
+export function TimeChart({
+  title,
+  run,
+  data,
+  points,
+  curves,
+  incidents,
+  limits = NO_LIMITS,
+  theme,
+  height,
+}: TimeChartProps) {
   const drawn = useRef({ run, incidents, limits });
   drawn.current = { run, incidents, limits };
-  const data = useMemo(() => dataOf(points, curves, 0), [points, curves]);
   const options = (element: HTMLElement): Options => {
     return {
       ...timeOptions(element),
@@ -75,8 +98,9 @@ export function Chart({ title, run, points, curves, incidents, limits = NO_LIMIT
   return (
     <Plot
       title={title}
-      label={`${title}: ${points.length} points`}
-      points={points.length}
+      label={`${title}: ${points} points`}
+      points={points}
+      height={height}
       data={data}
       options={options}
       of={run.id}
@@ -121,15 +145,19 @@ export function topOf(max: number, limits = NO_LIMITS): number {
 }
 
 /** The points that stay as they are: not all workers have reported the newest second of a run that goes on. */
-export function settled(run: RunHead, points: Point[]): Point[] {
+export function settled<P>(run: RunHead, points: P[]): P[] {
   return run.status === "stopped" ? points : points.slice(0, -1);
 }
 
 /** Columns for the chart, in seconds since a moment; a second that is missing breaks the curves. */
-export function dataOf(points: Point[], curves: Curve[], sinceUnixMs: number): uPlot.AlignedData {
+export function dataOf<P extends Interval>(
+  points: P[],
+  curves: Pick<Curve<P>, "of">[],
+  sinceUnixMs: number,
+): uPlot.AlignedData {
   const times: number[] = [];
   const values: (number | null)[][] = curves.map(() => []);
-  const put = (unixMs: number, of: (curve: Curve) => number | null) => {
+  const put = (unixMs: number, of: (curve: Pick<Curve<P>, "of">) => number | null) => {
     times.push((unixMs - sinceUnixMs) / 1_000);
     curves.forEach((curve, place) => {
       values[place]?.push(of(curve));
@@ -179,7 +207,7 @@ interface Written {
   middle: number;
 }
 
-function drawLimits(made: uPlot, limits: Limit[]) {
+export function drawLimits(made: uPlot, limits: Limit[]) {
   const written: Written[] = [];
   for (const [place, limit] of limits.entries()) {
     written.push(drawLimit(made, limit, place, written));

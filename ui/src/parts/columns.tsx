@@ -29,7 +29,7 @@ export function ColumnChooser({ columns, hidden, toggle }: Props) {
     <details class="chooser" onKeyDown={closeOnEscape}>
       <summary>Columns</summary>
       <fieldset>
-        <legend class="hidden">Columns that are shown</legend>
+        <legend class="hidden">Visible columns</legend>
         {columns
           .filter((column) => column.key !== "name")
           .map((column) => (

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { DRILLS, type DrillName, drill } from "../drill";
 import type { Feed } from "../feed";
 import { count, dateTime, ms, NONE, percent } from "../format";
-import { useMayAct } from "../identity";
+import { useIsOperator } from "../identity";
 import { quorumOf } from "../quorum";
 import type { Cluster, DrillDone, Run } from "../types";
 import { useAction } from "./form";
@@ -12,17 +12,17 @@ import { type Column, Table } from "./table";
 import { Badge } from "./verdict";
 
 const COLUMNS: Column<DrillDone>[] = [
-  { key: "began", title: "Began", show: (row) => dateTime(Date.parse(row.began_at)), isText: true },
+  { key: "began", title: "Started", show: (row) => dateTime(Date.parse(row.began_at)), isText: true },
   { key: "name", title: "Drill", show: (row) => row.name, isText: true, isWide: true },
-  { key: "node", title: "Done to", show: (row) => row.node, isText: true },
+  { key: "node", title: "Master", show: (row) => row.node, isText: true },
   { key: "leaderless", title: "Without leader", show: (row) => seconds(row.leaderless_ms) },
-  { key: "attached", title: "Workers back", show: (row) => seconds(row.workers_attached_ms) },
+  { key: "attached", title: "Workers reconnected", show: (row) => seconds(row.workers_attached_ms) },
   { key: "load", title: "Load", show: (row) => share(row.load_permille) },
   { key: "worst", title: "Worst second", show: (row) => share(row.worst_second_permille) },
   { key: "lag", title: "Lag p99 (ms)", show: (row) => ms(row.schedule_lag_p99_us) },
   { key: "feed", title: "Feed gap", show: (row) => seconds(row.feed_gap_ms) },
   { key: "lost", title: "Lost", show: (row) => count(row.lost) },
-  { key: "doubled", title: "Doubled", show: (row) => count(row.doubled) },
+  { key: "doubled", title: "Double-counted", show: (row) => count(row.doubled) },
   {
     key: "passed",
     title: "Verdict",
@@ -40,7 +40,7 @@ interface Props {
 
 /** The drills of the run with what they have cost, and how to do one. */
 export function Drills({ feed, run, cluster, isLed }: Props) {
-  const mayAct = useMayAct();
+  const mayAct = useIsOperator();
   return (
     <>
       {cluster?.drills_enabled === false ? (
@@ -55,7 +55,7 @@ export function Drills({ feed, run, cluster, isLed }: Props) {
         columns={COLUMNS}
         rows={run?.drills ?? []}
         rowKey={(row) => `${row.began_at} ${row.name}`}
-        empty="None was done in the course of this run."
+        empty="No drills during this run."
       />
     </>
   );
@@ -65,12 +65,12 @@ export function Drills({ feed, run, cluster, isLed }: Props) {
 function obstacleOf(cluster: Cluster, isLed: boolean): string | null {
   const { voters, unreachable } = quorumOf(cluster);
   if (voters < 3) {
-    return "A drill needs three masters.";
+    return "A drill needs at least 3 masters.";
   }
   if (unreachable.length > 0) {
-    return `No drill while ${unreachable.join(" and ")} ${unreachable.length === 1 ? "is" : "are"} unreachable.`;
+    return `Cannot run a drill while ${unreachable.join(" and ")} ${unreachable.length === 1 ? "is" : "are"} unreachable.`;
   }
-  return isLed ? null : "No drill while there is no leader.";
+  return isLed ? null : "Cannot run a drill without a leader.";
 }
 
 function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) {
@@ -79,12 +79,13 @@ function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) 
     setSaid(null);
     // Of the feed itself: whoever looks at another page meanwhile takes this form away, and the drill goes on.
     const { node, leaderless_ms, attached_ms } = await drill(form.get("drill") as DrillName, () => feed.current);
-    const workers = attached_ms === null ? "not all workers came back" : `workers back after ${seconds(attached_ms)}`;
-    setSaid(`Done to ${node}: ${seconds(leaderless_ms)} without a leader, ${workers}.`);
+    const workers =
+      attached_ms === null ? "some workers did not reconnect" : `workers reconnected after ${seconds(attached_ms)}`;
+    setSaid(`Drill on ${node}: ${seconds(leaderless_ms)} without a leader, ${workers}.`);
   });
   return (
     <form class="drill" onSubmit={submit}>
-      <select name="drill" aria-label="What happens" disabled={isBusy}>
+      <select name="drill" aria-label="Drill" disabled={isBusy}>
         {Object.entries(DRILLS).map(([name, { does }]) => (
           <option key={name} value={name}>
             {does}
@@ -92,7 +93,7 @@ function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) 
         ))}
       </select>
       <button type="submit" class="danger" disabled={isBusy || obstacle !== null}>
-        {isBusy ? "Watching what it costs…" : "Do this drill"}
+        {isBusy ? "Measuring…" : "Run drill"}
       </button>
       {!isBusy && obstacle !== null && <Notice kind="hint">{obstacle}</Notice>}
       {problem !== null && <Notice kind="problem">{problem}</Notice>}

@@ -118,6 +118,6 @@ function under(made: uPlot, heat: HeatMap, at: number | null): string {
   const place = column.requests.findIndex((_, band) => us < boundsOf(heat, column, band)[1]);
   const [lower, upper] = boundsOf(heat, column, Math.max(place, 0));
   return us < lower || place < 0
-    ? `none of ${milliseconds(us)} ms`
+    ? `0 at ${milliseconds(us)} ms`
     : `${count(column.requests[place] ?? 0)} took ${milliseconds(lower)} to ${milliseconds(upper)} ms`;
 }

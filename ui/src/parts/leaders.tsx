@@ -17,7 +17,7 @@ interface Reign extends Election {
 const COLUMNS: Column<Reign>[] = [
   {
     key: "at",
-    title: "Took the lead",
+    title: "Elected",
     show: (row) => dateTime(row.at_unix_ms),
     sort: (row) => row.at_unix_ms,
     isText: true,
@@ -26,7 +26,7 @@ const COLUMNS: Column<Reign>[] = [
   { key: "term", title: "Term", show: (row) => String(row.term), sort: (row) => row.term },
   {
     key: "length",
-    title: "Led for",
+    title: "Duration",
     show: ({ lengthMs, isNow, isUncertain }) =>
       lengthMs === null ? NONE : `${isUncertain ? "at most " : ""}${duration(lengthMs)}${isNow ? " so far" : ""}`,
     sort: (row) => row.lengthMs ?? -1,
@@ -53,7 +53,7 @@ export function Leaders({ cluster, isLed }: Props) {
   const shown = reigns.slice(-SHOWN_MAX);
   const [first] = shown;
   if (first === undefined) {
-    return <p class="muted">No election is remembered yet.</p>;
+    return <p class="muted">No elections yet.</p>;
   }
   const names = [...new Set([...masters, ...shown.map((reign) => reign.leader)])].sort();
   const length = Math.max(now - first.at_unix_ms, 1);
@@ -63,7 +63,7 @@ export function Leaders({ cluster, isLed }: Props) {
       <div
         class="reigns"
         role="img"
-        aria-label={`Who led since ${dateTime(first.at_unix_ms)}; the table below has it in words`}
+        aria-label={`Leaders since ${dateTime(first.at_unix_ms)}, also listed in the table below`}
       >
         {names.map((name) => (
           <div key={name} class="reign">
@@ -75,7 +75,7 @@ export function Leaders({ cluster, isLed }: Props) {
                   <i
                     key={reign.term}
                     class={reign.isNow ? "now" : reign.isUncertain ? "uncertain" : ""}
-                    title={`${name} led from ${dateTime(reign.at_unix_ms)} in term ${reign.term}`}
+                    title={`${name}: leader of term ${reign.term}, elected ${dateTime(reign.at_unix_ms)}`}
                     style={{
                       left: part(reign.at_unix_ms - first.at_unix_ms),
                       width: part(reign.lengthMs ?? 0),

@@ -29,7 +29,7 @@ function warmUp(run: RunHead): Fact[] {
   }
   const isOver = !run.is_warming_up;
   const length = wholeDuration(run.warm_up_s * 1_000);
-  return [["Warm-up", isOver ? `the first ${length} do not count` : `not over: these are figures of its ${length}`]];
+  return [["Warm-up", isOver ? `first ${length} excluded` : `in progress: the first ${length} will be excluded`]];
 }
 
 function ofLoad({ classes, peak_rate_per_s, users_max, from_s, to_s, after, iterations }: ClassLoad): Fact[] {
@@ -57,9 +57,9 @@ function ofArrivals(arrivals: Arrivals | null): Fact[] {
   }
   const { distribution, due, started, late, dropped, missed } = arrivals;
   return [
-    ["Arrivals due", distribution === "poisson" ? `about ${count(due)}` : count(due)],
+    ["Scheduled arrivals", distribution === "poisson" ? `about ${count(due)}` : count(due)],
     ["Started", count(started)],
-    ["Late, as no user was free", count(late)],
+    ["Late (no idle user)", count(late)],
     ["Dropped", count(dropped)],
     ["Missed", count(missed)],
   ];
@@ -69,5 +69,5 @@ function lag(late: Distribution | null): Fact[] {
   if (late === null || late.count === 0) {
     return [];
   }
-  return [["Schedule lag", `median ${ms(late.p50)} ms, 99%ile ${ms(late.p99)} ms, longest ${ms(late.max)} ms`]];
+  return [["Schedule lag", `median ${ms(late.p50)} ms, 99%ile ${ms(late.p99)} ms, max ${ms(late.max)} ms`]];
 }

@@ -12,13 +12,13 @@ export function Notice({ kind, children }: { kind: "problem" | "warning" | "hint
 }
 
 /** What stands in place of what the masters have not said yet. */
-export const ASKING = "Asking the masters…";
+export const ASKING = "Loading…";
 
 /** What a page shows until the masters have answered; they are asked again when they do not. */
 export function Waiting({ looked }: { looked: Pick<Looked<unknown>, "problem"> }) {
   return looked.problem === null ? (
     <p class="muted">{ASKING}</p>
   ) : (
-    <Notice kind="problem">{looked.problem}; trying again…</Notice>
+    <Notice kind="problem">{looked.problem}; retrying…</Notice>
   );
 }

@@ -18,6 +18,7 @@ interface Props {
   /** The picture is made anew when one of these changes; a canvas does not follow the colours of the page. */
   remade: unknown[];
   points?: number;
+  height?: number | undefined;
   /** What the picture is of: who looks at a part of it finds that part again after a look at other pages. */
   of?: string;
   /** Beside the title. */
@@ -35,7 +36,7 @@ const HEIGHT = 260;
 const parts = new Map<string, Part>();
 
 /** A figure with a title that can be saved as an image. */
-export function Plot({ title, label, data, options, remade, points, of, children }: Props) {
+export function Plot({ title, label, data, options, remade, points, height = HEIGHT, of, children }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [isPart, setIsPart] = useState(false);
@@ -45,7 +46,7 @@ export function Plot({ title, label, data, options, remade, points, of, children
     if (element === null) {
       return;
     }
-    const size = { width: element.clientWidth, height: HEIGHT };
+    const size = { width: element.clientWidth, height };
     const wanted = options(element);
     const scaled = (changed: uPlot) => {
       const shown = partShown(changed);
@@ -62,7 +63,7 @@ export function Plot({ title, label, data, options, remade, points, of, children
       made.setScale("x", part);
     }
     plot.current = made;
-    const fit = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
+    const fit = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
     fit.observe(element);
     return () => {
       fit.disconnect();
@@ -85,7 +86,7 @@ export function Plot({ title, label, data, options, remade, points, of, children
         {children}
         {isPart && (
           <button type="button" class="plain" onClick={() => showAll(plot.current)}>
-            Show all
+            Reset zoom
           </button>
         )}
         <button

@@ -1,14 +1,15 @@
+import { linkTo } from "../address";
 import { quorumOf } from "../quorum";
 import type { Cluster } from "../types";
 import { Notice } from "./notice";
 
-/** Warns on every page that the quorum is lost, or will be with the next master. */
-export function QuorumNotice({ cluster, hasLink }: { cluster: Cluster; hasLink: boolean }) {
+/** Warns that the quorum is lost, or will be with the next master. */
+export function QuorumNotice({ cluster }: { cluster: Cluster }) {
   const { voters, reachable, needed, unreachable, isLost } = quorumOf(cluster);
   const details = (
     <>
       {" "}
-      Unreachable from {cluster.name}: {unreachable.join(", ")}. {hasLink && <a href="#cluster">Details</a>}
+      Unreachable from {cluster.name}: {unreachable.join(", ")}. <a href={linkTo("cluster")}>Details</a>
     </>
   );
   if (isLost) {
@@ -21,7 +22,7 @@ export function QuorumNotice({ cluster, hasLink }: { cluster: Cluster; hasLink: 
   if (unreachable.length > 0 && reachable === needed) {
     return (
       <Notice kind="warning">
-        <strong>One more loss stops the cluster:</strong> {reachable} of {voters} masters reachable.{details}
+        <strong>Quorum at risk:</strong> {reachable} of {voters} masters reachable, {needed} needed.{details}
       </Notice>
     );
   }

@@ -27,7 +27,7 @@ export function RunsChart({ title, runs, names, curve, theme }: Props) {
     axes: [timeAxis(element, sinceStart), figureAxis(element)],
     legend: LEGEND,
     series: [
-      { label: "Since the start", value: (_, at) => shownOr(at, sinceStart) },
+      { label: "Elapsed", value: (_, at) => shownOr(at, sinceStart) },
       ...names.map((label, place) => ({
         ...looksOf(element, place),
         label,

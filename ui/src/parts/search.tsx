@@ -11,9 +11,9 @@ import { Badge } from "./verdict";
 const TONES = { passed: "good", failed: "bad", generator_limited: "warning", disturbed: "calm" } as const;
 
 const PERCENTILES = [
-  { key: "p50_us", label: "50th percentile", title: "Median (ms)" },
-  { key: "p95_us", label: "95th percentile", title: "95%ile (ms)" },
-  { key: "p99_us", label: "99th percentile", title: "99%ile (ms)" },
+  { key: "p50_us", label: "Median", title: "Median (ms)" },
+  { key: "p95_us", label: "p95", title: "95%ile (ms)" },
+  { key: "p99_us", label: "p99", title: "99%ile (ms)" },
 ] as const;
 
 const COLUMNS: Column<Step>[] = [
@@ -38,13 +38,13 @@ export function SearchSteps({ search }: { search: Search }) {
     <>
       <h2>Capacity: {search.conclusion}</h2>
       <Table
-        label="Steps of the search"
+        label="Search steps"
         columns={COLUMNS}
         rows={search.steps}
         rowKey={(step) => String(step.from_s)}
-        empty="No step has ended."
+        empty="No completed steps yet."
       />
-      <h2>All steps together</h2>
+      <h2>Totals of all steps</h2>
     </>
   );
 }

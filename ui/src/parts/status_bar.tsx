@@ -1,38 +1,54 @@
 import type { ComponentChildren } from "preact";
 
+import { selectedRun } from "../address";
 import { endingOf } from "../endings";
 import type { FeedState } from "../feed";
 import { count, duration, NONE, percent, rate, wholeDuration } from "../format";
+import { isPresent } from "../presence";
+import { useCluster } from "../sharing";
 import type { RunHead } from "../types";
+import { RunSwitcher } from "./run_switcher";
 
 interface Props {
   feed: FeedState;
-  workers: number | null;
   /** The feed names a dead leader until the election timeout has passed. */
   isQuorumLost: boolean;
   children: ComponentChildren;
 }
 
 /** The run and the cluster at a glance, and what can be done. */
-export function StatusBar({ feed, workers, isQuorumLost, children }: Props) {
+export function StatusBar({ feed, isQuorumLost, children }: Props) {
   const { run, master } = feed;
+  const workers = useCluster()?.workers.filter(isPresent);
+  const own = workers?.filter((worker) => worker.run && worker.run === run?.run.id).length ?? 0;
   const leader = isQuorumLost ? null : master?.leader;
   const trouble = troubleOf({ ...feed, isLed: feed.isLed && !isQuorumLost });
-  const status = run?.run.status ?? (feed.index === null ? NONE : "ready");
+  const isQueued = feed.queued.includes(selectedRun() ?? "");
+  const status = run?.run.status ?? (feed.index === null ? NONE : isQueued ? "queued" : "ready");
   const failRatio = run?.totals.fail_ratio ?? 0;
   const isActive = status === "spawning" || status === "running" || status === "stopping";
   return (
     <header class="bar">
-      <a class="brand" href="#statistics">
+      <a class="brand" href="#overview" aria-label="Akrida">
         <img src="./icon.svg" alt="" width="28" height="28" />
-        Akrida
+        <span>Akrida</span>
       </a>
+      <RunSwitcher shown={run?.run ?? null} />
       <dl>
         <Item name="Host" value={run?.run.host ?? NONE} isLong />
         <Item name="Status" value={status.toUpperCase()} tone={status} />
         {run !== null && <Time run={run.run} />}
         <Item name="Users" value={count(isActive ? (run?.run.users ?? 0) : 0)} />
-        <Item name="Workers" value={workers === null ? NONE : count(workers)} />
+        <Item
+          name="Workers"
+          value={
+            workers === undefined
+              ? NONE
+              : own > 0 && own < workers.length
+                ? `${count(own)} of ${count(workers.length)}`
+                : count(workers.length)
+          }
+        />
         <Item name="RPS" value={rate(isActive ? (run?.totals.current_rps ?? 0) : (run?.totals.rps ?? 0))} />
         <Item name="Failures" value={percent(failRatio)} tone={failRatio > 0 ? "bad" : ""} />
         <Item
@@ -53,9 +69,9 @@ export function StatusBar({ feed, workers, isQuorumLost, children }: Props) {
 /** Why the figures may be old; nothing if they are those of now. */
 function troubleOf({ isConnected, isLed }: FeedState): string {
   if (!isConnected) {
-    return "No connection to the masters; trying again…";
+    return "Connection to the masters lost; reconnecting…";
   }
-  return isLed ? "" : "No leader: statistics are paused.";
+  return isLed ? "" : "No leader: statistics are paused. See Cluster for details.";
 }
 
 /** How long a run has gone on, or why it ended. */

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 
+import { useIsNarrow } from "../hooks";
 import { useLasting } from "../lasting";
 import { ColumnChooser, useHidden } from "./columns";
 
@@ -15,6 +16,8 @@ export interface Column<Row> {
   isWide?: boolean;
   /** Takes no more space than it needs. */
   isTight?: boolean;
+  /** On a narrow screen, these come first and the others scroll into view. */
+  isPrimary?: boolean;
 }
 
 interface Props<Row> {
@@ -22,6 +25,8 @@ interface Props<Row> {
   columns: Column<Row>[];
   rows: Row[];
   rowKey: (row: Row) => string;
+  /** Where a click on a row leads. One of its cells has the same link, for the keyboard. */
+  rowLink?: (row: Row) => string | null;
   /** The row that always stands last. */
   last?: Row;
   empty?: string;
@@ -42,9 +47,10 @@ interface Order {
 
 /** A table whose columns can be sorted with the mouse and the keyboard. */
 export function Table<Row>(props: Props<Row>) {
-  const { label, rows, rowKey, last, empty, sortedBy, choiceKept } = props;
+  const { label, rows, rowKey, rowLink, last, empty, sortedBy, choiceKept } = props;
   const [hidden, toggle] = useHidden(choiceKept);
-  const columns = props.columns.filter((column) => !hidden.includes(column.key));
+  const visible = props.columns.filter((column) => !hidden.includes(column.key));
+  const columns = useIsNarrow() ? primaryFirst(visible) : visible;
   const [order, setOrder] = useLasting<Order | null>(
     `order of ${label}`,
     sortedBy === undefined ? null : { key: sortedBy, isDown: false },
@@ -67,9 +73,18 @@ export function Table<Row>(props: Props<Row>) {
           </tr>
         </thead>
         <tbody>
-          {sorted.map((row) => (
-            <tr key={rowKey(row)}>{cells(columns, row)}</tr>
-          ))}
+          {sorted.map((row) => {
+            const link = rowLink?.(row);
+            return (
+              <tr
+                key={rowKey(row)}
+                class={link ? "linked" : undefined}
+                onClick={link ? (event) => follow(event, link) : undefined}
+              >
+                {cells(columns, row)}
+              </tr>
+            );
+          })}
           {rows.length === 0 && empty !== undefined && (
             <tr>
               <td class="text empty" colSpan={columns.length}>
@@ -97,6 +112,17 @@ export function Table<Row>(props: Props<Row>) {
       {table}
     </div>
   );
+}
+
+export function primaryFirst<C extends { isPrimary?: boolean }>(columns: C[]): C[] {
+  return [...columns.filter((column) => column.isPrimary), ...columns.filter((column) => !column.isPrimary)];
+}
+
+/** Follows a row's link, unless the click was on a control or selected text. */
+function follow(event: MouseEvent, link: string) {
+  if ((event.target as Element).closest("a, button") === null && getSelection()?.isCollapsed !== false) {
+    location.hash = link;
+  }
 }
 
 interface HeadProps<Row> {

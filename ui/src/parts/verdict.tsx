@@ -6,9 +6,9 @@ const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", 
 
 /** What a run with this verdict is worth, as the reports say it. */
 const MEANINGS = {
-  VALID: "the figures describe the target",
-  DEGRADED: "something disturbed the run: compare the figures with care",
-  INVALID: "the figures do not describe the target",
+  VALID: "the results reflect the target",
+  DEGRADED: "the load generator was disturbed, so compare with care",
+  INVALID: "the results do not reflect the target",
 };
 
 /** A word in the colour of what it means. */
@@ -57,7 +57,7 @@ export function Thresholds({ thresholds, isOver }: { thresholds: Threshold[]; is
 }
 
 function wordFor(verdict: Threshold["verdict"], isOver: boolean): string {
-  return isOver || verdict === "aborted" ? WORDS[verdict] : { ...WORDS, passed: "kept", failed: "missed" }[verdict];
+  return isOver || verdict === "aborted" ? WORDS[verdict] : { ...WORDS, passed: "passing", failed: "failing" }[verdict];
 }
 
 /** The colour of a threshold. While a run goes on, no figure is not a bad one. */

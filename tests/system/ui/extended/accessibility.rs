@@ -40,7 +40,7 @@ fn every_page_is_usable_by_everybody_in_both_colours() {
             show(&browser, page);
             assert_usable(&browser, page);
         }
-        for button in ["Edit", "?"] {
+        for button in ["Edit", "New run", "?"] {
             browser.press(button);
             browser.await_that("document.querySelector('dialog') !== null");
             assert_usable(&browser, button);
@@ -48,7 +48,7 @@ fn every_page_is_usable_by_everybody_in_both_colours() {
             browser.await_that("document.querySelector('dialog') === null");
             assert_eq!(browser.value("document.activeElement.innerText"), button, "it has the focus again");
         }
-        browser.click(".actions [aria-label^=Change]");
+        browser.click(".actions [aria-label^=Switch]");
     }
     browser.resize(2_560, 1_440);
     PAGES.iter().for_each(|page| show(&browser, page));

@@ -7,7 +7,7 @@ use crate::system::ui::{POINTS, Site, shows_status, start_run};
 const ALL_DRAWN: &str = "document.querySelectorAll('figure canvas').length === 5";
 
 /// Drags the mouse over a part of the first chart.
-const DRAG: &str = "
+pub(super) const DRAG: &str = "
     const over = document.querySelector('.u-over');
     const { left, top, width } = over.getBoundingClientRect();
     const mouse = (type, part) => over.dispatchEvent(
@@ -16,9 +16,9 @@ const DRAG: &str = "
     [['mousemove', 0.3], ['mousedown', 0.3], ['mousemove', 0.6], ['mouseup', 0.6]].forEach(step => mouse(...step));
 ";
 
-/// How many charts offer to leave the part.
-const PARTS: &str =
-    "[...document.querySelectorAll('figure button')].filter(one => one.innerText === 'Show all').length";
+/// How many charts are zoomed in.
+pub(super) const ZOOMED: &str =
+    "[...document.querySelectorAll('figure button')].filter(one => one.innerText === 'Reset zoom').length";
 
 /// Tells which time the heat map names when the mouse is at this part of its width.
 const TIME_AT: &str = "
@@ -63,11 +63,11 @@ fn browse_charts(site: &Site) -> Browser {
 fn charts_say_that_they_show_a_part_and_leave_it_together() {
     let site = Site::start();
     let browser = browse_charts(&site);
-    assert_eq!(browser.value(PARTS), 0);
+    assert_eq!(browser.value(ZOOMED), 0);
     browser.run(DRAG);
-    browser.await_that(&format!("{PARTS} === 4"));
-    browser.press("Show all");
-    browser.await_that(&format!("{PARTS} === 0"));
+    browser.await_that(&format!("{ZOOMED} === 4"));
+    browser.press("Reset zoom");
+    browser.await_that(&format!("{ZOOMED} === 0"));
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn charts_show_the_same_part_and_endpoint_after_a_look_at_another_page() {
     let site = Site::start();
     let browser = browse_charts(&site);
     browser.run(DRAG);
-    browser.await_that(&format!("{PARTS} === 4"));
+    browser.await_that(&format!("{ZOOMED} === 4"));
     browser.run(
         "const choice = document.querySelector('figure select'); choice.value = 'GET /';
          choice.dispatchEvent(new Event('change', { bubbles: true }));",
@@ -84,7 +84,7 @@ fn charts_show_the_same_part_and_endpoint_after_a_look_at_another_page() {
     browser.await_that("document.querySelector('figure') === null");
     browser.press("Charts");
     browser.await_that(ALL_DRAWN);
-    browser.await_that(&format!("{PARTS} === 4"));
+    browser.await_that(&format!("{ZOOMED} === 4"));
     assert_eq!(browser.value("document.querySelector('figure select').value"), "GET /");
 }
 
@@ -111,7 +111,7 @@ fn charts_are_read_and_enlarged_with_the_keyboard() {
     browser.await_that("document.querySelectorAll('figure')[3].querySelector('.u-value').innerText !== '–'");
     assert_eq!(requests(3).as_f64(), Some(first), "the heat map counts those of the same second");
     browser.type_keys("+");
-    browser.await_that(&format!("{PARTS} === 4"));
+    browser.await_that(&format!("{ZOOMED} === 4"));
 }
 
 /// Saves the chart of latencies, and keeps what is written into the image in place of the file.
@@ -131,7 +131,7 @@ fn a_saved_chart_says_what_its_curves_stand_for() {
     let site = Site::start();
     let browser = browse_charts(&site);
     browser.run(SAVE);
-    let written = ["Response times (ms)", "50th percentile", "95th percentile", "99th percentile"];
+    let written = ["Response times (ms)", "Median", "p95", "p99"];
     assert_eq!(browser.value("window.written"), serde_json::json!(written));
 }
 

@@ -28,7 +28,7 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     let (mut site, own, browser) = ready_for_a_drill(Options::default());
     let leader = browser.text("[data-item=leader] dd");
     let leader = leader.split(' ').next().expect("a name");
-    browser.press("Do this drill");
+    browser.press("Run drill");
     browser.await_that("document.querySelector('form.drill button').disabled");
     // Somebody watches the charts meanwhile.
     browser.press("Charts");
@@ -41,7 +41,7 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     let third = (0..3).find(|master| ![own, now_leads].contains(master)).expect("a third master");
     site.cluster.kill_master(third);
     browser.await_that("document.querySelector('[aria-label=Masters] tbody .bad') !== null");
-    let refusal = format!("No drill while master-{} is unreachable", third + 1);
+    let refusal = format!("Cannot run a drill while master-{} is unreachable", third + 1);
     browser.await_that(&format!("document.querySelector('form.drill').innerText.includes('{refusal}')"));
     assert_eq!(browser.value("document.querySelector('form.drill button').disabled"), true);
     browser.press("Stop");
@@ -56,7 +56,7 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
 #[test]
 fn a_drill_fails_if_nobody_replaces_a_leader_that_stands_still() {
     let (site, own, browser) = ready_for_a_drill(Options { election_timeout: "6s", ..Options::default() });
-    browser.press("Do this drill");
+    browser.press("Run drill");
     browser.await_that(SHOWS_DRILL);
     browser.press("Stop");
     let drill = &site.summary(own)["drills"][0];

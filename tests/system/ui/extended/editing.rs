@@ -76,14 +76,14 @@ fn the_form_asks_for_no_load_where_the_scenario_says_it() {
     let kept = send(&site.cluster.url(0), "POST", "/api/v1/scenario", &json, scenario.as_bytes()).expect("an answer");
     assert!(kept.status < 300, "{}", kept.text());
     let browser = site.browse(0);
-    browser.await_that("document.querySelector('.start')?.innerText.includes('says itself how much load') === true");
+    browser.await_that("document.querySelector('.start')?.innerText.includes('defines the load') === true");
     assert_eq!(browser.value("document.querySelector('[name=users]').offsetParent"), json!(null));
     browser.press("Start");
     browser.await_that(&shows_status("RUNNING"));
     browser.press("Stop");
     browser.await_that(&shows_status("STOPPED"));
     browser.press("New run");
-    browser.await_that("document.querySelector('dialog')?.innerText.includes('says itself how much load') === true");
+    browser.await_that("document.querySelector('dialog')?.innerText.includes('defines the load') === true");
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn a_run_time_that_cannot_be_is_answered_with_what_can() {
     browser.await_that("document.querySelector('.start')?.innerText.includes('Visitor') === true");
     browser.fill("[name=time]", "0");
     browser.press("Start");
-    browser.await_that("document.querySelector('.notice.problem')?.innerText.endsWith('up to 87600h') === true");
+    browser.await_that("document.querySelector('.notice.problem')?.innerText.includes('87600h') === true");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn what_is_typed_for_a_new_run_outlives_the_run_of_somebody_else() {
     browser.fill("dialog [name=label]", "mine");
     site.start_by_api(r#"{"users": 9}"#);
     browser.await_that(&shows_status("RUNNING"));
-    browser.await_that("document.querySelector('dialog')?.innerText.includes('A run goes on') === true");
+    browser.await_that("document.querySelector('dialog')?.innerText.includes('Join the queue') === true");
     let typed = "['label', 'users'].map(name => document.querySelector(`dialog [name=${name}]`).value)";
     assert_eq!(browser.value(typed), json!(["mine", "2"]), "and nothing of the other run");
     let leader = site.cluster.leader();

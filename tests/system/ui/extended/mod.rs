@@ -2,6 +2,7 @@
 
 pub(super) mod accessibility;
 mod charts;
+mod drill_down;
 mod drills;
 mod editing;
 mod logs;
@@ -9,5 +10,6 @@ mod paper;
 mod returning;
 mod runs;
 mod scenario;
+mod sharing;
 mod troubles;
 pub(super) mod true_figures;

@@ -5,6 +5,7 @@ use crate::system::ui::Site;
 /// A site with a run that is over.
 pub(super) fn site_with_a_run() -> Site {
     let site = Site::start();
+    site.await_sharing();
     site.start_by_api(r#"{"users": 2, "run_time_ms": 1000}"#);
     site.summary(0);
     site
@@ -22,7 +23,7 @@ fn a_chosen_run_and_what_is_typed_of_it_are_still_there() {
     browser.await_that("document.querySelector('[name=notes]') === null");
     browser.press("Runs");
     browser.await_that("document.querySelector('[name=notes]')?.value === 'slower than before'");
-    browser.press("Keep");
+    browser.press("Save");
     browser.await_that("document.querySelector('tbody').innerText.includes('slower than before')");
 }
 

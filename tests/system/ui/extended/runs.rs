@@ -24,7 +24,7 @@ fn the_address_of_chosen_runs_shows_them_to_others() {
 fn an_address_of_a_forgotten_run_says_so() {
     let site = site_with_a_run();
     let browser = Browser::open(&format!("{}/#runs/0123456789abcdef", site.cluster.url(0)));
-    browser.await_that("document.querySelector('main').innerText.includes('do not remember')");
+    browser.await_that("document.querySelector('main').innerText.includes('deleted by retention')");
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn a_number_is_searched_in_what_people_wrote_and_not_in_dates() {
 }
 
 #[test]
-fn the_load_of_an_older_run_is_offered_again() {
+fn an_older_run_is_run_again_with_its_own_load() {
     let site = site_with_a_run();
     site.start_by_api(r#"{"users": 9, "run_time_ms": 2000}"#);
     site.summary(0);
@@ -50,9 +50,10 @@ fn the_load_of_an_older_run_is_offered_again() {
     browser.await_that(&shows_status("STOPPED"));
     browser.press("Runs");
     browser.click("tbody tr:nth-child(2) input");
-    browser.press("Same load again");
-    let load = "['users', 'time'].map(name => document.querySelector(`dialog [name=${name}]`)?.value).join()";
-    browser.await_that(&format!("{load} === '2,1s'"));
+    browser.press("Run again");
     browser.click("dialog .main");
-    browser.await_that("location.hash === '#statistics'");
+    browser.await_that("location.hash.startsWith('#overview')");
+    site.cluster.await_that("a third run", || site.cluster.try_get(0, "/api/v1/runs")?.json().get(2).cloned());
+    let run = &site.summary(0)["run"];
+    assert_eq!((&run["target_users"], run["run_time_s"].as_f64()), (&2.into(), Some(1.0)));
 }

@@ -43,7 +43,7 @@ fn await_text(browser: &Browser, word: &str) {
 fn with_draft() -> (Site, Browser) {
     let site = Site::start();
     let browser = site.browse(0);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Visitor");
     write_scenario(&browser, &site.text.replace("Visitor", "Buyer"));
     (site, browser)
@@ -54,7 +54,7 @@ fn a_scenario_that_somebody_else_has_kept_is_not_replaced_unseen() {
     let site = Site::start();
     let leader = site.cluster.leader();
     let browser = site.browse(leader);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Visitor");
     write_scenario(&browser, &site.text.replace("Visitor", "Buyer"));
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Buyer') === true");
@@ -68,14 +68,14 @@ fn a_scenario_that_somebody_else_has_kept_is_not_replaced_unseen() {
         let scenario = site.cluster.try_get(leader, "/api/v1/scenario").expect("an answer").json();
         scenario["text"].as_str().is_some_and(|text| text.contains(word))
     };
-    browser.press("Keep at the masters");
-    browser.await_that("document.querySelector('.notice.problem')?.innerText.startsWith('Somebody else') === true");
+    browser.press("Save");
+    browser.await_that("document.querySelector('.notice.problem')?.innerText.startsWith('Someone else') === true");
     assert!(has("Seller"), "it is still there");
     await_text(&browser, "Buyer");
     // The page has read theirs.
     browser.await_that("document.querySelector('.tools h2').innerText.includes('(edited)')");
-    browser.press("Keep at the masters");
-    browser.await_that("!document.querySelector('.tools').innerText.includes('not kept by the masters')");
+    browser.press("Save");
+    browser.await_that("!document.querySelector('.tools').innerText.includes('unsaved')");
     assert!(has("Buyer"), "now it is meant");
 }
 
@@ -83,11 +83,11 @@ fn a_scenario_that_somebody_else_has_kept_is_not_replaced_unseen() {
 fn a_draft_belongs_to_the_scenario_that_it_was_made_from() {
     let (_site, browser) = with_draft();
     browser.press("Statistics");
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Buyer");
     browser.press("Statistics");
     browser.run(OF_ANOTHER_FILE);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Visitor");
 }
 
@@ -96,7 +96,7 @@ fn a_draft_stays_on_the_screen_when_the_masters_begin_with_another_file() {
     let (_site, browser) = with_draft();
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Buyer') === true");
     browser.run(OF_ANOTHER_FILE);
-    browser.press("Keep at the masters");
+    browser.press("Save");
     browser.await_that("document.querySelector('.tools h2').innerText.includes('other.yml')");
     await_text(&browser, "Buyer");
 }
@@ -108,7 +108,7 @@ fn the_outline_has_the_thresholds_of_the_text_and_not_those_of_another_run() {
     site.start_by_api(&json!({ "text": held_to("p95 < 8s"), "users": 2, "run_time_ms": 1000 }).to_string());
     site.summary(0);
     let browser = site.browse(0);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Visitor");
     write_scenario(&browser, &held_to("p99 < 9s"));
     browser.await_that("document.querySelector('.thresholds')?.innerText === 'p99 < 9s'");
@@ -118,7 +118,7 @@ fn the_outline_has_the_thresholds_of_the_text_and_not_those_of_another_run() {
 fn an_answer_that_breaks_off_is_asked_for_again() {
     let site = Site::start();
     let browser = site.browse(0);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Visitor') === true");
     browser.run(CUT_SHORT);
     write_scenario(&browser, &site.text.replace("Visitor", "Buyer"));
@@ -130,7 +130,7 @@ fn a_problem_in_the_middle_of_a_long_text_is_shown_beside_its_line() {
     let site = Site::start();
     let browser = site.browse(0);
     browser.resize(1_400, 900);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     await_text(&browser, "Visitor");
     let many = "# one of many lines\n".repeat(200);
     write_scenario(&browser, &format!("{many}{}{many}", site.text.replace("wait_time", "wait_tiem")));
@@ -142,7 +142,7 @@ fn a_problem_in_the_middle_of_a_long_text_is_shown_beside_its_line() {
 #[test]
 fn changes_that_were_taken_back_by_mistake_are_restored() {
     let (_site, browser) = with_draft();
-    browser.press("Take changes back");
+    browser.press("Discard changes");
     await_text(&browser, "Visitor");
     browser.press("Restore changes");
     await_text(&browser, "Buyer");
@@ -153,5 +153,5 @@ fn the_form_of_a_run_says_that_a_draft_is_not_in_it() {
     let (_site, browser) = with_draft();
     browser.press("Statistics");
     browser.reload();
-    browser.await_that("document.querySelector('.start')?.innerText.includes('without your changes') === true");
+    browser.await_that("document.querySelector('.start')?.innerText.includes('without your unsaved changes') === true");
 }

@@ -7,7 +7,7 @@ const CUT_OFF: &str = "window.answered = window.fetch; window.fetch = () => Prom
 
 const CONNECT: &str = "window.fetch = window.answered;";
 
-const SAYS_SO: &str = "document.querySelector('main').innerText.includes('no master answers; trying again')";
+const SAYS_SO: &str = "document.querySelector('main').innerText.includes('no response from any master; retrying')";
 
 /// What the page does next does not get to a master in time.
 const TOO_SLOW: &str = "
@@ -74,7 +74,7 @@ fn pages_say_that_no_master_answers_and_go_on_when_one_does() {
     browser.await_that(&shows_status("STOPPED"));
 
     browser.run(CUT_OFF);
-    browser.press("Scenario");
+    browser.press("Scenarios");
     browser.await_that(SAYS_SO);
     assert_eq!(browser.value("document.querySelector('.editor')"), serde_json::Value::Null, "no text is made up");
     browser.run(CONNECT);
@@ -99,8 +99,7 @@ fn pages_say_that_figures_stand_still_while_no_master_leads() {
     site.cluster.kill_master((leader + 2) % 3);
     browser.await_that("document.querySelector('.connection').innerText.startsWith('No leader')");
     browser.press("Workers");
-    browser
-        .await_that("document.querySelector('[aria-label=Workers] tbody')?.innerText.includes('not known') === true");
+    browser.await_that("document.querySelector('[aria-label=Workers] tbody')?.innerText.includes('unknown') === true");
     browser.press("Cluster");
     browser.await_that("document.querySelector('.reigns') !== null && document.querySelector('.reigns .now') === null");
     site.cluster.start_master(leader);

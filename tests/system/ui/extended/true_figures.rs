@@ -105,7 +105,7 @@ fn a_worker_that_says_nothing_is_not_shown_as_running() {
     browser.press("Workers");
     browser.await_that("document.querySelector('tbody').innerText.includes('running')");
     site.cluster.pause_worker(0);
-    browser.await_that("document.querySelector('tbody').innerText.includes('silent for')");
+    browser.await_that("document.querySelector('tbody').innerText.includes('no heartbeat for')");
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn a_run_has_the_ratios_of_its_own_scenario_and_not_of_another_one_with_its_name
     site.start_by_api(&json!({ "text": text, "run_time_ms": 1000 }).to_string());
     site.summary(0);
     let browser = site.browse(0);
-    browser.press("Current ratio");
+    browser.press("Ratios");
     browser.await_that("document.querySelector('main').innerText.includes('Buyer')");
     assert_eq!(browser.value("document.querySelector('main').innerText.includes('Visitor')"), false);
 }

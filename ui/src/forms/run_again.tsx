@@ -1,0 +1,60 @@
+import { useState } from "preact/hooks";
+
+import { act } from "../api";
+import { many, runTitle, shortVersion } from "../format";
+import { useMayAct } from "../identity";
+import { showStarted } from "../page_names";
+import { Dialog } from "../parts/dialog";
+import { Facts } from "../parts/facts";
+import { useAction } from "../parts/form";
+import { Notice } from "../parts/notice";
+import { isInUse, type StartResponse, supportsSharing, useCluster } from "../sharing";
+import type { RunHead } from "../types";
+import { QueueChoice, queueKeys } from "./queue_choice";
+
+/** A button that repeats a run exactly. It shows the target first: one click must not start a load. */
+export function RunAgain({ run }: { run: RunHead }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const cluster = useCluster();
+  if (!useMayAct() || !supportsSharing(cluster)) {
+    return null;
+  }
+  return (
+    <>
+      <button type="button" onClick={() => setIsOpen(true)}>
+        Run again…
+      </button>
+      {isOpen && (
+        <Dialog title={`Run ${runTitle(run)} again`} close={() => setIsOpen(false)}>
+          <RunAgainForm run={run} done={() => setIsOpen(false)} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
+  const cluster = useCluster();
+  const [isBusy, problem, submit] = useAction(async (form) => {
+    const started = await act(`api/v1/runs/${run.id}/again`, queueKeys(form));
+    done();
+    showStarted(started as StartResponse, isInUse(cluster));
+  });
+  return (
+    <form onSubmit={submit}>
+      <p>The new run uses the same version of the scenario, and the parameters that this run was started with.</p>
+      <Facts
+        of={[
+          ["Host", run.host ?? "from the scenario"],
+          ["Version", shortVersion(run.version)],
+          ["This run's peak", many(run.users_max, "user")],
+        ]}
+      />
+      <QueueChoice />
+      {problem !== null && <Notice kind="problem">{problem}</Notice>}
+      <button type="submit" class="main" disabled={isBusy}>
+        {isBusy ? "Starting…" : "Start"}
+      </button>
+    </form>
+  );
+}

@@ -1,0 +1,162 @@
+import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
+
+import { endpointLink, linkTo } from "../address";
+import { count, dateTime, ms, percent, requestName, runTitle, shortVersion } from "../format";
+import { RunAgain } from "../forms/run_again";
+import { Chart, settled } from "../parts/chart";
+import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
+import { Tiles } from "../parts/tiles";
+import { Badge, Thresholds, ValidityBadge } from "../parts/verdict";
+import type { Line, Point, Run, Threshold } from "../types";
+
+/** Rows of each list, and the height of the charts, with which the page fits a screen of 1400 × 900. */
+const ROWS_MAX = 5;
+const CHART_HEIGHT_PX = 215;
+
+/** One screen: what runs, whether it passes, and where to look next. */
+export function Overview({ run, points, theme }: { run: Run; points: Point[]; theme: string }) {
+  const { run: head, incidents, thresholds, endpoints } = run;
+  const shown = useMemo(() => settled(head, points), [head.status, points]);
+  const chart = { run: head, points: shown, incidents, theme, height: CHART_HEIGHT_PX };
+  return (
+    <div class="overview">
+      <Headline run={run} />
+      <Tiles run={head} stats={run.totals} />
+      <div class="side-by-side">
+        <Chart title="Requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...chart} />
+        <Chart title={latencyTitle(head)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...chart} />
+      </div>
+      <div class="panels">
+        <ThresholdPanel thresholds={thresholds} isOver={head.status === "stopped"} />
+        <Panel title="Slowest endpoints" link={linkTo("statistics")} more="Statistics">
+          <Ranking
+            lines={top(endpoints, (line) => line.latency_us.p95 ?? 0)}
+            show={(line) => [`${ms(line.latency_us.p95)} ms`, "p95"]}
+            empty="No completed requests yet."
+          />
+        </Panel>
+        <Panel title="Most failing endpoints" link={linkTo("failures")} more="Failures">
+          <Ranking
+            lines={top(endpoints, (line) => line.failures)}
+            show={(line) => [count(line.failures), percent(line.fail_ratio)]}
+            empty="No failed requests."
+          />
+        </Panel>
+      </div>
+    </div>
+  );
+}
+
+function top(lines: Line[], score: (line: Line) => number): Line[] {
+  const scored = lines.filter((line) => score(line) > 0);
+  return scored.sort((one, other) => score(other) - score(one)).slice(0, ROWS_MAX);
+}
+
+/** The verdict comes from the master, which applies the rules of the exit code. One of 0.1.0 reports none. */
+function verdictOf({ run, totals, failure_reasons: reasons }: Run): Parameters<typeof Badge>[0] | null {
+  const isOver = run.status === "stopped";
+  if (reasons === undefined) {
+    return null;
+  }
+  if (!isOver && run.is_warming_up) {
+    return { word: "Warming up", tone: "calm" };
+  }
+  if (reasons.length > 0) {
+    return { word: isOver ? "Failed" : "Failing", tone: "bad" };
+  }
+  if (totals.requests === 0) {
+    return { word: "No requests", tone: "calm" };
+  }
+  return { word: isOver ? "Passed" : "Passing", tone: "good" };
+}
+
+function Headline({ run: whole }: { run: Run }) {
+  const { run, validity, search, failure_reasons: reasons = [] } = whole;
+  const verdict = search !== undefined && run.status !== "stopped" ? SEARCHING : verdictOf(whole);
+  const facts = [
+    `Started ${dateTime(run.started_unix_ms)}${run.owner ? ` by ${run.owner}` : ""}`,
+    run.version && `version ${shortVersion(run.version)}`,
+    `run\u00a0${run.id}`,
+  ];
+  const summary = reasons.length > 0 ? reasons.join("; ") : search && `Capacity: ${search.conclusion}`;
+  return (
+    <section class="card headline" aria-label="Verdict">
+      {verdict && <Badge {...verdict} />}
+      <div>
+        <h2>
+          {runTitle(run)}
+          {summary && <span class={reasons.length > 0 ? "reason bad" : "reason"}>{summary}</span>}
+        </h2>
+        <p class="muted">{facts.filter(Boolean).join(" · ")}</p>
+      </div>
+      <a href={linkTo("statistics")} title={validity.reasons.map(({ reason }) => reason).join("\n")}>
+        Validity <ValidityBadge verdict={validity.verdict} />
+      </a>
+      {run.status === "stopped" && <RunAgain run={run} />}
+    </section>
+  );
+}
+
+const SEARCHING = { word: "Searching", tone: "calm" } as const;
+
+interface PanelProps {
+  title: string;
+  link: string;
+  /** The text of the link; none if it is empty. */
+  more: string;
+  children: ComponentChildren;
+}
+
+function Panel({ title, link, more, children }: PanelProps) {
+  return (
+    <section class="card" aria-label={title}>
+      <header>
+        <h2>{title}</h2>
+        {more !== "" && <a href={link}>{more}</a>}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+const SEVERITY: Threshold["verdict"][] = ["aborted", "failed", "no_data", "passed"];
+
+function ThresholdPanel({ thresholds, isOver }: { thresholds: Threshold[]; isOver: boolean }) {
+  const worstFirst = SEVERITY.flatMap((verdict) => thresholds.filter((threshold) => threshold.verdict === verdict));
+  const more = thresholds.length > ROWS_MAX ? `All ${count(thresholds.length)}` : "";
+  return (
+    <Panel title="Thresholds" link={linkTo("statistics")} more={more}>
+      <Thresholds thresholds={worstFirst.slice(0, ROWS_MAX)} isOver={isOver} />
+      {thresholds.length === 0 && <p class="muted">None: any failed request fails the run.</p>}
+    </Panel>
+  );
+}
+
+interface RankingProps {
+  lines: Line[];
+  show: (line: Line) => [value: string, detail: string];
+  empty: string;
+}
+
+function Ranking({ lines, show, empty }: RankingProps) {
+  if (lines.length === 0) {
+    return <p class="muted">{empty}</p>;
+  }
+  return (
+    <ol class="ranking">
+      {lines.map((line) => {
+        const [value, detail] = show(line);
+        return (
+          <li key={requestName(line)}>
+            <a href={endpointLink(line)} title={requestName(line)}>
+              {requestName(line)}
+            </a>
+            <strong>{value}</strong>
+            <span class="muted">{detail}</span>
+          </li>
+        );
+      })}
+    </ol>
+  );
+}

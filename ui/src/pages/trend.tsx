@@ -1,0 +1,122 @@
+import { useState } from "preact/hooks";
+
+import { linkTo } from "../address";
+import { count, dateTime, many, ms, NONE, percent, rate, shortVersion } from "../format";
+import { useLook } from "../hooks";
+import { BaselineButton } from "../parts/baseline";
+import { Breadcrumb } from "../parts/breadcrumb";
+import type { Curve } from "../parts/chart";
+import { showMs, toMs } from "../parts/curves";
+import { Notice, Waiting } from "../parts/notice";
+import { type Column, Table } from "../parts/table";
+import { TrendChart } from "../parts/trend_chart";
+import { Badge } from "../parts/verdict";
+import { supportsSharing, type Trend, type TrendRun, UPGRADE_NEEDED, useCluster } from "../sharing";
+
+const P95: Curve<TrendRun> = { label: "p95", color: "--curve-2", of: (run) => toMs(run.p95_us), show: showMs };
+const RPS: Curve<TrendRun> = { label: "RPS", color: "--curve-1", of: (run) => run.rps, show: rate };
+
+const FAILURES: Curve<TrendRun> = {
+  label: "Failures",
+  color: "--curve-bad",
+  of: (run) => run.fail_ratio * 100,
+  show: (value) => percent(value / 100),
+};
+
+const LATENCIES: Curve<TrendRun>[] = [
+  { label: "Median", color: "--curve-1", of: (run) => toMs(run.p50_us), show: showMs },
+  P95,
+  { label: "p99", color: "--curve-3", of: (run) => toMs(run.p99_us), show: showMs },
+];
+
+/** Each chart, and the curve whose baseline it marks. */
+const CHARTS = [
+  { title: "Response times (ms)", curves: LATENCIES, marked: P95 },
+  { title: "Requests per second", curves: [RPS], marked: RPS },
+  { title: "Failures (%)", curves: [FAILURES], marked: FAILURES },
+];
+
+const COLUMNS: Column<TrendRun>[] = [
+  {
+    key: "started",
+    title: "Started",
+    show: (run) => <a href={linkTo("overview", { run: run.id })}>{dateTime(run.started_unix_ms)}</a>,
+    isText: true,
+    isPrimary: true,
+  },
+  {
+    key: "label",
+    title: "Label",
+    show: (run) => (
+      <>
+        {run.profile ?? NONE} {run.is_baseline && <Badge word="baseline" tone="calm" />}
+      </>
+    ),
+    isText: true,
+    isWide: true,
+  },
+  { key: "version", title: "Version", show: (run) => <code>{shortVersion(run.version)}</code>, isText: true },
+  { key: "users", title: "Users", show: (run) => count(run.users_max) },
+  { key: "rps", title: "RPS", show: (run) => rate(run.rps) },
+  { key: "failures", title: "Failures", show: (run) => percent(run.fail_ratio) },
+  { key: "median", title: "Median (ms)", show: (run) => ms(run.p50_us), isPrimary: true },
+  { key: "p95", title: "95%ile (ms)", show: (run) => ms(run.p95_us), isPrimary: true },
+  { key: "p99", title: "99%ile (ms)", show: (run) => ms(run.p99_us), isPrimary: true },
+];
+
+interface Props {
+  scenario: string;
+  /** Changes when a run starts or ends. */
+  runsKey: string;
+  theme: string;
+}
+
+/** The ended runs of one scenario over time, against its baseline. */
+export function TrendPage({ scenario, runsKey, theme }: Props) {
+  const [changes, setChanges] = useState(0);
+  const cluster = useCluster();
+  const path = supportsSharing(cluster) ? `api/v1/trend?${new URLSearchParams({ scenario })}` : null;
+  const looked = useLook<Trend>(path, "until answered", `${runsKey} ${changes}`);
+  if (cluster !== null && path === null) {
+    return <Notice kind="hint">Trends are {UPGRADE_NEEDED}</Notice>;
+  }
+  if (looked.value === null) {
+    return <Waiting looked={looked} />;
+  }
+  const { runs } = looked.value;
+  const baseline = runs.find((run) => run.id === looked.value?.baseline);
+  const limitsOf = ({ label, of, show }: Curve<TrendRun>) => {
+    const value = baseline === undefined ? null : of(baseline);
+    return value === null ? [] : [{ text: `baseline ${label}: ${show(value)}`, value }];
+  };
+  const actions: Column<TrendRun> = {
+    key: "baseline",
+    title: "Baseline",
+    show: (run) => (
+      <div class="buttons">
+        <BaselineButton run={run} changed={() => setChanges(changes + 1)} />
+        {baseline && baseline !== run && <a href={linkTo(`runs/${baseline.id},${run.id}`)}>Compare</a>}
+      </div>
+    ),
+    isText: true,
+  };
+  return (
+    <>
+      <Breadcrumb parent="runs" title={`Trend of ${scenario}`} detail={many(runs.length, "run")} />
+      {runs.length > 0 && (
+        <div class="side-by-side">
+          {CHARTS.map(({ title, curves, marked }) => (
+            <TrendChart key={title} title={title} runs={runs} curves={curves} limits={limitsOf(marked)} theme={theme} />
+          ))}
+        </div>
+      )}
+      <Table
+        label="Runs of the scenario"
+        columns={[...COLUMNS, actions]}
+        rows={[...runs].reverse()}
+        rowKey={(run) => run.id}
+        empty="No run of this scenario has ended."
+      />
+    </>
+  );
+}

@@ -1,0 +1,103 @@
+// What a cluster that teams share adds: concurrent runs, the queue, named scenarios and trends.
+
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+
+import { type Looked, useLook } from "./hooks";
+import type { Cluster, RunLabel, RunListed, Scenario } from "./types";
+
+export interface QueueEntry extends RunLabel {
+  position: number;
+  /** Null for all that match. */
+  workers: number | null;
+  select_tags: string[];
+  queued_unix_ms: number;
+  reason: string;
+}
+
+export interface QueueStatus {
+  status: "queued" | "started" | "cancelled" | "expired";
+  position: number | null;
+  reason: string | null;
+}
+
+/** The response to a start. */
+export interface StartResponse {
+  run: string;
+  queue_position?: number | null;
+}
+
+export interface NamedScenario {
+  name: string;
+  version: string;
+  file: string;
+  owner?: string | null;
+  saved_by?: string | null;
+  saved_unix_ms: number;
+}
+
+export interface TrendRun extends RunListed {
+  users_max: number;
+  rps: number;
+  fail_ratio: number;
+  p50_us: number | null;
+  p95_us: number | null;
+  p99_us: number | null;
+}
+
+export interface Trend {
+  baseline: string | null;
+  /** Oldest first. */
+  runs: TrendRun[];
+}
+
+/** The cluster version that introduced all this, and series by endpoint and worker. */
+const SHARING_VERSION = 5;
+
+export const UPGRADE_NEEDED = "available once all masters are upgraded from version 0.1.0.";
+
+/** The keys of a start that joins the queue. A closed tab cannot renew its entry, so the entry is detached. */
+export const QUEUE_KEYS = { wait_for_turn_ms: 24 * 3_600_000, detach: true };
+
+/** Null until a master has responded. */
+export const ClusterContext = createContext<Cluster | null>(null);
+
+export function useCluster(): Cluster | null {
+  return useContext(ClusterContext);
+}
+
+export function supportsSharing(cluster: Cluster | null): boolean {
+  return (cluster?.cluster_version ?? 0) >= SHARING_VERSION;
+}
+
+/** Whether the cluster is known to have a master that is too old for these features. */
+export function useIsOutdated(): boolean {
+  const cluster = useCluster();
+  return cluster !== null && !supportsSharing(cluster);
+}
+
+/** Whether a new run may have to wait for workers. */
+export function isInUse(cluster: Cluster | null): boolean {
+  return (cluster?.active_runs?.length ?? 0) + (cluster?.queue?.length ?? 0) > 0;
+}
+
+export function useNamedScenarios(again: unknown = null): NamedScenario[] {
+  const path = supportsSharing(useCluster()) ? "api/v1/scenarios" : null;
+  return useLook<NamedScenario[]>(path, "until answered", again).value ?? [];
+}
+
+/** Where a scenario is read: a named one, or with null the cluster's default scenario. */
+export function scenarioPath(name: string | null): string {
+  return name === null ? "api/v1/scenario" : `api/v1/scenarios/show?${new URLSearchParams({ name })}`;
+}
+
+export type ScenarioResponse = Scenario | { outline: Scenario };
+
+export function outlineOf(response: ScenarioResponse): Scenario {
+  return "outline" in response ? response.outline : response;
+}
+
+export function useScenario(path: string | null, again: unknown): Looked<Scenario> {
+  const looked = useLook<ScenarioResponse>(path, "until answered", again);
+  return { ...looked, value: looked.value && outlineOf(looked.value) };
+}
