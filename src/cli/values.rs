@@ -47,6 +47,11 @@ pub(crate) fn users(text: &str) -> Result<u64, String> {
     whole_number(text, 1, limits::USERS_MAX)
 }
 
+/// A limit of names in the statistics.
+pub(crate) fn max_names(text: &str) -> Result<u32, String> {
+    whole_number(text, 1, limits::ENDPOINTS_MAX as u64).map(|names| names as u32)
+}
+
 /// An exit code of a process.
 pub(crate) fn exit_code(text: &str) -> Result<i32, String> {
     whole_number(text, 0, 255).map(|code| code as i32)

@@ -23,6 +23,7 @@ mod import_oracles;
 mod live_terminal;
 mod loads;
 mod login;
+mod max_names;
 mod metrics;
 mod native;
 mod one_machine;

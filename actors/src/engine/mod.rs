@@ -199,6 +199,7 @@ impl Preparation {
         let (iterations, has_arrivals) =
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
         let context = ArbiterContext { iterations, has_arrivals, ..context };
+        context.recorder.borrow_mut().max_names = assignment.max_names;
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));

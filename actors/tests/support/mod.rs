@@ -315,6 +315,7 @@ pub fn assignment() -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         has_hooks: false,
+        max_names: None,
         is_hosted: false,
     }
 }

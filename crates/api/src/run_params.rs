@@ -44,6 +44,9 @@ pub struct RunParams {
     /// scenario's `max_users`, or 1000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_users: Option<u64>,
+    /// How many request names the statistics keep apart, from 1 to 5000; 1000 without it. Further ones count as `(other)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_names: Option<u32>,
 }
 
 impl Default for RunParams {
@@ -59,6 +62,7 @@ impl Default for RunParams {
             thresholds: Vec::new(),
             arrival_rate_per_s: None,
             max_users: None,
+            max_names: None,
         }
     }
 }

@@ -117,17 +117,57 @@ pub const PROPOSAL_WAIT: Duration = Duration::from_secs(5);
 /// Proposals of one leader that wait for the log.
 pub const PROPOSALS_MAX: usize = 1_024;
 
-/// Size of the deltas that one entry of the log merges; one that is larger has an entry of its own.
-pub const BATCH_BYTES_MAX: usize = 1024 * 1024;
+/// Statistics that a leader replicates per second at full detail.
+pub const STATISTICS_BYTES_PER_S: u64 = 4_000_000;
 
-/// Statistics that a leader proposes per second, before it waits for more of them to be merged into one entry.
-pub const MERGE_BYTES_PER_S_MAX: u64 = 2_000_000;
+/// How many seconds' worth of that may be exceeded before latencies are rounded.
+pub const ROUND_BEYOND_S: u64 = 2;
+
+/// How many before entries are delayed. No entry is larger, unless it has a single delta.
+pub const DELAY_BEYOND_S: u64 = 4;
+
+/// How many seconds' worth of excess are remembered: latencies are rounded for that long after an overload.
+pub const EXCESS_MAX_S: u64 = 15;
+
+/// How long a delta waits for those of the other workers. An entry costs every master more than a delta does.
+pub const GATHER_WAIT: Duration = Duration::from_millis(300);
+
+/// Workers of a run up to which no delta waits for others.
+pub const UNGATHERED_WORKERS_MAX: usize = 8;
+
+/// The widths of intervals, from the usual one on. Each divides the window of current rates.
+pub const INTERVAL_WIDTHS_S: [u32; 4] = [1, 2, 5, INTERVAL_WIDTH_MAX_S];
+
+/// The widest interval that a leader orders.
+pub const INTERVAL_WIDTH_MAX_S: u32 = 10;
+
+/// How far ahead in plan time another width takes effect.
+pub const INTERVAL_WIDTH_AHEAD_S: u64 = 2;
+
+/// The shortest window over which a leader takes the minimum of its lag.
+pub const LAG_WINDOW: Duration = Duration::from_secs(5);
+
+/// The lag above which a leader that does not catch up widens the intervals. It narrows them below half of it.
+pub const LAG_MAX: Duration = Duration::from_secs(3);
+
+/// How long a leader keeps up before it narrows the intervals. It doubles whenever that was too early.
+pub const NARROW_AFTER: Duration = Duration::from_secs(60);
+
+/// How long each hundred workers delay the leader's next check of all workers' timers.
+pub const SWEEP_PAUSE_PER_100_WORKERS: Duration = Duration::from_millis(10);
+
+/// How long each hundred workers delay the next confirmation of leadership, so that one serves many heartbeats.
+pub const CONFIRM_PAUSE_PER_100_WORKERS: Duration = Duration::from_millis(5);
+
+/// The longest such delay.
+pub const CONFIRM_PAUSE_MAX: Duration = Duration::from_millis(40);
 
 /// The widest interval between two entries of statistics.
 pub const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Size of the deltas that a leader keeps until they are proposed; workers send further ones again.
-pub const DELTAS_BUFFERED_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Size of the deltas that a leader keeps until they are proposed; workers send further ones again. One entry merges
+/// up to half of it.
+pub const DELTAS_BUFFERED_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// How long a new leader waits for a majority of the participants to say where they are in plan time; then one is enough.
 pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);

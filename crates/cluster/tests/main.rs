@@ -10,6 +10,7 @@ mod hook_formats;
 mod load_formats;
 mod metric_formats;
 mod queue_formats;
+mod resolution_formats;
 mod search_formats;
 mod state_formats;
 mod state_variants;

@@ -167,6 +167,7 @@ impl Draw {
             segment: 1,
             stop_timeout_ms: self.numbers[3],
             has_hooks: false,
+            max_names: None,
             is_hosted: false,
         }
     }
@@ -199,6 +200,7 @@ impl Draw {
             ToWorker::NotNow { reason: self.text() },
             ToWorker::Refused { reason: self.text() },
             ToWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
+            ToWorker::IntervalWidth { run, width: akrida_cluster::wire::IntervalWidth { width_s: 5, from_s: 60 } },
         ]
     }
 
@@ -250,6 +252,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Leave { .. }
         | ToWorker::Quit
         | ToWorker::Die
+        | ToWorker::IntervalWidth { .. }
         | ToWorker::Hook(_)
         | ToWorker::NotNow { .. }
         | ToWorker::MasterSide { .. }
@@ -262,6 +265,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::Heartbeat { .. }
         | FromWorker::Released { .. }
         | FromWorker::Delta(_)
+        | FromWorker::PackedDelta(_)
         | FromWorker::StopRun { .. }
         | FromWorker::LeaseRows { .. }
         | FromWorker::CloseRows { .. }

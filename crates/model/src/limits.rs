@@ -95,8 +95,15 @@ pub const THRESHOLD_ABORT_AFTER: Duration = Duration::from_secs(10);
 /// Size of a data file, and of all its cells together.
 pub const DATA_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
-/// Distinct (method, name) pairs kept apart in a run; samples of further ones are counted under [`OTHER`].
-pub const ENDPOINTS_MAX: usize = 500;
+/// Distinct (method, name) pairs kept apart in a run without `--max-names`; samples of further ones are counted under
+/// [`OTHER`].
+pub const ENDPOINTS_DEFAULT: usize = 1_000;
+
+/// The highest value of `--max-names`.
+pub const ENDPOINTS_MAX: usize = 5_000;
+
+/// The fixed limit below cluster version 5, which includes [`OTHER`].
+pub const ENDPOINTS_LEGACY: usize = 500;
 
 /// Longest name or method of an endpoint that is kept; the rest is cut, and what then has the same name is counted
 /// together.
@@ -159,6 +166,9 @@ pub const LATENCY_DIGITS: u8 = 3;
 
 /// Significant decimal digits of phases (connect, TLS, first byte) and of the schedule lag.
 pub const PHASE_DIGITS: u8 = 2;
+
+/// Significant decimal digits of total latencies when there are too many statistics to replicate.
+pub const ROUNDED_LATENCY_DIGITS: u8 = 2;
 
 /// 99th percentile of the schedule lag above which a run is degraded, unless the scenario says otherwise.
 pub const LAG_DEGRADED: Duration = Duration::from_millis(10);

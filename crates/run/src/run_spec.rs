@@ -67,6 +67,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         search: scenario.load.search,
         metrics: scenario.metrics.clone(),
         hooks: scenario.hooks.plan,
+        max_names: params.max_names,
     })
 }
 
@@ -182,6 +183,11 @@ fn check_ranges(params: &RunParams) -> anyhow::Result<()> {
         params.run_time.is_none_or(|time| !time.is_zero() && time <= SPAN_MAX),
         "the run time is out of range; allowed: more than 0s, up to {}h",
         SPAN_MAX.as_secs() / 3_600
+    );
+    ensure!(
+        params.max_names.is_none_or(|names| (1..=limits::ENDPOINTS_MAX).contains(&(names as usize))),
+        "max_names is out of range; allowed: 1 to {}",
+        limits::ENDPOINTS_MAX
     );
     ensure!(params.stop_timeout <= SPAN_MAX, "the stop time-out is out of range");
     Ok(())

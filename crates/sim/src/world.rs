@@ -117,7 +117,7 @@ impl World {
             operator: Operator::default(),
             faults: Faults::some(&mut random),
             oracle: Oracle::default(),
-            settings: some_settings(&mut random),
+            settings: some_settings(seed, &mut random),
             pace: Intensity::some(&mut random),
             load_kind: LoadKind::of(seed),
             stage: Stage::Chaos,
@@ -228,7 +228,9 @@ fn some_workers(random: &mut Rng) -> Vec<Worker> {
     (0..count).map(&mut worker).collect()
 }
 
-fn some_settings(random: &mut Rng) -> Settings {
+fn some_settings(seed: u64, random: &mut Rng) -> Settings {
+    // In every fifth seed the log carries so little that the leader rounds latencies and widens intervals.
+    let is_overloaded = seed % 5 == 4;
     Settings {
         rebalance_every: Duration::from_secs(random.u64(2..10)),
         heartbeat: Duration::from_millis(random.u64(300..1_000)),
@@ -237,6 +239,7 @@ fn some_settings(random: &mut Rng) -> Settings {
         lost_after: LEASE + limits::DRAIN_MAX + Duration::from_secs(1),
         losses_max: 1_000,
         ready_wait: Duration::from_secs(6),
-        sync_interval: Duration::from_secs(10),
+        sync_interval: Duration::from_secs(if is_overloaded { 4 } else { 10 }),
+        statistics_bytes_per_s: if is_overloaded { 20 } else { limits::STATISTICS_BYTES_PER_S },
     }
 }

@@ -55,6 +55,8 @@ impl Command {
             Self::StartRun { spec, .. } if spec.distribution.shares_cluster() => SHARED_CLUSTER,
             Self::StartQueued { .. } | Self::Dequeue { .. } => SHARED_CLUSTER,
             Self::MergeDeltas(batch) if batch.intervals.has_worker_counts() => DETAILS,
+            Self::StartRun { spec, .. } if spec.max_names.is_some() => DETAILS,
+            Self::MergeDeltas(batch) if batch.intervals.has_resolution() => DETAILS,
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,

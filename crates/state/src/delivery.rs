@@ -86,9 +86,10 @@ impl Run {
         if let Some(delivery) = &mut self.extension.delivery {
             intervals.seconds.values().for_each(|interval| delivery.add(interval));
         }
-        for reports in intervals.seconds.values().filter_map(|interval| interval.load.as_ref()) {
-            let loads = self.extension.loads.iter_mut().zip(&reports.loads);
-            loads.for_each(|(load, spans)| load.delivery.add_spans(spans));
+        for interval in intervals.seconds.values() {
+            let spans = interval.load.iter().flat_map(|reports| &reports.loads);
+            let loads = self.extension.loads.iter_mut().zip(spans);
+            loads.for_each(|(load, spans)| load.delivery.add_spans(spans, interval));
         }
     }
 
@@ -132,12 +133,27 @@ impl Delivery {
         }
         let Some(reports) = reports else { return };
         self.users_out_of_rows.merge(&reports.users_out_of_rows);
-        self.add_spans(&reports.spans);
+        self.add_spans(&reports.spans, interval);
     }
 
-    fn add_spans(&mut self, spans: &[LoadSpan]) {
+    /// Joins the pending spans that a widened interval covers. Spread evenly over them, a ramp would look like a gap.
+    fn join_spans(&mut self, reported: &LoadSpan) {
+        let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
+        while self.pending.get(first + 1).is_some_and(|next| next.from_us < reported.to_us)
+            && let Some(next) = self.pending.remove(first + 1)
+        {
+            self.pending[first].to_us = next.to_us;
+            self.pending[first].time += next.time;
+        }
+    }
+
+    fn add_spans(&mut self, spans: &[LoadSpan], interval: &MergedInterval) {
+        let widened_us = u64::from(interval.measurements.resolution.interval_s) * SECOND_US;
         for reported in spans.iter().filter(|span| span.to_us > span.from_us) {
             self.extend_to(reported.to_us);
+            if reported.to_us - reported.from_us <= widened_us {
+                self.join_spans(reported);
+            }
             let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
             for span in self.pending.range_mut(first..).take_while(|span| span.from_us < reported.to_us) {
                 let shared_us = span.to_us.min(reported.to_us) - span.from_us.max(reported.from_us);

@@ -32,6 +32,7 @@ pub mod member;
 pub mod occupancy;
 pub mod packed_size;
 pub mod participant;
+mod participants;
 pub mod queue;
 pub mod record;
 mod refusal;
@@ -355,7 +356,7 @@ impl ClusterState {
     }
 
     /// The workers that have registered, present or not.
-    pub fn workers(&self) -> impl Iterator<Item = (&WorkerId, &Worker)> {
+    pub fn workers(&self) -> impl ExactSizeIterator<Item = (&WorkerId, &Worker)> {
         self.workers.iter()
     }
 

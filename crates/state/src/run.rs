@@ -21,6 +21,7 @@ use crate::limits;
 use crate::loads::LoadState;
 use crate::master_side::MasterSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
+use crate::participants::Participants;
 use crate::rows::FeederRows;
 use crate::slots::Slots;
 use crate::warning::Warning;
@@ -34,7 +35,7 @@ pub struct Run {
     pub(super) launched_unix_ms: Option<u64>,
     pub(super) ended_unix_ms: Option<u64>,
     pub(super) stop_reason: Option<StopReason>,
-    pub(super) participants: Vec<Participant>,
+    pub(super) participants: Participants,
     pub(super) slots: Slots,
     pub(super) stats: RunStats,
     pub(super) watch: ThresholdWatch,
@@ -131,7 +132,7 @@ impl Run {
             launched_unix_ms: None,
             ended_unix_ms: None,
             stop_reason: None,
-            participants,
+            participants: participants.into(),
             slots: Slots::default(),
             stats: RunStats::default(),
             watch: ThresholdWatch::default(),
@@ -180,9 +181,7 @@ impl Run {
     /// The latest place of a life of a worker in the run.
     #[must_use]
     pub fn participant(&self, worker: &WorkerId, incarnation: Incarnation) -> Option<(usize, &Participant)> {
-        // Lives differ even where names are long and alike, and a number is compared sooner.
-        let is_it = |(_, known): &(usize, &Participant)| known.incarnation == incarnation && known.worker == *worker;
-        self.participants.iter().enumerate().rev().find(is_it)
+        self.participants.find(worker, incarnation)
     }
 
     /// Who has which slots; nobody any once it has ended.

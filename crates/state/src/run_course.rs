@@ -188,7 +188,7 @@ impl Run {
 
     fn dismiss_joiners(&mut self) -> Vec<Effect> {
         let (run, mut effects) = (self.id, Vec::new());
-        for participant in &mut self.participants {
+        for participant in self.participants.iter_mut() {
             if participant.state == ParticipantState::Joining {
                 participant.state = ParticipantState::Dismissed;
                 effects.push(Effect::Leave { run, worker: participant.worker.clone() });

@@ -57,12 +57,15 @@ pub struct RunSpec {
     /// Its setup, refresh and teardown.
     #[serde(default)]
     pub hooks: HookPlan,
+    /// The limit of names in its statistics, if not the default. From version 5 on.
+    #[serde(default)]
+    pub max_names: Option<u32>,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks });
+} optional { validity, search, metrics, hooks, max_names });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -92,6 +95,7 @@ impl RunSpec {
             search: None,
             metrics: MetricKinds::new(),
             hooks: HookPlan::default(),
+            max_names: None,
         }
     }
 }

@@ -63,11 +63,16 @@ impl Slots {
     /// The slots whose users a participant may run.
     #[must_use]
     pub fn kept_by(&self, position: usize) -> SlotSet {
-        let owned = self.owners.0.iter().map(|owner| usize::from(*owner) == position);
-        if !self.is_moving() {
-            return SlotSet::from_flags(owned);
-        }
-        SlotSet::from_flags(owned.zip(&self.heirs.0).map(|(is_owned, heir)| is_owned && *heir == STAYS))
+        let Ok(position) = u16::try_from(position) else { return SlotSet::from_bits(Vec::new()) };
+        let word = |(word, owners): (usize, &[u16])| {
+            // With thousands of participants nearly all words are empty, and this test is vectorised.
+            if !owners.iter().fold(false, |found, owner| found | (*owner == position)) {
+                return 0;
+            }
+            let is_kept = |at: &usize| self.runs(position.into(), (word * 64 + at) as u16);
+            (0..owners.len()).filter(is_kept).fold(0, |bits, at| bits | (1_u64 << at))
+        };
+        SlotSet::from_bits(self.owners.0.chunks(64).enumerate().map(word).collect())
     }
 
     /// Whether a participant may run the users of a slot.

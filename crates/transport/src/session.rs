@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Recipient, WrapFuture};
 use akrida_cluster::limits;
-use akrida_cluster::wire::body::{pack, unpack};
+use akrida_cluster::wire::body::pack;
 use akrida_cluster::wire::frame::FrameKind;
 use akrida_cluster::wire::handshake::refusal::Refusal;
 use akrida_cluster::wire::handshake::{HandshakeError, PeerHello, WorkerHello};
+use akrida_cluster::wire::packed_delta::PackedDelta;
 use akrida_cluster::wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
@@ -168,7 +169,7 @@ async fn receive(
             Ok(message) => message,
             Err(error) => return error,
         };
-        if let FromWorker::Delta(delta) = &message
+        if let FromWorker::Delta(delta) | FromWorker::PackedDelta(PackedDelta { delta, .. }) = &message
             && delta.worker != worker.id
         {
             tracing::warn!(worker = %worker.id, of = %delta.worker, "a worker sends statistics of another one");
@@ -188,7 +189,7 @@ async fn next(reader: &mut FrameReader, giver: &ChunkSender) -> Result<FromWorke
         let frame = reader.next().await?;
         match frame.kind {
             FrameKind::FromWorker => {
-                let message: FromWorker = unpack(&frame.body)?;
+                let message = FromWorker::from_body(&frame.body)?;
                 message.check_bounds()?;
                 return Ok(message);
             }

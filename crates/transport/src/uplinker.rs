@@ -43,7 +43,7 @@ impl Handler<SendToMaster> for Uplinker {
         let pushed = async move {
             match message {
                 Some(segment @ FromWorker::MasterSide { .. }) => _ = queue.offer(FrameKind::FromWorker, pack(&segment)),
-                Some(message) => return queue.push(FrameKind::FromWorker, pack(&message)).await,
+                Some(message) => return queue.push(FrameKind::FromWorker, message.into_body()).await,
                 None => {}
             }
             true

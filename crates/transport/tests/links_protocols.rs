@@ -34,6 +34,7 @@ fn begin(is_hosted: bool) -> ToWorker {
         segment: 0,
         stop_timeout_ms: 0,
         has_hooks: false,
+        max_names: None,
         is_hosted,
     }))
 }

@@ -45,6 +45,9 @@ pub struct LoadFlags {
     /// Reset the statistics when all users have started
     #[arg(long)]
     pub reset_stats: bool,
+    /// Request names that the statistics keep apart; further ones count as (other) [default: 1000]
+    #[arg(long, value_name = "N", value_parser = values::max_names, allow_negative_numbers = true)]
+    pub max_names: Option<u32>,
     /// Event loops for users, or Locust processes; -1 for one for each core [default: -1, for a locustfile 1]
     #[arg(long, value_name = "N", value_parser = values::processes, allow_negative_numbers = true)]
     pub processes: Option<Processes>,
@@ -73,6 +76,7 @@ impl LoadFlags {
             thresholds: self.threshold.iter().map(ToString::to_string).collect(),
             arrival_rate_per_s: self.arrival_rate,
             max_users: self.arrival_rate.and(self.users),
+            max_names: self.max_names,
         }
     }
 }

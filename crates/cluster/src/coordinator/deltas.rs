@@ -1,36 +1,62 @@
 //! Deltas that have arrived and are not yet in the log.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
-use akrida_model::stats::delta::Delta;
-use akrida_model::stats::run::MergedIntervals;
-use akrida_state::command::{DeltaBatch, DeltaPart};
+use akrida_state::cluster_version::DETAILS;
+use akrida_state::command::DeltaBatch;
 use akrida_state::packed_size::packed_size;
+use akrida_state::run::Run;
 
+use super::overload::Overload;
 use super::throttle::MergeThrottle;
+use super::{At, Settings, batch};
 use crate::limits;
+use crate::wire::packed_delta::PackedDelta;
+
+/// A statistics segment, and a second of plan time.
+type Second = (u32, u64);
+
+/// Size of the deltas that one entry merges.
+const BATCH_INPUT_BYTES_MAX: usize = limits::DELTAS_BUFFERED_BYTES_MAX / 2;
+
+/// What a delta counts as beyond its serialized size.
+const DELTA_OVERHEAD_BYTES: usize = 256;
+
+/// The usual size of a serialized bucket.
+const BUCKET_BYTES: u64 = 2;
 
 /// Deltas of one run that came and are not applied. They are proposed one batch at a time: the next one gathers while one
-/// is under way. A batch takes whole deltas, in the order in which they came, up to `limits::BATCH_BYTES_MAX`; how soon
-/// the next one follows is a matter of its [`MergeThrottle`].
+/// is under way. A batch takes whole deltas, the oldest seconds first, since deltas of one second merge best.
 #[derive(Debug, Default)]
 pub(super) struct Deltas {
-    open: VecDeque<Sized>,
+    /// By second, then by arrival.
+    open: BTreeMap<(Second, u64), OpenDelta>,
+    arrivals: u64,
     open_bytes: usize,
     /// Deltas among the open ones that are their worker's last.
     open_ends: usize,
-    pace: MergeThrottle,
-    /// What is under way; nothing if empty.
-    proposed: Vec<DeltaPart>,
-    /// Workers whose deltas were not taken for want of room.
-    turned_away: BTreeSet<WorkerId>,
+    /// When the first of the open ones came.
+    open_since_us: Option<u64>,
+    /// The last open delta of each worker, and the second that it is queued under.
+    last_open: BTreeMap<WorkerId, (Incarnation, Seq, Second)>,
+    /// The last delta of each worker in the batch under way; empty if there is none.
+    last_proposed: BTreeMap<WorkerId, (Incarnation, Seq)>,
+    /// The newest second, and how many deltas of it came.
+    newest: (Second, usize),
+    /// Workers whose deltas were not taken for want of room: since when, and the size of what they will send again.
+    turned_away: BTreeMap<WorkerId, (u64, usize)>,
+    /// The size of the entries.
+    proposed_bytes: MergeThrottle,
+    /// The size that they would have had without rounding.
+    unrounded_bytes: MergeThrottle,
+    pub(super) overload: Overload,
 }
 
 #[derive(Debug)]
-struct Sized {
-    delta: Delta,
+struct OpenDelta {
+    packed: PackedDelta,
     bytes: usize,
     came_us: u64,
 }
@@ -52,120 +78,141 @@ pub(super) enum Receipt {
 
 impl Deltas {
     /// Takes a delta of a worker of which everything up to `applied` is safe.
-    pub(super) fn receive(&mut self, delta: Delta, applied: Seq, now_us: u64) -> Receipt {
-        let last = self.last_of(&delta.worker, delta.incarnation).unwrap_or(applied).max(applied);
-        if delta.seq <= applied {
-            return Receipt::Safe;
-        }
+    pub(super) fn receive(&mut self, packed: PackedDelta, applied: Seq, now_us: u64) -> Receipt {
+        let delta = &packed.delta;
+        let open = self.last_open.get(&delta.worker).copied().filter(|last| last.0 == delta.incarnation);
+        let proposed = self.last_proposed.get(&delta.worker).filter(|last| last.0 == delta.incarnation);
+        let last = open.map(|last| last.1).or(proposed.map(|last| last.1)).map_or(applied, |last| last.max(applied));
         if delta.seq <= last {
-            return Receipt::UnderWay;
+            return if delta.seq <= applied { Receipt::Safe } else { Receipt::UnderWay };
         }
-        if delta.seq != last.next() {
-            // Who was turned away is asked for what is missing once there is room. Before that it would send it in vain.
-            return if self.turned_away.contains(&delta.worker) { Receipt::TurnedAway } else { Receipt::Gap };
+        // Who was turned away is asked for what is missing once there is room. Before that it would send it in vain.
+        if delta.seq != last.next() && !self.turned_away.contains_key(&delta.worker) {
+            return Receipt::Gap;
         }
-        let bytes = size_of_delta(&delta);
-        if self.open_bytes + bytes > limits::DELTAS_BUFFERED_BYTES_MAX && !self.open.is_empty() {
-            self.turned_away.insert(delta.worker);
+        let bytes = packed.endpoints.bytes().len() + packed_size(&delta.interval) as usize + DELTA_OVERHEAD_BYTES;
+        self.overload.count(bytes, delta.interval.measurements.resolution.interval_s);
+        let is_full = self.open_bytes + bytes > limits::DELTAS_BUFFERED_BYTES_MAX && !self.open.is_empty();
+        if is_full || delta.seq != last.next() {
+            let missing = (delta.seq.0 - last.0).min(limits::DELTAS_IN_FLIGHT_MAX as u64) as usize;
+            self.turned_away.entry(delta.worker.clone()).or_insert((now_us, 0)).1 = bytes * missing;
             return Receipt::TurnedAway;
         }
+        self.turned_away.remove(&delta.worker);
+        // A worker's deltas stay in order, whatever times it reports.
+        let second = delta.interval.key().max(open.map(|last| last.2).unwrap_or_default());
+        self.last_open.insert(delta.worker.clone(), (delta.incarnation, delta.seq, second));
+        self.newest = self.newest.max((second, 0));
+        self.newest.1 += usize::from(second == self.newest.0);
         self.open_bytes += bytes;
         self.open_ends += usize::from(delta.last);
-        self.open.push_back(Sized { delta, bytes, came_us: now_us });
+        self.open_since_us.get_or_insert(now_us);
+        self.arrivals += 1;
+        self.open.insert((second, self.arrivals), OpenDelta { packed, bytes, came_us: now_us });
         Receipt::Kept
     }
 
     /// The next batch to propose, if none is under way and it is time for one.
-    pub(super) fn next_batch(&mut self, now_us: u64, sync_interval: Duration) -> Option<DeltaBatch> {
-        if !self.proposed.is_empty() || !self.is_due(now_us, sync_interval) {
+    pub(super) fn next_batch(&mut self, run: &Run, settings: &Settings, at: At<'_>) -> Option<DeltaBatch> {
+        let (rate, now_us) = (settings.statistics_bytes_per_s, at.now.mono_us);
+        if !self.last_proposed.is_empty() || !self.is_due(run, settings, now_us) {
             return None;
         }
-        let run = self.open.front()?.delta.run;
-        let mut parts: BTreeMap<WorkerId, DeltaPart> = BTreeMap::new();
-        let mut intervals = MergedIntervals::default();
-        let mut size = 0_u64;
-        // Deltas add less than their size to what they are merged with, so that there may be room for more of them.
-        while self.fill(&mut parts, &mut intervals, limits::BATCH_BYTES_MAX.saturating_sub(size as usize)) {
-            size = packed_size(&intervals) + parts.values().map(packed_size).sum::<u64>();
+        let version = at.state.cluster_version();
+        // An earlier version could not tell the user about it.
+        let rounds = version >= DETAILS && self.unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us);
+        let mut deltas = self.oldest();
+        let (batch, bytes, freed_buckets) = loop {
+            let mut batch = batch::merge(&deltas, run, version);
+            let rounded = batch.intervals.seconds.values_mut().filter(|_| rounds);
+            let freed_buckets: usize = rounded.map(|second| second.measurements.round_latencies()).sum();
+            let bytes = packed_size(&batch);
+            if bytes <= rate.saturating_mul(limits::DELAY_BEYOND_S) || deltas.len() == 1 {
+                break (batch, bytes, freed_buckets);
+            }
+            deltas.truncate(deltas.len() / 2);
+        };
+        for _ in 0..deltas.len() {
+            self.open.pop_first();
         }
-        self.pace.propose(size, now_us);
-        self.proposed = parts.into_values().collect();
-        Some(DeltaBatch { run, parts: self.proposed.clone(), intervals })
+        self.proposed_bytes.propose(bytes, rate, now_us);
+        self.unrounded_bytes.propose(bytes + freed_buckets as u64 * BUCKET_BYTES, rate, now_us);
+        let parts = batch.parts.iter();
+        self.last_proposed = parts.map(|part| (part.worker.clone(), (part.incarnation, part.last))).collect();
+        self.recount();
+        Some(batch)
     }
 
-    /// Whether what there is should be proposed: by the pace, or because it has waited long enough, fills half the room,
-    /// or ends the part of a worker in the run.
-    fn is_due(&self, now_us: u64, sync_interval: Duration) -> bool {
-        let has_waited_us = self.open.front().map_or(0, |oldest| now_us.saturating_sub(oldest.came_us));
-        self.pace.allows(now_us)
-            || has_waited_us >= sync_interval.as_micros() as u64
-            || self.open_bytes > limits::DELTAS_BUFFERED_BYTES_MAX / 2
-            || self.open_ends > 0
+    /// Whether the open deltas should be proposed: they are gathered and the log has room, or they have waited long enough,
+    /// fill a batch, or end the part of a worker in the run.
+    fn is_due(&self, run: &Run, settings: &Settings, now_us: u64) -> bool {
+        let Some(since_us) = self.open_since_us else { return false };
+        let waited = Duration::from_micros(now_us.saturating_sub(since_us));
+        if waited >= settings.sync_interval || self.open_bytes > BATCH_INPUT_BYTES_MAX || self.open_ends > 0 {
+            return true;
+        }
+        // Counted once a second: this runs for every delta.
+        let workers = self.overload.live_workers().unwrap_or(run.participants().len());
+        let is_gathered =
+            workers <= limits::UNGATHERED_WORKERS_MAX || self.newest.1 >= workers || waited >= limits::GATHER_WAIT;
+        is_gathered && !self.proposed_bytes.exceeds(limits::DELAY_BEYOND_S, settings.statistics_bytes_per_s, now_us)
     }
 
-    /// Moves open deltas into a batch, as many as certainly fit, and at least one into an empty batch. False if there was
-    /// none to move.
-    fn fill(
-        &mut self,
-        parts: &mut BTreeMap<WorkerId, DeltaPart>,
-        intervals: &mut MergedIntervals,
-        room: usize,
-    ) -> bool {
+    /// The deltas of the next batch: at least one.
+    fn oldest(&self) -> Vec<&PackedDelta> {
         let mut bytes = 0;
-        let fits = |next: &mut Sized, bytes, is_first| is_first || bytes + next.bytes <= room;
-        while let Some(next) = self.open.pop_front_if(|next| fits(next, bytes, parts.is_empty())) {
-            bytes += next.bytes;
-            self.open_bytes -= next.bytes;
-            self.open_ends -= usize::from(next.delta.last);
-            let delta = next.delta;
-            intervals.add(&delta.worker, &delta.interval);
-            intervals.count_worker(&delta.worker, &delta.interval);
-            let part = parts.entry(delta.worker.clone()).or_insert_with(|| DeltaPart {
-                worker: delta.worker,
-                incarnation: delta.incarnation,
-                first: delta.seq,
-                last: delta.seq,
-                finished: delta.last,
-                exchanges_so_far: delta.exchanges_so_far,
-            });
-            (part.last, part.finished) = (delta.seq, delta.last);
-            part.exchanges_so_far = delta.exchanges_so_far;
+        let fits = |open: &&OpenDelta| {
+            let has_room = bytes <= BATCH_INPUT_BYTES_MAX;
+            bytes += open.bytes;
+            has_room
+        };
+        self.open.values().take_while(fits).map(|open| &open.packed).collect()
+    }
+
+    /// Updates what is derived from the open deltas, after some were removed.
+    fn recount(&mut self) {
+        self.open_bytes = self.open.values().map(|open| open.bytes).sum();
+        self.open_ends = self.open.values().filter(|open| open.packed.delta.last).count();
+        self.open_since_us = self.open.values().map(|open| open.came_us).min();
+        self.last_open.clear();
+        for (&(second, _), OpenDelta { packed: PackedDelta { delta, .. }, .. }) in &self.open {
+            self.last_open.insert(delta.worker.clone(), (delta.incarnation, delta.seq, second));
         }
-        bytes > 0
     }
 
     /// The batch that was under way is applied.
     pub(super) fn settle(&mut self) {
-        self.proposed.clear();
+        self.last_proposed.clear();
     }
 
-    /// Forgets everything: workers send again what is not safe.
+    /// Forgets all deltas: workers send again what is not safe.
     pub(super) fn forget(&mut self) {
-        *self = Self { pace: self.pace, ..Self::default() };
+        let Self { proposed_bytes, unrounded_bytes, overload, .. } = std::mem::take(self);
+        *self = Self { proposed_bytes, unrounded_bytes, overload, ..Self::default() };
     }
 
     /// Forgets what is not under way of a worker.
     pub(super) fn forget_worker(&mut self, worker: &WorkerId) {
-        self.open.retain(|sized| sized.delta.worker != *worker);
-        self.open_bytes = self.open.iter().map(|sized| sized.bytes).sum();
-        self.open_ends = self.open.iter().filter(|sized| sized.delta.last).count();
+        self.turned_away.remove(worker);
+        if self.last_open.contains_key(worker) {
+            self.open.retain(|_, open| open.packed.delta.worker != *worker);
+            self.recount();
+        }
     }
 
-    /// Workers whose deltas were turned away, when there is room again.
-    pub(super) fn take_turned_away(&mut self) -> BTreeSet<WorkerId> {
-        let has_room = self.open_bytes < limits::DELTAS_BUFFERED_BYTES_MAX / 2;
-        if has_room { std::mem::take(&mut self.turned_away) } else { BTreeSet::new() }
+    /// Workers whose deltas were turned away, longest waiting first, as far as there is room again. If all were asked at
+    /// once, most would send in vain again.
+    pub(super) fn take_turned_away(&mut self) -> Vec<WorkerId> {
+        let mut waiting: Vec<_> = self.turned_away.iter().collect();
+        waiting.sort_by_key(|(_, (since_us, _))| *since_us);
+        let mut bytes = self.open_bytes;
+        let fits = |(_, (_, missing_bytes)): &(&WorkerId, &(u64, usize))| {
+            let has_room = bytes < BATCH_INPUT_BYTES_MAX;
+            bytes += missing_bytes;
+            has_room
+        };
+        let asked: Vec<WorkerId> = waiting.into_iter().take_while(fits).map(|(worker, _)| worker.clone()).collect();
+        asked.iter().for_each(|worker| _ = self.turned_away.remove(worker));
+        asked
     }
-
-    fn last_of(&self, worker: &WorkerId, incarnation: Incarnation) -> Option<Seq> {
-        let open = self.open.iter().rev().map(|sized| &sized.delta);
-        let open = open.filter(|delta| delta.incarnation == incarnation && delta.worker == *worker);
-        let proposed = self.proposed.iter().filter(|part| part.incarnation == incarnation && part.worker == *worker);
-        open.map(|delta| delta.seq).next().max(proposed.map(|part| part.last).next())
-    }
-}
-
-/// The size of what a delta adds to an entry; merged with others it adds less.
-fn size_of_delta(delta: &Delta) -> usize {
-    packed_size(&delta.interval) as usize + delta.worker.0.len() + 64
 }

@@ -21,15 +21,16 @@ impl Coordinator {
         self.excuse_own_pause(at);
         self.forget_strangers(at);
         self.runs.retain(|run, _| at.state.open_run(*run).is_some());
-        let mut outputs = self.give_up_the_silent(at);
+        let sweeps = self.begin_sweep(at);
+        let mut outputs = if sweeps { self.give_up_the_silent(at) } else { Vec::new() };
         for run in at.state.open_runs() {
-            outputs.extend(self.tick_run(run, at));
+            outputs.extend(self.tick_run(run, sweeps, at));
         }
         outputs.extend(self.drive_queue(at));
         outputs
     }
 
-    fn tick_run(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
+    fn tick_run(&mut self, run: &Run, sweeps: bool, at: At<'_>) -> Vec<Output> {
         self.settle_clock(run.id(), at);
         let mut outputs = self.drive_hooks(run, at);
         outputs.extend(self.watch_host(run, at));
@@ -38,14 +39,29 @@ impl Coordinator {
             return outputs;
         }
         outputs.extend(self.note_takeover(run, at));
-        outputs.extend(self.give_up_the_unready(run, at));
+        if sweeps {
+            outputs.extend(self.give_up_the_unready(run, at));
+        }
         outputs.extend(self.launch_if_all_are_ready(run, at));
         outputs.extend(self.due_by_plan(run, at));
         outputs.extend(self.release_slots(run));
         outputs.extend(self.even_out(run, at));
-        outputs.extend(self.remind(run, at));
+        if sweeps {
+            outputs.extend(self.remind(run, at));
+        }
+        outputs.extend(self.control_overload(run, at));
         outputs.extend(self.propose_batch(run.id(), at));
         outputs
+    }
+
+    /// Whether this tick checks the timers of all workers. With thousands of them not every tick does.
+    fn begin_sweep(&mut self, at: At<'_>) -> bool {
+        let pause = limits::SWEEP_PAUSE_PER_100_WORKERS * (at.state.workers().len() / 100) as u32;
+        let is_due = is_over(self.swept_us, pause, at);
+        if is_due {
+            self.swept_us = at.now.mono_us;
+        }
+        is_due
     }
 
     /// A leader that stood still has heard nobody meanwhile, and that is no silence of the workers. Like a new leader it
@@ -75,7 +91,9 @@ impl Coordinator {
     }
 
     pub(super) fn settle_clock(&mut self, id: RunId, at: At<'_>) {
-        if let Some(run) = at.run(id) {
+        if let Some(run) = at.run(id)
+            && !self.control(id, at).clock.is_settled()
+        {
             self.control(id, at)
                 .clock
                 .settle(Known { live: run.live().count(), until_us: run.stats().until_us }, at.now);
@@ -241,7 +259,11 @@ impl Coordinator {
         if is_over(session.plan_sent_us, limits::REPEAT_PLAN_EVERY, at) {
             outputs.push(self.update(worker, run, at));
         }
-        if is_over(session.progress_us, limits::DELTAS_OVERDUE, at) {
+        if is_over(
+            session.progress_us,
+            limits::DELTAS_OVERDUE + self.control(run.id(), at).deltas.overload.extra_width(),
+            at,
+        ) {
             outputs.push(self.welcome(worker, at));
         }
         outputs

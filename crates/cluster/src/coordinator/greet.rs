@@ -189,5 +189,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         stop_timeout_ms: spec.stop_timeout_ms,
         is_hosted: run.master_side().is_some(),
         has_hooks: run.hooks().is_some(),
+        max_names: spec.max_names,
     }
 }

@@ -3,6 +3,7 @@
 //! All that must survive is in the replicated state; what a leader keeps beside it can be had again. Messages and
 //! proposals may be lost: whatever is due is derived from the state and said again until it is confirmed.
 
+mod batch;
 mod deltas;
 mod denial;
 mod due;
@@ -14,6 +15,7 @@ mod hooks;
 mod hosts;
 mod intent;
 mod operator_commands;
+mod overload;
 mod plan_clock;
 mod queue;
 mod receive;
@@ -56,6 +58,8 @@ pub struct Coordinator {
     led_us: u64,
     /// When it looked at the clock last.
     ticked_us: u64,
+    /// When it last checked the timers of all workers.
+    swept_us: u64,
     sessions: BTreeMap<WorkerId, Session>,
     runs: BTreeMap<RunId, RunControl>,
     queue: QueueWatch,
@@ -83,6 +87,8 @@ pub struct Settings {
     pub ready_wait: Duration,
     /// The widest interval between two entries of statistics, however much there is of them.
     pub sync_interval: Duration,
+    /// Statistics of a run that are replicated per second at full detail.
+    pub statistics_bytes_per_s: u64,
 }
 
 impl Default for Settings {
@@ -95,6 +101,7 @@ impl Default for Settings {
             losses_max: 3,
             ready_wait: limits::READY_WAIT,
             sync_interval: limits::SYNC_INTERVAL,
+            statistics_bytes_per_s: limits::STATISTICS_BYTES_PER_S,
         }
     }
 }

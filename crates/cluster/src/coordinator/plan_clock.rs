@@ -66,10 +66,15 @@ impl PlanClock {
         }
     }
 
+    /// Whether reports can no longer change it.
+    pub(super) fn is_settled(&self) -> bool {
+        self.run.is_none() || self.anchor.is_some_and(|anchor| !anchor.is_guess)
+    }
+
     /// Adopts the median of what workers report: once a majority has, or some have in `limits::PLAN_TIME_WAIT`. If all of
     /// them wait for the launch, it is now. When nobody says anything, plan time goes on from the statistics.
     pub(super) fn settle(&mut self, known: Known, now: Now) {
-        if self.run.is_none() || self.anchor.is_some_and(|anchor| !anchor.is_guess) {
+        if self.is_settled() {
             return;
         }
         let waited_us = now.mono_us.saturating_sub(self.since_us);

@@ -3,11 +3,8 @@
 use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
-use akrida_model::stats::client_paths::ClientPaths;
-use akrida_model::stats::delta::Delta;
-use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
 use akrida_state::command::Command;
-use akrida_state::participant::ParticipantState;
+use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::RunPhase;
 use akrida_state::worker::{LossReason, Vitals};
 
@@ -15,6 +12,7 @@ use super::deltas::Receipt;
 use super::greet::belongs;
 use super::{At, Coordinator, Intent, Output, Session, to};
 use crate::limits;
+use crate::wire::packed_delta::PackedDelta;
 use crate::wire::{FromWorker, Running, ToWorker};
 
 impl Coordinator {
@@ -54,7 +52,8 @@ impl Coordinator {
                 outputs
             }
             FromWorker::Ready { run } => self.ready(worker, incarnation, run, at),
-            FromWorker::Delta(delta) => self.receive(*delta, at),
+            FromWorker::Delta(delta) => self.receive(delta.into(), at),
+            FromWorker::PackedDelta(packed) => self.receive(packed, at),
             FromWorker::Released { run, epoch } => self.released(worker, run, epoch, at),
             FromWorker::Hook(report) => self.receive_hook_report(worker, report, at),
             FromWorker::Goodbye => self.lose(worker, incarnation, LossReason::Goodbye),
@@ -78,7 +77,8 @@ impl Coordinator {
                 let refused = self.quarantine(worker, incarnation, at);
                 refused.unwrap_or_else(|| self.welcome_or_register(worker, incarnation, at))
             }
-            FromWorker::Delta(delta) => self.receive(*delta, at),
+            FromWorker::Delta(delta) => self.receive(delta.into(), at),
+            FromWorker::PackedDelta(packed) => self.receive(packed, at),
             _ => Vec::new(),
         }
     }
@@ -115,9 +115,16 @@ impl Coordinator {
             (ParticipantState::Joining, _) => {
                 self.propose(Command::AdmitWorker { run, worker: worker.clone(), incarnation })
             }
+            // Workers get ready roughly in order, so looking ahead spares a scan of those before, for each of them.
+            (_, RunPhase::Preparing) if self.is_any_unready(&active.participants()[position..], run) => Vec::new(),
             (_, RunPhase::Preparing) => self.launch_if_all_are_ready(active, at),
             _ => self.set_off(worker, active, position, at),
         }
+    }
+
+    fn is_any_unready(&self, participants: &[Participant], run: RunId) -> bool {
+        let is_ready = |worker| self.sessions.get(worker).is_some_and(|session: &Session| session.is_ready(run));
+        participants.iter().any(|participant| participant.is_live() && !is_ready(&participant.worker))
     }
 
     fn released(&mut self, worker: &WorkerId, run: RunId, epoch: u64, at: At<'_>) -> Vec<Output> {
@@ -164,7 +171,8 @@ impl Coordinator {
         }
     }
 
-    fn receive(&mut self, delta: Delta, at: At<'_>) -> Vec<Output> {
+    fn receive(&mut self, packed: PackedDelta, at: At<'_>) -> Vec<Output> {
+        let delta = &packed.delta;
         let (worker, run) = (delta.worker.clone(), delta.run);
         if self.under_way.contains(&Intent::Exclude(run, worker.clone())) {
             // A batch that comes after its exclusion would be refused because of it.
@@ -185,7 +193,7 @@ impl Coordinator {
             // Nothing is added to a final result, or taken of who was given up.
             _ => return vec![to(&worker, ToWorker::Leave { run })],
         }
-        let receipt = self.control(run, at).deltas.receive(delta, applied, at.now.mono_us);
+        let receipt = self.control(run, at).deltas.receive(packed, applied, at.now.mono_us);
         self.work.repeated_deltas += u64::from(matches!(receipt, Receipt::Safe | Receipt::UnderWay));
         if matches!(receipt, Receipt::Kept | Receipt::TurnedAway)
             && let Some(session) = self.sessions.get_mut(&worker)
@@ -211,28 +219,8 @@ impl Coordinator {
         if self.under_way.contains(&Intent::Merge(run)) {
             return Vec::new();
         }
-        let sync_interval = self.settings.sync_interval;
-        let Some(mut batch) = self.control(run, at).deltas.next_batch(at.now.mono_us, sync_interval) else {
-            return Vec::new();
-        };
-        if at.state.cluster_version() < DETAILS {
-            let workers = batch.intervals.seconds.values_mut().flat_map(|second| second.workers.values_mut());
-            workers.for_each(|figures| figures.counts = None);
-        }
-        if at.state.cluster_version() < UNTIMED_REQUESTS {
-            batch.intervals.seconds.values_mut().for_each(|second| second.measurements.fold_untimed());
-        }
-        if at.state.cluster_version() < LOAD_REPORTS {
-            batch.intervals.seconds.values_mut().for_each(|second| second.load = None);
-        }
-        if at.state.cluster_version() < CLIENT_PATHS {
-            let seconds = batch.intervals.seconds.values_mut();
-            seconds.for_each(|second| second.measurements.client_paths = ClientPaths::default());
-        }
-        if at.state.cluster_version() < TEST_PLANS {
-            // Users in Rust may read streams without their run declaring it.
-            batch.intervals.seconds.values_mut().for_each(|second| second.measurements.metrics.0.clear());
-        }
+        let (Some(run), Some(control)) = (at.run(run), self.runs.get_mut(&run)) else { return Vec::new() };
+        let Some(batch) = control.deltas.next_batch(run, &self.settings, at) else { return Vec::new() };
         self.propose(Command::MergeDeltas(Box::new(batch)))
     }
 

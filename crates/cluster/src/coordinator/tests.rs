@@ -7,6 +7,7 @@ mod leadership;
 mod losing;
 mod moving;
 mod operator_commands;
+mod overload;
 mod plan_time;
 mod rows;
 mod simulation;

@@ -12,6 +12,7 @@ use akrida_model::ids::{Incarnation, WorkerId};
 use super::reads::Reader;
 use super::{Action, Master};
 use crate::coordinator::{Input, Now};
+use crate::limits;
 use crate::wire::{FromWorker, PlanTime, Running, ToWorker};
 
 /// What waits, by the life of a worker that it is about.
@@ -21,6 +22,8 @@ pub(super) struct PendingConfirmations {
     asked: Option<Held>,
     /// What came since.
     gathered: Held,
+    /// When the last question was asked.
+    asked_us: u64,
 }
 
 type Held = BTreeMap<(WorkerId, Incarnation), OfWorker>;
@@ -102,7 +105,11 @@ impl PendingConfirmations {
 impl<A> Master<A> {
     /// Asks for the proof, if something waits for it that no question under way is for.
     pub(super) fn ask_for_proof(&mut self, now: Now) {
-        if self.unconfirmed.begins_question() {
+        let hundreds = (self.state.workers().len() / 100) as u32;
+        let pause = (limits::CONFIRM_PAUSE_PER_100_WORKERS * hundreds).min(limits::CONFIRM_PAUSE_MAX);
+        let is_due = now.mono_us.saturating_sub(self.unconfirmed.asked_us) >= pause.as_micros() as u64;
+        if is_due && self.unconfirmed.begins_question() {
+            self.unconfirmed.asked_us = now.mono_us;
             self.read(Reader::Workers, now);
         }
     }

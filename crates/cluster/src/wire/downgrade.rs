@@ -6,13 +6,16 @@
 //!   [`FrameKind::MasterSide`]
 //! - protocol 3: load reports and client paths in deltas
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
+//! - protocol 5: the limit of names; wider intervals
 
 use std::sync::Arc;
 
 use akrida_model::bundle::BundleKind;
 use akrida_model::stats::client_paths::ClientPaths;
+use akrida_model::stats::resolution::Resolution;
 
 use super::frame::FrameKind;
+use super::packed_delta::PackedDelta;
 use super::{FromWorker, ToWorker};
 
 /// Stands in for the outline of a program with hooks, which an earlier worker would run without them.
@@ -23,6 +26,12 @@ impl ToWorker {
     #[must_use]
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
+            Self::IntervalWidth { .. } if protocol < 5 => None,
+            // Such a worker keeps 500 names apart.
+            Self::Begin(mut assignment) if protocol < 5 && assignment.max_names.is_some() => {
+                assignment.max_names = None;
+                Self::Begin(assignment).for_protocol(protocol)
+            }
             Self::Hook(_) if protocol < 4 => None,
             // Such a worker rejects the key `setup` or `teardown`, and is excluded with that reason.
             Self::Begin(mut assignment) if protocol < 4 && assignment.has_hooks => {
@@ -54,6 +63,16 @@ impl FromWorker {
     #[must_use]
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
+            Self::PackedDelta(PackedDelta { delta, endpoints }) => match Self::Delta(delta).for_protocol(protocol)? {
+                Self::Delta(delta) => Some(Self::PackedDelta(PackedDelta { delta, endpoints })),
+                other => Some(other),
+            },
+            Self::Delta(mut delta)
+                if protocol < 5 && delta.interval.measurements.resolution != Resolution::default() =>
+            {
+                delta.interval.measurements.resolution = Resolution::default();
+                Self::Delta(delta).for_protocol(protocol)
+            }
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
             Self::Delta(mut delta) if protocol < 4 && !delta.interval.measurements.metrics.is_empty() => {
                 delta.interval.measurements.metrics.0.clear();

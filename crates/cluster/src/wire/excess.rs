@@ -14,7 +14,8 @@ use akrida_state::worker::WorkerProfile;
 
 use super::FromWorker;
 use super::hooks::HookReport;
-use crate::limits::{USER_CLASSES_TOLD_MAX, WORKER_PROFILE_BYTES_MAX};
+use super::packed_delta::PackedDelta;
+use crate::limits::{INTERVAL_WIDTH_MAX_S, USER_CLASSES_TOLD_MAX, WORKER_PROFILE_BYTES_MAX};
 
 /// What is longer than any worker makes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -32,7 +33,12 @@ impl FromWorker {
             Self::Hook(HookReport::Ended(_, outcome)) if outcome.values.0.len() > VALUES_BYTES_MAX => {
                 Err(Excess("the values of a setup"))
             }
-            Self::Delta(delta) => check_interval(&delta.interval),
+            Self::PackedDelta(packed)
+                if packed.endpoints.longest_name_bytes() > bytes_max(limits::ENDPOINT_NAME_CHARS_MAX) =>
+            {
+                Err(Excess("the name of a request"))
+            }
+            Self::Delta(delta) | Self::PackedDelta(PackedDelta { delta, .. }) => check_interval(&delta.interval),
             _ => Ok(()),
         }
     }
@@ -47,6 +53,7 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     let Measurements { endpoints, errors, exceptions, generator_errors, .. } = &interval.measurements;
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
     holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
+    holds(interval.measurements.resolution.interval_s <= INTERVAL_WIDTH_MAX_S, "the width of its interval")?;
     let has_few = |report: &LoadReport| report.loads.len().max(report.iterations.len()) <= limits::LOADS_MAX;
     holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
     holds(endpoints.keys().all(is_short_name), "the name of a request")?;
@@ -75,7 +82,11 @@ fn is_short_exception(key: &ExceptionKey) -> bool {
 
 /// Whether a text may have so many characters and an ellipsis. Told by its length alone: there are thousands a second.
 fn fits(text: &str, chars_max: usize) -> bool {
-    text.len() <= (chars_max + 1) * char::MAX.len_utf8()
+    text.len() <= bytes_max(chars_max)
+}
+
+fn bytes_max(chars_max: usize) -> usize {
+    (chars_max + 1) * char::MAX.len_utf8()
 }
 
 #[cfg(test)]
@@ -93,7 +104,7 @@ mod tests {
     }
 
     fn told(users: Vec<u64>, measurements: Measurements) -> Result<(), Excess> {
-        FromWorker::Delta(Box::new(Delta {
+        let message = FromWorker::Delta(Box::new(Delta {
             run: RunId(1),
             worker: WorkerId("w".into()),
             incarnation: Incarnation(1),
@@ -101,8 +112,10 @@ mod tests {
             interval: Interval { users, measurements, ..Interval::default() },
             last: false,
             exchanges_so_far: 0,
-        }))
-        .check_bounds()
+        }));
+        let packed = FromWorker::from_body(&message.clone().into_body()).expect("a delta");
+        assert_eq!(packed.check_bounds(), message.check_bounds());
+        message.check_bounds()
     }
 
     fn hello(tag: &str, version: &str) -> Result<(), Excess> {

@@ -3,6 +3,7 @@
 //! - [`frame`]: how they are cut out of a stream of bytes
 //! - [`body`]: how a message becomes the bytes of a frame
 //! - [`handshake`]: who may speak at all
+//! - [`packed_delta`]: a delta whose endpoints stay serialized
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
@@ -18,6 +19,7 @@ pub mod frame;
 pub mod handshake;
 pub mod hooks;
 pub mod master_side;
+pub mod packed_delta;
 pub mod refused;
 
 use std::sync::Arc;
@@ -36,6 +38,7 @@ use serde::{Deserialize, Serialize};
 
 use self::hooks::{HookMessage, HookReport};
 use self::master_side::Segment;
+use self::packed_delta::PackedDelta;
 
 /// Who leads, as a master announces it to every worker that is attached to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -162,6 +165,22 @@ pub enum ToWorker {
         /// The segment.
         segment: Segment,
     },
+    /// Seal deltas at this width. Repeated by a leader that has been behind.
+    IntervalWidth {
+        /// The run.
+        run: RunId,
+        /// The order.
+        width: IntervalWidth,
+    },
+}
+
+/// How much plan time a delta covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IntervalWidth {
+    /// Intervals end at multiples of it.
+    pub width_s: u32,
+    /// It applies to intervals that begin in this second or later, so that all workers change over together.
+    pub from_s: u64,
 }
 
 /// A worker's part of a run.
@@ -193,11 +212,14 @@ pub struct Assignment {
     /// Whether the run has a setup or a teardown. No user starts before the worker has the values.
     #[serde(default)]
     pub has_hooks: bool,
+    /// The limit of names in the statistics, if not the default.
+    #[serde(default)]
+    pub max_names: Option<u32>,
 }
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks });
+} optional { is_hosted, has_hooks, max_names });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -299,6 +321,9 @@ pub enum FromWorker {
         /// One line.
         text: Arc<str>,
     },
+    /// [`Self::Delta`] as [`Self::from_body`] reads it; the same bytes on the wire.
+    #[serde(skip)]
+    PackedDelta(PackedDelta),
 }
 
 /// Plan time as the leader knows it.

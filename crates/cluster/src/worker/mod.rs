@@ -275,12 +275,13 @@ impl WorkerCore {
                 active.for_each(|active| _ = active.to_launch_since_us.get_or_insert(now_us));
                 self.take_plan_time(PlanTime { run, plan_us }, is_recent, self.session.one_way_us())
             }
-            ToWorker::Slots { run, .. } | ToWorker::Update { run, .. } | ToWorker::Rows { run, .. } => {
-                match self.run.as_mut().filter(|active| active.id == run) {
-                    Some(active) => active.hear(message, now_us),
-                    None => Vec::new(),
-                }
-            }
+            ToWorker::Slots { run, .. }
+            | ToWorker::Update { run, .. }
+            | ToWorker::Rows { run, .. }
+            | ToWorker::IntervalWidth { run, .. } => match self.run.as_mut().filter(|active| active.id == run) {
+                Some(active) => active.hear(message, now_us),
+                None => Vec::new(),
+            },
         }
     }
 

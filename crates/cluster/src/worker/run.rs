@@ -124,6 +124,10 @@ impl ActiveRun {
         match message {
             ToWorker::Slots { epoch, slots, .. } => self.move_slots(epoch, slots),
             ToWorker::Update { plan, segment, .. } => self.update(plan, segment, now_us).into_iter().collect(),
+            ToWorker::IntervalWidth { width, .. } => {
+                self.sealing.set_width(width);
+                Vec::new()
+            }
             ToWorker::Rows { feeder, request, rows, .. } => {
                 let is_awaited = self.rows.answered(feeder, request);
                 is_awaited.then_some(Output::GiveRows { feeder, rows }).into_iter().collect()

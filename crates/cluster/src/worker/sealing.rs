@@ -7,6 +7,8 @@ use akrida_model::stats::load_report::{LoadReport, LoadTime};
 
 use super::Sealed;
 use super::meter::Meter;
+use crate::limits::INTERVAL_WIDTH_MAX_S;
+use crate::wire::IntervalWidth;
 
 const INTERVAL_US: u64 = limits::INTERVAL.as_micros() as u64;
 
@@ -19,6 +21,9 @@ pub(super) struct Sealing {
     next_segment: Option<u32>,
     /// Start of the open interval.
     open_from_us: u64,
+    /// The width that the leader ordered last, and the one until that takes effect.
+    width: IntervalWidth,
+    earlier_width_s: u32,
     asked: Option<Seal>,
     /// Whether nothing is open any more.
     is_over: bool,
@@ -60,6 +65,8 @@ impl Sealing {
             segment,
             next_segment: None,
             open_from_us: 0,
+            width: IntervalWidth { width_s: 1, from_s: 0 },
+            earlier_width_s: 1,
             asked: None,
             is_over: false,
             exchanges: 0,
@@ -82,6 +89,23 @@ impl Sealing {
         }
     }
 
+    /// Follows the leader's order.
+    pub(super) fn set_width(&mut self, width: IntervalWidth) {
+        (self.earlier_width_s, self.width) = (self.width_s(), width);
+    }
+
+    /// The width of the open interval.
+    fn width_s(&self) -> u32 {
+        let is_in_effect = self.open_from_us / INTERVAL_US >= self.width.from_s;
+        if is_in_effect { self.width.width_s.clamp(1, INTERVAL_WIDTH_MAX_S) } else { self.earlier_width_s }
+    }
+
+    /// When the open interval is over.
+    fn end_us(&self) -> u64 {
+        let width_us = u64::from(self.width_s()) * INTERVAL_US;
+        (self.open_from_us / width_us + 1) * width_us
+    }
+
     /// The statistics segment of the open interval.
     pub(super) fn segment(&self) -> u32 {
         self.segment
@@ -100,7 +124,7 @@ impl Sealing {
         if self.next_segment.is_some() || pressure == Pressure::Closing {
             return Some(self.open_from_us);
         }
-        (pressure == Pressure::Regular).then(|| (self.open_from_us / INTERVAL_US + 1) * INTERVAL_US)
+        (pressure == Pressure::Regular).then(|| self.end_us())
     }
 
     /// Whether the open interval ends now; then what was measured is to be drained.
@@ -110,7 +134,7 @@ impl Sealing {
         }
         let closes = pressure == Pressure::Closing;
         let boundary_us = now_us / INTERVAL_US * INTERVAL_US;
-        let regular = boundary_us > self.open_from_us && pressure == Pressure::Regular;
+        let regular = boundary_us >= self.end_us() && pressure == Pressure::Regular;
         if !closes && self.next_segment.is_none() && !regular {
             return false;
         }
@@ -124,10 +148,16 @@ impl Sealing {
 
     /// The delta of what was drained; `last` says whether the one that closes is the worker's last of the run. `None`
     /// if nothing was asked for.
-    pub(super) fn seal(&mut self, of: (&WorkerId, Incarnation, RunId), sealed: Sealed, last: bool) -> Option<Delta> {
+    pub(super) fn seal(
+        &mut self,
+        of: (&WorkerId, Incarnation, RunId),
+        mut sealed: Sealed,
+        last: bool,
+    ) -> Option<Delta> {
         let Seal { to_us, closes, opens_segment, mut load, loads } = self.asked.take()?;
         let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
         load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
+        sealed.measurements.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.http_exchanges);
         let interval = Interval {

@@ -65,6 +65,12 @@ impl SlotSet {
         Self::from_words(words)
     }
 
+    /// The set with one bit for each slot, 64 to a word. Missing words are empty.
+    #[must_use]
+    pub fn from_bits(words: Vec<u64>) -> Self {
+        SlotWords(words).into()
+    }
+
     fn from_words(words: Box<[u64]>) -> Self {
         let mut before = vec![0_u32; WORDS].into_boxed_slice();
         let mut len = 0;

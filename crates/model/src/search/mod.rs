@@ -174,7 +174,7 @@ impl Search {
     fn add(&mut self, intervals: &MergedIntervals) {
         for (&(_, second), interval) in &intervals.seconds {
             let known = self.pending.entry(second.max(self.next_s)).or_default();
-            known.measurements.merge(&interval.measurements);
+            known.measurements.merge_batch(&interval.measurements);
             for (worker, figures) in &interval.workers {
                 known.workers.insert(worker.clone());
                 known.cpu_permille = known.cpu_permille.max(figures.cpu_permille);

@@ -53,3 +53,11 @@ pub struct Interval {
 crate::serialize_by_position!(Interval {
     from_us, to_us, segment, users, cpu_permille, measurements, is_held_back
 } optional { load });
+
+impl Interval {
+    /// Its segment, and the second of plan time in which it begins.
+    #[must_use]
+    pub fn key(&self) -> (u32, u64) {
+        (self.segment, self.from_us / crate::limits::INTERVAL.as_micros() as u64)
+    }
+}

@@ -40,13 +40,19 @@ impl EndpointKey {
         Self { name: name.into(), method: "GROUP".into(), kind: EndpointKind::Group }
     }
 
-    /// The line that collects what exceeds `limits::ENDPOINTS_MAX`.
+    /// The line that collects what exceeds the limit of names.
     #[must_use]
     pub fn other(kind: EndpointKind) -> Self {
         match kind {
             EndpointKind::Request => Self::request("", limits::OTHER),
             EndpointKind::Group => Self::group(limits::OTHER),
         }
+    }
+
+    /// Whether it is [`Self::other`].
+    #[must_use]
+    pub fn is_other(&self) -> bool {
+        *self.name == *limits::OTHER && *self == Self::other(self.kind)
     }
 
     /// The same with name and method cut to `limits::ENDPOINT_NAME_CHARS_MAX`.

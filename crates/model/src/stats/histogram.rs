@@ -7,6 +7,7 @@
 use hdrhistogram::Histogram as Dense;
 use serde::{Deserialize, Serialize};
 
+use super::packed_histogram::PackedHistogram;
 use super::varint;
 
 /// A mergeable histogram of values in microseconds with exact count, sum, minimum and maximum.
@@ -14,7 +15,7 @@ use super::varint;
 pub struct Histogram {
     digits: u8,
     /// Bucket index and count, by ascending index, no zero counts.
-    buckets: Vec<(u32, u64)>,
+    pub(super) buckets: Vec<(u32, u64)>,
     count: u64,
     sum_us: u64,
     min_us: u64,
@@ -65,11 +66,7 @@ impl Histogram {
             .map(|(us, count)| (bucket_of(digits, us), count))
             .collect();
         buckets.sort_unstable();
-        buckets.dedup_by(|next, kept| {
-            let is_same = next.0 == kept.0;
-            kept.1 = if is_same { kept.1.saturating_add(next.1) } else { kept.1 };
-            is_same
-        });
+        add_up_equal(&mut buckets);
         if buckets.is_empty() {
             return Self::new(digits);
         }
@@ -97,17 +94,41 @@ impl Histogram {
         if other.count == 0 {
             return;
         }
-        self.min_us = if self.count == 0 { other.min_us } else { self.min_us.min(other.min_us) };
-        self.max_us = self.max_us.max(other.max_us);
-        self.count = self.count.saturating_add(other.count);
-        self.sum_us = self.sum_us.saturating_add(other.sum_us);
-        if self.digits == other.digits {
-            add_buckets(&mut self.buckets, other.buckets.iter().copied());
+        self.merge_totals(other.count, other.exact());
+        if self.digits != other.digits {
+            let mapped = |&(bucket, count): &(u32, u64)| (convert(bucket, other.digits, self.digits), count);
+            let added: Vec<_> = other.buckets.iter().map(mapped).collect();
+            add_buckets(&mut self.buckets, &added);
+        } else if self.buckets.is_empty() {
+            self.buckets.clone_from(&other.buckets);
         } else {
-            let mapped =
-                |&(bucket, count): &(u32, u64)| (bucket_of(self.digits, highest_of(other.digits, bucket)), count);
-            add_buckets(&mut self.buckets, other.buckets.iter().map(mapped));
+            add_buckets(&mut self.buckets, &other.buckets);
         }
+    }
+
+    /// Adds the count, sum, minimum and maximum of values whose buckets the caller adds.
+    pub(super) fn merge_totals(&mut self, count: u64, exact: Exact) {
+        if count > 0 {
+            self.min_us = if self.count == 0 { exact.min_us } else { self.min_us.min(exact.min_us) };
+            self.max_us = self.max_us.max(exact.max_us);
+            self.count = self.count.saturating_add(count);
+            self.sum_us = self.sum_us.saturating_add(exact.sum_us);
+        }
+    }
+
+    pub(super) fn exact(&self) -> Exact {
+        Exact { sum_us: self.sum_us, min_us: self.min_us, max_us: self.max_us }
+    }
+
+    /// Rounds the values up to fewer significant digits, and returns how many buckets that frees. The bucket layout,
+    /// count, sum, minimum and maximum stay as they are.
+    pub fn round(&mut self, digits: u8) -> usize {
+        let (own, before) = (self.digits, self.buckets.len());
+        for (bucket, _) in &mut self.buckets {
+            *bucket = convert(convert(*bucket, own, digits), digits, own);
+        }
+        add_up_equal(&mut self.buckets);
+        before - self.buckets.len()
     }
 
     /// What was recorded since an earlier state of this histogram. Minimum and maximum are those of the buckets.
@@ -196,47 +217,67 @@ impl Histogram {
     }
 }
 
+/// Joins neighbours with the same index.
+fn add_up_equal(buckets: &mut Vec<(u32, u64)>) {
+    buckets.dedup_by(|next, kept| {
+        let is_same = next.0 == kept.0;
+        kept.1 = if is_same { kept.1.saturating_add(next.1) } else { kept.1 };
+        is_same
+    });
+}
+
+/// The ratio of two lists' lengths from which a binary search in the longer one beats a scan.
+const SEARCH_RATIO: usize = 32;
+
 /// Adds buckets, which come by ascending index, to others. Most of those that are merged are known: it is the latencies of
 /// the same endpoint a second later.
-fn add_buckets(all: &mut Vec<(u32, u64)>, added: impl Iterator<Item = (u32, u64)>) {
-    let (known, mut at) = (all.len(), 0);
-    for (index, count) in added {
-        while at < known && all[at].0 < index {
-            at += 1;
-        }
-        // Several may be mapped to the same one.
-        let place = if at < known && all[at].0 == index { at } else { all.len().wrapping_sub(1) };
-        match all.get_mut(place) {
+fn add_buckets(all: &mut Vec<(u32, u64)>, added: &[(u32, u64)]) {
+    let (mut new, mut at) = (Vec::new(), 0);
+    let is_sparse = added.len() * SEARCH_RATIO < all.len();
+    for &(index, count) in added {
+        let is_below = |bucket: &(u32, u64)| bucket.0 < index;
+        let rest = &all[at..];
+        at += if is_sparse { rest.partition_point(is_below) } else { rest.iter().take_while(|b| is_below(b)).count() };
+        match all.get_mut(at) {
             Some((found, sum)) if *found == index => *sum = sum.saturating_add(count),
-            _ => all.push((index, count)),
+            _ => new.push((index, count)),
         }
     }
-    if all.len() > known {
-        let new = all.split_off(known);
-        put_in_place(all, &new);
-    }
+    // With other digits, several may be mapped to the same one.
+    add_up_equal(&mut new);
+    put_in_place(all, &new);
 }
 
-/// Puts new buckets between others, both by ascending index. They are few beside those of a whole run, which therefore move
-/// as blocks and are not looked at one by one.
+/// Puts new buckets between others, both by ascending index.
 fn put_in_place(all: &mut Vec<(u32, u64)>, new: &[(u32, u64)]) {
     let mut end = all.len();
+    let is_sparse = new.len() * SEARCH_RATIO < end;
     all.resize(end + new.len(), (0, 0));
     for (before, bucket) in new.iter().enumerate().rev() {
-        let at = all[..end].partition_point(|(index, _)| *index < bucket.0);
-        all.copy_within(at..end, at + before + 1);
-        all[at + before] = *bucket;
-        end = at;
+        if is_sparse {
+            let at = all[..end].partition_point(|(index, _)| *index < bucket.0);
+            all.copy_within(at..end, at + before + 1);
+            end = at;
+        }
+        while end > 0 && all[end - 1].0 > bucket.0 {
+            all[end + before] = all[end - 1];
+            end -= 1;
+        }
+        all[end + before] = *bucket;
     }
 }
 
-/// log2 of half the number of buckets of the first, exact range.
+/// log2 of half the number of buckets of the first, exact range: of `2 × 10^digits`, rounded up to a power of two.
 fn half_bits(digits: u8) -> u32 {
-    let exact_below = 2 * 10_u64.pow(u32::from(digits));
-    exact_below.next_power_of_two().trailing_zeros() - 1
+    [0, 4, 7, 10, 14, 17][usize::from(digits)]
 }
 
-fn bucket_of(digits: u8, value: u64) -> u32 {
+/// The bucket of another layout that holds the highest value of a bucket.
+pub(super) fn convert(bucket: u32, from_digits: u8, to_digits: u8) -> u32 {
+    bucket_of(to_digits, highest_of(from_digits, bucket))
+}
+
+pub(super) fn bucket_of(digits: u8, value: u64) -> u32 {
     let half_bits = half_bits(digits);
     let shift = (64 - value.leading_zeros()).saturating_sub(half_bits + 1);
     (shift << half_bits) + (value >> shift) as u32
@@ -282,26 +323,11 @@ impl Histogram {
     /// # Errors
     /// When the bytes are cut, have a surplus, or describe what no histogram holds.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, Malformed> {
-        let (&digits, mut rest) = bytes.split_first().ok_or(Malformed)?;
-        if !(1..=5).contains(&digits) {
-            return Err(Malformed);
-        }
-        let mut next = || varint::read(&mut rest).ok_or(Malformed);
-        let (length, min_us, max_us, sum_us) = (next()?, next()?, next()?, next()?);
-        let mut histogram = Self { min_us, max_us, sum_us, ..Self::new(digits) };
-        let bucket_max = u64::from(bucket_of(digits, u64::MAX));
-        let mut bucket = 0;
-        for at in 0..length {
-            let (distance, count) = (next()?, next()?);
-            bucket = u64::checked_add(bucket, distance).filter(|bucket| *bucket <= bucket_max).ok_or(Malformed)?;
-            if count == 0 || (at > 0 && distance == 0) {
-                return Err(Malformed);
-            }
-            // As `merge` does: what it made of two hostile histograms is in the log, and every master must read it.
-            histogram.count = histogram.count.saturating_add(count);
-            histogram.buckets.push((bucket as u32, count));
-        }
-        if rest.is_empty() && min_us <= max_us { Ok(histogram) } else { Err(Malformed) }
+        let packed = PackedHistogram::parse(bytes)?;
+        let mut buckets = Vec::with_capacity(packed.bucket_count());
+        let count = packed.read_buckets(|bucket, count| buckets.push((bucket, count)))?;
+        let Exact { sum_us, min_us, max_us } = packed.exact();
+        Ok(Self { digits: packed.digits(), buckets, count, sum_us, min_us, max_us })
     }
 }
 
@@ -414,6 +440,27 @@ mod tests {
             let mut merged = recorded(3, &left);
             merged.merge(&recorded(3, &right));
             prop_assert_eq!(merged, recorded(3, &[left, right].concat()));
+        }
+
+        #[test]
+        fn a_few_values_merge_into_many(
+            many in prop::collection::vec(0_u64..4_000, 300..600),
+            few in prop::collection::vec(0_u64..5_000, 1..8),
+        ) {
+            let mut merged = recorded(3, &many);
+            merged.merge(&recorded(3, &few));
+            prop_assert_eq!(merged, recorded(3, &[many, few].concat()));
+        }
+
+        #[test]
+        fn rounding_equals_recording_with_fewer_digits(values in prop::collection::vec(0_u64..1_000_000, 1..100)) {
+            let (mut rounded, coarse) = (recorded(3, &values), recorded(2, &values));
+            let buckets = rounded.buckets().count();
+            prop_assert_eq!(rounded.round(2), buckets - coarse.buckets().count());
+            prop_assert_eq!((rounded.count(), rounded.exact()), (coarse.count(), coarse.exact()));
+            for quantile in [0.0, 0.5, 0.99, 1.0] {
+                prop_assert_eq!(rounded.quantile_us(quantile), coarse.quantile_us(quantile));
+            }
         }
 
         #[test]

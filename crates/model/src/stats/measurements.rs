@@ -9,6 +9,8 @@ use super::client_paths::ClientPaths;
 use super::endpoint::EndpointKey;
 use super::histogram::{Exact, Histogram};
 use super::metrics::Metrics;
+use super::resolution::{NameQuota, Resolution};
+use super::sum::EndpointSum;
 use super::text::{error_text, traceback_text};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -19,7 +21,7 @@ pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
 /// Everything that was measured in a span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Measurements {
-    /// Per endpoint; at most `limits::ENDPOINTS_MAX` of each kind and one "(other)".
+    /// Per endpoint; up to the limit of names for each kind, and one "(other)".
     pub endpoints: BTreeMap<EndpointKey, EndpointMeasurements>,
     /// Failures by endpoint and text; at most `limits::ERRORS_MAX` and "(other)".
     pub errors: BTreeMap<ErrorKey, ErrorCount>,
@@ -49,11 +51,14 @@ pub struct Measurements {
     /// Custom metrics. Written only from cluster version and protocol 4 on.
     #[serde(default)]
     pub metrics: Metrics,
+    /// The level of detail. Written only from cluster version and protocol 5 on.
+    #[serde(default)]
+    pub resolution: Resolution,
 }
 
 crate::serialize_by_position!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
-} optional { rounded_latencies, client_paths, unfinished_tasks, metrics });
+} optional { rounded_latencies, client_paths, unfinished_tasks, metrics, resolution });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
@@ -231,12 +236,27 @@ impl EndpointMeasurements {
 
 impl Measurements {
     /// Adds what was measured elsewhere or at another time. What exceeds a bound is counted under "(other)", so that
-    /// the totals stay whole.
+    /// the totals stay whole. Names are bounded by the highest limit that a run can have.
     pub fn merge(&mut self, other: &Self) {
+        self.merge_within(other, Resolution { max_names: limits::ENDPOINTS_MAX as u32, ..Resolution::default() });
+    }
+
+    /// The same for a batch of the log, which carries its run's limit of names.
+    pub fn merge_batch(&mut self, batch: &Self) {
+        self.merge_within(batch, batch.resolution);
+    }
+
+    fn merge_within(&mut self, other: &Self, limit: Resolution) {
+        let mut quota = None;
         for (key, measured) in &other.endpoints {
-            let key = self.admitted(key);
-            self.endpoints.entry(key).or_default().merge(measured);
+            if let Some(known) = self.endpoints.get_mut(key) {
+                known.merge(measured);
+            } else {
+                let key = quota.get_or_insert_with(|| NameQuota::new(limit, &self.endpoints)).admit(key);
+                self.endpoints.entry(key).or_default().merge(measured);
+            }
         }
+        self.resolution.merge(other.resolution);
         for (key, count) in &other.errors {
             self.merge_error(key, *count);
         }
@@ -293,18 +313,21 @@ impl Measurements {
     /// All requests together: the line "Aggregated".
     #[must_use]
     pub fn total(&self) -> EndpointMeasurements {
-        let mut total = EndpointMeasurements::default();
+        let mut total = EndpointSum::default();
         for (key, measured) in &self.endpoints {
             if key.kind == super::endpoint::EndpointKind::Request {
-                total.merge(measured);
+                total.add(measured);
             }
         }
-        total
+        total.take()
     }
 
-    fn admitted(&self, key: &EndpointKey) -> EndpointKey {
-        let full = || self.endpoints.keys().filter(|known| known.kind == key.kind).count() >= limits::ENDPOINTS_MAX;
-        if self.endpoints.contains_key(key) || !full() { key.clone() } else { EndpointKey::other(key.kind) }
+    /// Rounds all latencies to `limits::ROUNDED_LATENCY_DIGITS`, and returns how many buckets that frees.
+    pub fn round_latencies(&mut self) -> usize {
+        self.resolution.rounded_requests = self.requests();
+        let latencies =
+            self.endpoints.values_mut().flat_map(|of| [&mut of.ok_latency, &mut of.failed_latency, &mut of.corrected]);
+        latencies.map(|latency| latency.round(limits::ROUNDED_LATENCY_DIGITS)).sum()
     }
 
     fn merge_error(&mut self, key: &ErrorKey, count: ErrorCount) {
@@ -378,14 +401,27 @@ mod tests {
     #[test]
     fn beyond_the_bound_endpoints_fold_into_other_and_totals_stay_whole() {
         let mut all = Measurements::default();
-        let count = limits::ENDPOINTS_MAX + 50;
-        (0..count).for_each(|at| all.merge(&one(&format!("/{at}"))));
-        assert_eq!(all.endpoints.len(), limits::ENDPOINTS_MAX + 1);
+        let count = limits::ENDPOINTS_LEGACY + 50;
+        (0..count).for_each(|at| all.merge_batch(&one(&format!("/{at}"))));
+        assert_eq!(all.endpoints.len(), limits::ENDPOINTS_LEGACY + 1);
         let other = &all.endpoints[&EndpointKey::other(super::super::endpoint::EndpointKind::Request)];
         assert_eq!(other.requests(), 50);
         assert_eq!((all.total().requests(), all.total().failures()), (count as u64, count as u64));
         assert!(all.errors.len() <= limits::ERRORS_MAX + 1);
         assert_eq!(all.errors.values().map(|error| error.occurrences).sum::<u64>(), count as u64);
+    }
+
+    #[test]
+    fn other_takes_up_a_name_only_in_batches_without_a_limit() {
+        for (max_names, rows) in [(0, limits::ENDPOINTS_LEGACY), (3, 4), (600, 601)] {
+            let mut batch = Measurements::default();
+            (0..700).for_each(|at| batch.merge(&one(&format!("/{at}"))));
+            batch.endpoints.entry(EndpointKey::request("", limits::OTHER)).or_default().ok_latency.record(1);
+            batch.resolution.max_names = max_names;
+            let mut all = Measurements::default();
+            all.merge_batch(&batch);
+            assert_eq!((all.endpoints.len(), all.requests()), (rows, 701));
+        }
     }
 
     #[test]

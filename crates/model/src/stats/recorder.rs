@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hdrhistogram::Histogram as Dense;
 
-use super::endpoint::EndpointKey;
+use super::endpoint::{EndpointKey, EndpointKind};
 use super::histogram::{Exact, Histogram};
 use super::measurements::{
     Arrivals, EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
@@ -54,8 +54,12 @@ pub struct Phases {
 pub struct Recorder {
     /// Records custom metrics.
     pub metrics: MetricRecorder,
+    /// The limit of names of each kind; `limits::ENDPOINTS_DEFAULT` if `None`.
+    pub max_names: Option<u32>,
     endpoints: Vec<Slot>,
     ids: BTreeMap<EndpointKey, EndpointId>,
+    /// How many names of each kind have a slot, "(other)" aside.
+    names: BTreeMap<EndpointKind, usize>,
     errors: BTreeMap<(u32, Arc<str>), ErrorCount>,
     exceptions: BTreeMap<ExceptionKey, u64>,
     generator_errors: BTreeMap<Arc<str>, u64>,
@@ -78,7 +82,7 @@ struct Slot {
 }
 
 impl Recorder {
-    /// The handle of an endpoint, new or known. Beyond `limits::ENDPOINTS_MAX` it is that of "(other)".
+    /// The handle of an endpoint, new or known. Beyond the limit of names it is that of "(other)".
     pub fn endpoint(&mut self, key: &EndpointKey) -> EndpointId {
         if let Some(&known) = self.ids.get(key) {
             return known;
@@ -86,10 +90,12 @@ impl Recorder {
         if let Some(cut) = key.cut_to_bound() {
             return self.endpoint(&cut);
         }
-        let of_this_kind = self.endpoints.iter().filter(|slot| slot.key.kind == key.kind).count();
-        let other = EndpointKey::other(key.kind);
-        if of_this_kind >= limits::ENDPOINTS_MAX && *key != other {
-            return self.endpoint(&other);
+        if !key.is_other() {
+            let names = self.names.entry(key.kind).or_default();
+            if *names >= self.max_names.map_or(limits::ENDPOINTS_DEFAULT, |max_names| max_names as usize) {
+                return self.endpoint(&EndpointKey::other(key.kind));
+            }
+            *names += 1;
         }
         let id = EndpointId(self.endpoints.len() as u32);
         self.endpoints.push(Slot::new(key.clone()));
@@ -278,7 +284,6 @@ impl<const DIGITS: u8> Timer<DIGITS> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::endpoint::EndpointKind;
     use super::*;
 
     fn sample(endpoint: EndpointId, latency_us: u64, failure: Option<&str>) -> Sample<'_> {
@@ -311,13 +316,13 @@ mod tests {
     #[test]
     fn endpoints_beyond_the_bound_are_recorded_as_other() {
         let mut recorder = Recorder::default();
-        for at in 0..limits::ENDPOINTS_MAX + 10 {
+        for at in 0..limits::ENDPOINTS_DEFAULT + 10 {
             let endpoint = recorder.endpoint(&EndpointKey::request("GET", &format!("/{at}")));
             recorder.record(&sample(endpoint, 1, None));
         }
         let measured = recorder.drain();
         assert_eq!(measured.endpoints[&EndpointKey::other(EndpointKind::Request)].requests(), 10);
-        assert_eq!(measured.total().requests(), limits::ENDPOINTS_MAX as u64 + 10);
+        assert_eq!(measured.total().requests(), limits::ENDPOINTS_DEFAULT as u64 + 10);
     }
 
     #[test]

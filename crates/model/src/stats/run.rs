@@ -1,5 +1,6 @@
 //! The merged statistics of a run, part of the replicated state.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -12,7 +13,9 @@ use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::load_report::MergedLoadReports;
 use super::measurements::{EndpointMeasurements, Measurements};
+use super::resolution::Resolution;
 use super::series::{BucketKey, Point, Series};
+use super::sum::{EndpointSum, HistogramSum};
 use crate::ids::WorkerId;
 use crate::limits;
 
@@ -89,18 +92,31 @@ impl MergedIntervals {
 
     /// Credits a worker with the requests of an interval that was added.
     pub fn count_worker(&mut self, worker: &WorkerId, interval: &Interval) {
-        let second = interval.from_us / limits::INTERVAL.as_micros() as u64;
-        let merged = self.seconds.get_mut(&(interval.segment, second));
-        if let Some(figures) = merged.and_then(|merged| merged.workers.get_mut(worker)) {
-            figures.counts.get_or_insert_default().merge(Counts::of_requests(&interval.measurements));
+        self.credit_worker(worker, interval, Counts::of_requests(&interval.measurements));
+    }
+
+    /// The same for requests that were counted elsewhere.
+    pub fn credit_worker(&mut self, worker: &WorkerId, interval: &Interval, counts: Counts) {
+        if let Some(figures) = self.seconds.get_mut(&interval.key()).and_then(|merged| merged.workers.get_mut(worker)) {
+            figures.counts.get_or_insert_default().merge(counts);
         }
+    }
+
+    /// The second that an interval belongs to.
+    pub fn second_of(&mut self, interval: &Interval) -> &mut MergedInterval {
+        let fresh = || MergedInterval { from_us: interval.from_us, ..MergedInterval::default() };
+        self.seconds.entry(interval.key()).or_insert_with(fresh)
+    }
+
+    /// Whether any of them has a limit of names, or was coarsened.
+    #[must_use]
+    pub fn has_resolution(&self) -> bool {
+        self.seconds.values().any(|merged| merged.measurements.resolution != Resolution::default())
     }
 
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
-        let second = interval.from_us / limits::INTERVAL.as_micros() as u64;
-        let fresh = MergedInterval { from_us: interval.from_us, ..MergedInterval::default() };
-        let merged = self.seconds.entry((interval.segment, second)).or_insert(fresh);
+        let merged = self.second_of(interval);
         merged.from_us = merged.from_us.min(interval.from_us);
         merged.to_us = merged.to_us.max(interval.to_us);
         let width_us = interval.to_us.saturating_sub(interval.from_us);
@@ -116,8 +132,10 @@ impl MergedIntervals {
         if let Some(report) = &interval.load {
             merged.load.get_or_insert_default().add(worker, interval.from_us, interval.to_us, report);
         }
-        let mut measured = interval.measurements.clone();
-        measured.stamp(worker);
+        let mut measured = Cow::Borrowed(&interval.measurements);
+        if !measured.exceptions.is_empty() {
+            measured.to_mut().stamp(worker);
+        }
         merged.measurements.merge(&measured);
     }
 }
@@ -192,8 +210,9 @@ impl RunStats {
     pub fn merge(&mut self, intervals: &MergedIntervals) {
         for (&(segment, second), interval) in &intervals.seconds {
             if (self.series_since_segment..=self.segment).contains(&segment) {
-                let requests = requests_of(&interval.measurements.endpoints);
-                requests.for_each(|measured| self.heat.add(second, &measured.latency()));
+                let mut latency = HistogramSum::new(limits::LATENCY_DIGITS);
+                requests_of(&interval.measurements.endpoints).for_each(|measured| latency.add_latency(measured));
+                self.heat.add(second, &latency.take());
             }
             if segment == self.segment {
                 self.merge_second(second, interval);
@@ -233,7 +252,7 @@ impl RunStats {
         let first = self.recent.is_empty();
         self.since_us = if first { interval.from_us } else { self.since_us.min(interval.from_us) };
         self.until_us = self.until_us.max(interval.to_us);
-        self.total.merge(&interval.measurements);
+        self.total.merge_batch(&interval.measurements);
         // A worker's users count from the second in which it reports them until it reports others. So a point is right
         // once all have reported it, however far apart they do that.
         let place = BucketKey { second, segment: self.segment };
@@ -312,14 +331,14 @@ impl RunStats {
     /// the phases of requests.
     #[must_use]
     pub fn current(&self) -> BTreeMap<EndpointKey, EndpointMeasurements> {
-        let mut current: BTreeMap<EndpointKey, EndpointMeasurements> = BTreeMap::new();
-        for (key, measured) in self.current_seconds().flatten() {
-            match current.get_mut(key) {
-                Some(known) => known.merge_latencies(measured),
-                None => current.entry(key.clone()).or_default().merge_latencies(measured),
-            }
-        }
-        current
+        let mut seconds: BTreeMap<&EndpointKey, Vec<&EndpointMeasurements>> = BTreeMap::new();
+        self.current_seconds().flatten().for_each(|(key, measured)| seconds.entry(key).or_default().push(measured));
+        let mut sum = EndpointSum::default();
+        let add_up = |(key, seconds): (&EndpointKey, Vec<&EndpointMeasurements>)| {
+            seconds.into_iter().for_each(|measured| sum.add_latencies(measured));
+            (key.clone(), sum.take())
+        };
+        seconds.into_iter().map(add_up).collect()
     }
 
     /// The width of the current window in seconds: shorter at the start of a run and in a second that is not over, as
@@ -362,9 +381,9 @@ impl WorkerStats {
 /// The latencies of all requests of some endpoints, without their phases.
 #[must_use]
 pub fn latencies_of_all(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> EndpointMeasurements {
-    let mut all = EndpointMeasurements::default();
-    requests_of(endpoints).for_each(|measured| all.merge_latencies(measured));
-    all
+    let mut all = EndpointSum::default();
+    requests_of(endpoints).for_each(|measured| all.add_latencies(measured));
+    all.take()
 }
 
 fn requests_of(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> impl Iterator<Item = &EndpointMeasurements> {

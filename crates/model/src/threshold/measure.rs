@@ -10,9 +10,10 @@ use super::{Metric, Operator, Threshold};
 use crate::limits::{CURRENT_WINDOW, LATENCY_DIGITS};
 use crate::stats::endpoint::{EndpointKey, EndpointKind};
 use crate::stats::histogram::Histogram;
-use crate::stats::measurements::{EndpointMeasurements, Measurements};
+use crate::stats::measurements::Measurements;
 use crate::stats::metrics::{Fixed, MetricValues};
 use crate::stats::run::RunStats;
+use crate::stats::sum::HistogramSum;
 
 /// What thresholds are judged on.
 #[derive(Clone, Copy, Debug)]
@@ -151,9 +152,13 @@ impl Threshold {
             return None;
         }
         let mut sample = Sample { values: measured.metrics.0.get(name).cloned(), ..Sample::default() };
+        let mut latency = HistogramSum::new(LATENCY_DIGITS);
         for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
-            sample.merge(&Sample::of(measured));
+            sample.requests = sample.requests.saturating_add(measured.requests());
+            sample.failures = sample.failures.saturating_add(measured.failures());
+            latency.add_latency(measured);
         }
+        sample.latency = latency.take();
         Some(sample)
     }
 }
@@ -165,8 +170,11 @@ impl Default for Sample {
 }
 
 impl Sample {
-    fn of(measured: &EndpointMeasurements) -> Self {
-        Self { requests: measured.requests(), failures: measured.failures(), latency: measured.latency(), values: None }
+    /// Takes out the counts of one of so many seconds.
+    pub(super) fn take_counts(&mut self, seconds: u64) -> Self {
+        let share = Self { requests: self.requests / seconds, failures: self.failures / seconds, ..Self::default() };
+        self.count_less(&share);
+        share
     }
 
     /// Adds other requests.

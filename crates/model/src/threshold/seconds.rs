@@ -27,12 +27,21 @@ impl Seconds {
             if segment != stats.segment {
                 continue;
             }
+            // Counts of a widened interval are spread over its seconds, so that a window has those of its own length.
+            let width_s = (interval.to_us / 1_000_000).saturating_sub(second);
+            let width_s = width_s.min(interval.measurements.resolution.interval_s.into());
             for (&target, threshold) in &by_target {
-                if let Some(sample) = threshold.sample(stats, &interval.measurements) {
-                    self.0.entry(second).or_default().entry(target.clone()).or_default().merge(&sample);
+                let Some(mut sample) = threshold.sample(stats, &interval.measurements) else { continue };
+                for later_s in (1..width_s).rev() {
+                    self.of_target(second + later_s, target).merge(&sample.take_counts(later_s + 1));
                 }
+                self.of_target(second, target).merge(&sample);
             }
         }
+    }
+
+    fn of_target(&mut self, second: u64, target: &Option<Arc<str>>) -> &mut Sample {
+        self.0.entry(second).or_default().entry(target.clone()).or_default()
     }
 
     /// What ended in some seconds at what a threshold looks at, second by second.

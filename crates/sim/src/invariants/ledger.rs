@@ -113,6 +113,8 @@ impl Ledger {
     ) -> Outcome {
         let mut found = 0;
         for (&(segment, _), interval) in &batch.intervals.seconds {
+            counts.rounded += u64::from(interval.measurements.resolution.rounded_requests > 0);
+            counts.widened += u64::from(interval.measurements.resolution.interval_s > 0);
             for (id, count) in DeltaId::all_in(&interval.measurements) {
                 let Some(id) = id.filter(|_| count == 1) else {
                     return broken(Invariant::B, format!("a batch holds a delta {count} times: {batch:?}"));

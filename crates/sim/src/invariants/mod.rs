@@ -113,6 +113,10 @@ pub struct Counts {
     pub requests: u64,
     /// Deltas that were accepted.
     pub deltas: u64,
+    /// Seconds of batches whose latencies were rounded.
+    pub rounded: u64,
+    /// Seconds of batches with a widened interval.
+    pub widened: u64,
     /// Batches that were refused.
     pub refused_batches: u64,
     /// Times that a master began to lead.
@@ -168,6 +172,8 @@ impl Counts {
         let Self {
             requests,
             deltas,
+            rounded,
+            widened,
             refused_batches,
             leads,
             snapshots,
@@ -194,6 +200,8 @@ impl Counts {
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
+        self.rounded += rounded;
+        self.widened += widened;
         self.refused_batches += refused_batches;
         self.leads += leads;
         self.snapshots += snapshots;

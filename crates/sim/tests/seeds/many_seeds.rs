@@ -20,6 +20,7 @@ fn hold(part: u64) {
     let decisions = [counts.acknowledged_changes, counts.autostarts, counts.failed_verdicts, counts.chunks];
     assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
+    assert!(counts.rounded > 0 && counts.widened > 0, "no leader is overloaded: {counts:?}");
     assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
     assert!(counts.iterations > 0 && counts.exact_loads > 0, "no load runs all its iterations: {counts:?}");

@@ -1,6 +1,6 @@
 //! The state is sent to other masters as one message, so it must never outgrow one.
 
-use akrida_model::limits::{CURRENT_WINDOW, ENDPOINTS_MAX, LATENCY_DIGITS, PHASE_DIGITS, WATERMARK_WAIT};
+use akrida_model::limits::{CURRENT_WINDOW, ENDPOINTS_LEGACY, LATENCY_DIGITS, PHASE_DIGITS, WATERMARK_WAIT};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_model::threshold::parse::{Options, parse};
@@ -68,7 +68,7 @@ fn begin(log: &mut Log, run: u64, thresholds: &[&str]) {
 fn runs_of_five_hundred_endpoints_never_outgrow_a_message() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
-    let large = measured(ENDPOINTS_MAX, 1_000);
+    let large = measured(ENDPOINTS_LEGACY, 1_000);
     let count = 30;
     for run in 1..=count {
         begin(&mut log, run, &[]);
@@ -104,8 +104,8 @@ fn the_largest_run_that_goes_on_leaves_room_for_the_history() {
     log.has_twin = false;
     begin(&mut log, 1, &["p95 < 1s for 30s", "rps > 1 for 30s", "max(/api/v1/resources/of/some/kind/7) < 1s for 30s"]);
     // Fifty million requests so far, and 500 000 a second.
-    merge_second(&mut log, 1, 1, measured(ENDPOINTS_MAX, 100_000));
-    let second = measured(ENDPOINTS_MAX, 1_000);
+    merge_second(&mut log, 1, 1, measured(ENDPOINTS_LEGACY, 100_000));
+    let second = measured(ENDPOINTS_LEGACY, 1_000);
     let seconds_kept = (CURRENT_WINDOW + WATERMARK_WAIT).as_secs();
     (2..seconds_kept + 5).for_each(|seq| merge_second(&mut log, 1, seq, second.clone()));
     let bytes = log.state.to_bytes().len();

@@ -92,6 +92,7 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
         .with_idle_time(idle::longest_of(run))
         .with_silence(silence)
         .with_reasons(no_requests.into_iter().collect())
+        .with_reasons(super::resolution::notes(&run.stats().total))
         .with_reasons(master_side::reasons(run))
         .with_reasons(hooks.reasons())
         .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))

@@ -13,6 +13,7 @@ pub mod loads;
 pub mod master_side;
 mod no_requests;
 mod request_errors;
+mod resolution;
 pub mod search;
 pub mod series_changes;
 pub mod shortfall;

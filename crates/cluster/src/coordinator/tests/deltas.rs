@@ -7,7 +7,7 @@ use akrida_state::view::{Audit, RunView};
 use proptest::prelude::*;
 
 use super::*;
-use crate::limits::{BATCH_BYTES_MAX, DELTAS_BUFFERED_BYTES_MAX, DELTAS_OVERDUE, REMIND_EVERY};
+use crate::limits::{DELAY_BEYOND_S, DELTAS_BUFFERED_BYTES_MAX, DELTAS_OVERDUE, REMIND_EVERY};
 
 #[test]
 fn nothing_is_acknowledged_before_it_is_applied() {
@@ -144,7 +144,8 @@ fn a_lost_batch_is_sent_again_by_the_workers() {
 
 #[test]
 fn many_and_large_deltas_are_split_over_entries_in_order() {
-    let mut leader = Leader::running(&["a", "b"], endless());
+    let settings = Settings { statistics_bytes_per_s: 250_000, ..Settings::default() };
+    let mut leader = Leader::running_with(&["a", "b"], settings, endless());
     leader.say("a", delta("a", 1, false));
     for seq in 1..=40 {
         for name in ["a", "b"] {
@@ -162,10 +163,10 @@ fn many_and_large_deltas_are_split_over_entries_in_order() {
         entries += 1;
         let Command::MergeDeltas(batch) = command else { panic!("{command:?}") };
         let bytes = rmp_serde::to_vec(batch).expect("serializes").len();
-        assert!(bytes <= BATCH_BYTES_MAX, "{bytes}");
+        assert!(bytes as u64 <= 250_000 * DELAY_BEYOND_S, "{bytes}");
         assert_eq!(leader.proposals.len(), 1, "one at a time");
         leader.commit_all_but_follow_ups();
-        leader.advance(SECOND);
+        leader.advance(4 * SECOND);
     }
     assert!(entries > 2, "{entries}");
     let last = |name| leader.state.worker(&worker(name)).map(|known| known.last_seq);
@@ -214,15 +215,15 @@ fn statistics_below_the_limit_are_proposed_as_they_come() {
 
 #[test]
 fn statistics_above_the_limit_are_gathered_for_longer_but_not_longer_than_the_interval() {
-    // Of each worker about 2.8 MB a second.
-    let settings = Settings { sync_interval: 3 * SECOND, ..Settings::default() };
+    // Of each worker about 0.5 MB a second.
+    let settings = Settings { sync_interval: 3 * SECOND, statistics_bytes_per_s: 250_000, ..Settings::default() };
     let mut leader = Leader::running_with(&["a", "b"], settings, endless());
-    let (_, bytes, longest_us) = leader.merges(8, 3_000);
-    assert!(longest_us > 500_000, "{longest_us}");
+    let (_, bytes, longest_us) = leader.merges(8, 490);
+    assert!(longest_us > 1_000_000, "{longest_us}");
     assert!(longest_us <= 3_050_000, "{longest_us}");
     // What both say of the same second is merged, as soon as there is reason to wait for it.
     let alone: usize =
-        (1..=8).map(|seq| rmp_serde::to_vec(&large("a", seq, 3_000).interval).expect("serializes").len()).sum();
+        (1..=8).map(|seq| rmp_serde::to_vec(&large("a", seq, 490).interval).expect("serializes").len()).sum();
     assert!(bytes < alone * 2, "{bytes} of {alone} each");
     let last = |name| leader.state.worker(&worker(name)).map(|known| known.last_seq.0);
     assert!(last("a") >= Some(4) && last("b") >= Some(4), "{:?}", last("a"));
@@ -230,8 +231,9 @@ fn statistics_above_the_limit_are_gathered_for_longer_but_not_longer_than_the_in
 
 #[test]
 fn the_end_of_a_worker_waits_for_no_pace() {
-    let mut leader = Leader::running(&["a", "b"], endless());
-    leader.merges(5, 3_000);
+    let settings = Settings { statistics_bytes_per_s: 250_000, ..Settings::default() };
+    let mut leader = Leader::running_with(&["a", "b"], settings, endless());
+    leader.merges(5, 490);
     while !leader.proposals.is_empty() {
         leader.commit_all_but_follow_ups();
     }

@@ -45,6 +45,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         has_hooks: false,
+        max_names: None,
         is_hosted: false,
     }
 }

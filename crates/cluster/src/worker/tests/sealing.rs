@@ -22,6 +22,22 @@ fn deltas_are_sealed_at_whole_seconds_numbered_and_kept_until_they_are_safe() {
 }
 
 #[test]
+fn intervals_widen_and_narrow_from_the_second_that_the_leader_names() {
+    let mut rig = Rig::running(endless(), None);
+    let mut spans = Vec::new();
+    for (width_s, from_s, seconds) in [(5, 2, 11), (1, 13, 6)] {
+        rig.hear(ToWorker::IntervalWidth { run: RUN, width: crate::wire::IntervalWidth { width_s, from_s } });
+        rig.pass(seconds * SECOND, true);
+        for Delta { interval, .. } in rig.take_deltas() {
+            spans.push((interval.to_us / SECOND, interval.measurements.resolution.interval_s));
+        }
+    }
+    spans.sort_unstable();
+    spans.dedup();
+    assert_eq!(spans, [(1, 0), (2, 0), (5, 5), (10, 5), (15, 5), (16, 0), (17, 0)]);
+}
+
+#[test]
 fn one_seal_at_a_time() {
     let mut rig = Rig::running(endless(), None);
     rig.pass(0, false);

@@ -217,7 +217,7 @@ impl FakeWorker {
                 self.is_gone = true;
                 Vec::new()
             }
-            ToWorker::Rows { .. } | ToWorker::Hook(_) => Vec::new(),
+            ToWorker::Rows { .. } | ToWorker::Hook(_) | ToWorker::IntervalWidth { .. } => Vec::new(),
         }
     }
 

@@ -1,0 +1,85 @@
+//! Merges deltas into the batch of one log entry, in the form that the cluster's version allows.
+
+use std::collections::BTreeMap;
+
+use akrida_model::ids::WorkerId;
+use akrida_model::limits::ENDPOINTS_DEFAULT;
+use akrida_model::stats::client_paths::ClientPaths;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::resolution::{NameQuota, Resolution};
+use akrida_model::stats::run::{MergedInterval, MergedIntervals};
+use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
+use akrida_state::command::{DeltaBatch, DeltaPart};
+use akrida_state::run::Run;
+
+use crate::wire::packed_delta::{Endpoints, PackedDelta, add_up};
+
+/// Merges deltas of a run. Those of each worker are consecutive.
+pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) -> DeltaBatch {
+    let max_names = run.spec().max_names.unwrap_or(ENDPOINTS_DEFAULT as u32);
+    let max_names = if cluster_version >= DETAILS { max_names } else { 0 };
+    let mut intervals = add_up_endpoints(deltas, run, Resolution { max_names, ..Resolution::default() });
+    let mut parts: BTreeMap<&WorkerId, DeltaPart> = BTreeMap::new();
+    for PackedDelta { delta, endpoints } in deltas {
+        // After the endpoints: a failure is listed under its endpoint only if that has a row.
+        intervals.add(&delta.worker, &delta.interval);
+        if cluster_version >= DETAILS {
+            intervals.credit_worker(&delta.worker, &delta.interval, endpoints.counts());
+        }
+        let part = parts.entry(&delta.worker).or_insert_with(|| DeltaPart {
+            worker: delta.worker.clone(),
+            incarnation: delta.incarnation,
+            first: delta.seq,
+            last: delta.seq,
+            finished: false,
+            exchanges_so_far: 0,
+        });
+        (part.last, part.finished, part.exchanges_so_far) = (delta.seq, delta.last, delta.exchanges_so_far);
+    }
+    for second in intervals.seconds.values_mut() {
+        let resolution = &mut second.measurements.resolution;
+        *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };
+        downgrade(second, cluster_version);
+    }
+    DeltaBatch { run: run.id(), parts: parts.into_values().collect(), intervals }
+}
+
+/// The endpoints of each second. A name that the run's totals have keeps its row, however many new ones come with it.
+fn add_up_endpoints(deltas: &[&PackedDelta], run: &Run, limit: Resolution) -> MergedIntervals {
+    let mut seconds: BTreeMap<_, Vec<&PackedDelta>> = BTreeMap::new();
+    deltas.iter().for_each(|packed| seconds.entry(packed.delta.interval.key()).or_default().push(packed));
+    let (mut intervals, known) = (MergedIntervals::default(), &run.stats().total.endpoints);
+    let (mut quota, mut new_rows) = (None, BTreeMap::new());
+    let mut row_of = |key: EndpointKey| {
+        if known.contains_key(&key) {
+            return key;
+        }
+        let quota = quota.get_or_insert_with(|| NameQuota::new(limit, known));
+        new_rows.entry(key).or_insert_with_key(|key| quota.admit(key)).clone()
+    };
+    for of_second in seconds.values() {
+        let endpoints: Endpoints = add_up(of_second.iter().map(|packed| &packed.endpoints), &mut row_of);
+        intervals.second_of(&of_second[0].delta.interval).measurements.endpoints = endpoints;
+    }
+    intervals
+}
+
+/// Removes what masters of an earlier version cannot read.
+fn downgrade(second: &mut MergedInterval, cluster_version: u32) {
+    if cluster_version < UNTIMED_REQUESTS {
+        second.measurements.fold_untimed();
+    }
+    if cluster_version < LOAD_REPORTS {
+        second.load = None;
+    }
+    if cluster_version < CLIENT_PATHS {
+        second.measurements.client_paths = ClientPaths::default();
+    }
+    if cluster_version < TEST_PLANS {
+        // Users in Rust may read streams without their run declaring it.
+        second.measurements.metrics.0.clear();
+    }
+    if cluster_version < DETAILS {
+        second.measurements.resolution = Resolution::default();
+    }
+}
