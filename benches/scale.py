@@ -10,96 +10,200 @@ import json
 import sys
 import tempfile
 import time
+import urllib.request
+from collections import Counter
+from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 from typing import NamedTuple
 
 from measure import script, setup
-from measure.cluster import SECRET, Cluster
+from measure.cluster import MASTERS, SECRET, Cluster
 from measure.figures import markdown_table
 from measure.generators import BENCHES
 from measure.process import BenchError, Process
 
 SAMPLES = 20
-WARM_UP_S = 5.0
-SETTLE_S = 60.0
+WARM_UP_S = 10.0
+SETTLE_S = 90.0
+DEFAULT_NAMES = 1000
+# Each has a connection to every master, and a process may be limited to some thousand descriptors.
+STUBS_PER_PROCESS = 2500
+# The lag is steady if the median of the last fifth of the time exceeds that of the first by no more.
+STEADY_MS = 250
 
-# The cell that has goals, and the goals. It is watched for longer: elections are rare.
-GOAL_CELL = (1000, 20)
-LEADER_CORES_MAX = 1.0
-ACKNOWLEDGED_P99_MAX_MS = 1000.0
+# By workers and endpoints: the acknowledgements' p99 in milliseconds, and the leader's cores.
+GOALS = {(100, 500): (500, 0.35), (1000, 100): (500, 0.35), (1000, 500): (1500, 0.8), (10000, 20): (1500, 0.8)}
+LONG_CELL = (1000, 500)
 
 
-class Cell(NamedTuple):
-    """What was measured with so many workers and endpoints."""
+class Result(NamedTuple):
+    """What was measured in a cell."""
 
-    workers: int
-    endpoints: int
+    watched_s: float
+    p99_ms: int
+    most_ms: int
+    growth_ms: int
     leader_cores: float
-    p99_ms: float
-    most_ms: float
+    follower_cores: float
+    stub_cores: float
+    delta_us: float
+    leader_bytes: int
     disk_bytes_per_s: float
     elections: int
+    detail: str
 
-    def meets_goals(self) -> bool:
-        """Whether it is within the goals of the cell that has some."""
-        return (self.leader_cores <= LEADER_CORES_MAX and self.p99_ms <= ACKNOWLEDGED_P99_MAX_MS
-                and self.elections == 0)
+    def meets(self, p99_max_ms: int, cores_max: float) -> bool:
+        """Whether it is within a goal, steadily, without an election and with a delta for each second."""
+        is_within = self.p99_ms <= p99_max_ms and self.leader_cores <= cores_max
+        return is_within and self.growth_ms <= STEADY_MS and self.elections == 0 and "wider" not in self.detail
+
+    def columns(self) -> list[str]:
+        """Its part of a row."""
+        lag = "steady" if self.growth_ms <= STEADY_MS else f"grows by {self.growth_ms / 1000:.1f} s"
+        return [f"{self.watched_s:.0f}", str(self.p99_ms), str(self.most_ms), lag, f"{self.leader_cores:.2f}",
+                f"{self.follower_cores:.2f}", f"{self.stub_cores:.2f}", f"{self.delta_us:.0f}",
+                f"{self.leader_bytes / 1e6:.0f}", f"{self.disk_bytes_per_s / 1e6:.1f}", str(self.elections), self.detail]
+
+
+HEAD = ["workers × endpoints", "build", "watched, s", "acknowledged p99, ms", "worst, ms", "lag", "leader, cores",
+        "follower, cores", "stubs, cores", "leader, µs per delta", "leader, MB", "disk, MB/s", "elections", "detail"]
 
 
 def run(options: argparse.Namespace) -> int:
     """Measures each cell and shows the table."""
-    akrida, stubs = script.akrida_of(options), setup.example(options.stubs, "worker_stubs")
-    cells = []
-    for workers in options.workers:
-        for endpoints in options.endpoints:
-            watch_s = options.minutes * 60 if (workers, endpoints) == GOAL_CELL else options.seconds
-            print(f"{workers} workers, {endpoints} endpoints, {watch_s:.0f} s", file=sys.stderr)
-            cells.append(measure(akrida, stubs, workers, endpoints, watch_s, options.nice))
-    head = ["workers × endpoints", "leader, cores", "acknowledged p99, ms", "worst, ms", "disk, kB/s", "elections"]
-    rows = [[f"{cell.workers} × {cell.endpoints}", f"{cell.leader_cores:.2f}", f"{cell.p99_ms:.0f}",
-             f"{cell.most_ms:.0f}", f"{cell.disk_bytes_per_s / 1000:.0f}", str(cell.elections)] for cell in cells]
-    print(markdown_table(head, rows))
-    judged = [cell for cell in cells if (cell.workers, cell.endpoints) == GOAL_CELL]
-    for cell in judged:
-        verdict = "met" if cell.meets_goals() else "MISSED"
-        print(f"{GOAL_CELL[0]} × {GOAL_CELL[1]}: at most {LEADER_CORES_MAX:.0f} core, p99 at most "
-              f"{ACKNOWLEDGED_P99_MAX_MS:.0f} ms, no election in {options.minutes:g} minutes: {verdict}")
-    return 0 if all(cell.meets_goals() for cell in judged) else 1
+    builds = {"this": script.akrida_of(options)}
+    if options.baseline:
+        builds["baseline"] = setup.check_program(options.baseline)
+    stubs = setup.example(options.stubs, "worker_stubs")
+    rows, goals = [], []
+    for cell in cells_of(options):
+        name = f"{cell[0]} × {cell[1]}"
+        for build, akrida in builds.items():
+            watch_s = options.minutes * 60 if (cell, build) == (LONG_CELL, "this") else options.seconds
+            print(f"{name}, {build}, {watch_s:.0f} s", file=sys.stderr)
+            try:
+                result = measure(akrida, stubs, *cell, watch_s, options.nice)
+            except BenchError as problem:
+                if build == "this":
+                    raise
+                rows.append([name, build, *["–"] * (len(HEAD) - 3), str(problem).splitlines()[0]])
+                continue
+            rows.append([name, build, *result.columns()])
+            if build == "this" and cell in GOALS:
+                p99_ms, cores = GOALS[cell]
+                goals.append(script.Goal(name, f"{result.p99_ms} ms, {result.leader_cores:.2f} cores",
+                                         f"{p99_ms} ms, {cores} cores, steady, no election", result.meets(p99_ms, cores)))
+    print(markdown_table(HEAD, rows), end="\n\n")
+    return script.show_goals("Many workers", goals) if goals else 0
 
 
-def measure(akrida: Path, stubs: Path, workers: int, endpoints: int, watch_s: float, nice: int) -> Cell:
+def cells_of(options: argparse.Namespace) -> list[tuple[int, int]]:
+    """The cells that were asked for."""
+    if options.workers or options.endpoints:
+        return [(workers, endpoints) for workers in options.workers or [10, 100, 1000]
+                for endpoints in options.endpoints or [10, 20, 100, 500]]
+    return options.cells
+
+
+def measure(akrida: Path, stubs: Path, workers: int, endpoints: int, watch_s: float, nice: int) -> Result:
     """One run with so many workers."""
-    with tempfile.TemporaryDirectory(prefix="akrida-bench-") as name:
-        folder = Path(name)
-        command = [str(stubs), str(workers), str(endpoints), str(SAMPLES)]
-        with Cluster(akrida, folder, None, nice) as cluster, Process(
-                [*command, cluster.link_addresses(), SECRET], folder / "stubs.log", None, nice) as crowd:
-            cluster.let_best_lead()
-            cluster.await_workers(workers)
-            client = cluster.run_command("http://127.0.0.1:9", BENCHES / "one-get.yml", [
-                "-u", str(workers), "-r", str(workers)])
-            with Process(client, folder / "run.log", None, nice) as client_process:
-                await_load(cluster, client_process)
-                time.sleep(WARM_UP_S)
-                leader, term = cluster.master(cluster.leader()), cluster.status().get("term", 0)
-                began, cpu_s, written = time.monotonic(), leader.cpu_s(), written_bytes(leader)
-                time.sleep(watch_s)
-                took = time.monotonic() - began
-                cores, disk = (leader.cpu_s() - cpu_s) / took, (written_bytes(leader) - written) / took
-                elections = cluster.status().get("term", 0) - term
-                crowd.interrupt()
-                crowd.wait(SETTLE_S)
-        told = json.loads((folder / "stubs.log").read_text().splitlines()[-1])
-    return Cell(workers, endpoints, cores, told["p99_ms"], told["max_ms"], disk, elections)
+    with ExitStack() as stack:
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="akrida-bench-")))
+        cluster = stack.enter_context(Cluster(akrida, directory, None, nice))
+        cluster.let_best_lead()
+        crowds = [stack.enter_context(Process(
+            [str(stubs), str(min(STUBS_PER_PROCESS, workers - first)), str(endpoints), str(SAMPLES),
+             cluster.link_addresses(), SECRET, str(first)], directory / f"stubs-{first}.log", None, nice))
+            for first in range(0, workers, STUBS_PER_PROCESS)]
+        await_status(cluster, lambda status: len(status.get("workers", [])) >= workers, "not all workers register")
+        names = ["--max-names", str(endpoints)] if endpoints > DEFAULT_NAMES else []
+        command = cluster.run_command("http://127.0.0.1:9", BENCHES / "one-get.yml", [
+            "-u", str(workers), "-r", str(workers), *names])
+        client = stack.enter_context(Process(command, directory / "run.log", None, nice))
+        await_status(cluster, lambda status: requests_in(status) > 0, "the run does not begin", client)
+        time.sleep(WARM_UP_S)
+
+        leader = cluster.master(cluster.leader())
+        followers = [cluster.master(master) for master in range(MASTERS) if cluster.master(master) is not leader]
+
+        def counters() -> list[float]:
+            status = await_status(cluster, requests_in, "no master answers")
+            return [time.time(), leader.own_cpu_s(), max(follower.own_cpu_s() for follower in followers),
+                    sum(crowd.own_cpu_s() for crowd in crowds), written_bytes(leader), status["term"],
+                    requests_in(status)]
+
+        before = counters()
+        time.sleep(watch_s)
+        took_s, leader_s, follower_s, stubs_s, written, elections, requests = (
+            after - first for first, after in zip(before, counters()))
+        leader_bytes, detail = leader.peak_rss_bytes(), detail_of(cluster)
+        waits = waits_of(crowds, before[0], before[0] + took_s)
+    fifth = max(1, len(waits) // 5)
+    growth_ms = percentile(waits[-fifth:], 0.5) - percentile(waits[:fifth], 0.5)
+    deltas = max(1, requests / (endpoints * SAMPLES))
+    return Result(took_s, percentile(waits, 0.99), percentile(waits, 1), growth_ms, leader_s / took_s,
+                  follower_s / took_s, stubs_s / took_s, leader_s / deltas * 1e6, leader_bytes, written / took_s,
+                  int(elections), detail)
 
 
-def await_load(cluster: Cluster, client: Process) -> None:
-    """Waits until the run has begun."""
+def requests_in(status: dict) -> int:
+    """The requests of the run that are merged."""
+    return (status.get("run") or {}).get("requests", 0)
+
+
+def await_status(cluster: Cluster, is_ready: Callable[[dict], object], problem: str,
+                 client: Process | None = None) -> dict:
+    """Waits for a status of the cluster. It lists all workers, so it is not asked for often."""
     deadline = time.monotonic() + SETTLE_S
-    while (cluster.status().get("run") or {}).get("requests", 0) == 0:
-        if client.has_ended() or time.monotonic() > deadline:
-            raise BenchError(f"the run does not begin: {client.last_words()}")
-        time.sleep(0.2)
+    while not is_ready(status := cluster.status()):
+        if time.monotonic() > deadline or (client and client.has_ended()):
+            raise BenchError(f"{problem}\n{(client or cluster.master(0)).last_words()}")
+        time.sleep(0.5)
+    return status
+
+
+def detail_of(cluster: Cluster) -> str:
+    """What the run's notes say about the detail of its statistics."""
+    run_id = await_status(cluster, requests_in, "no master answers")["run"]["id"]
+    url = f"http://{cluster.addresses().split(',')[0]}/api/v1/runs/{run_id}"
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=SETTLE_S) as answer:
+            notes = " ".join(reason["reason"] for reason in json.load(answer)["validity"]["reasons"])
+    except OSError as error:
+        return f"wider or not is unknown: {error}"
+    signs = {"the leader rounded": "rounded", "intervals of up to": "wider intervals", "(other)": "names folded"}
+    return ", ".join(word for sign, word in signs.items() if sign in notes) or "full"
+
+
+def waits_of(crowds: list[Process], from_unix_s: float, to_unix_s: float) -> list[Counter[int]]:
+    """Ends the stubs. For each second in which they sealed deltas: how many waited how many milliseconds."""
+    # Deltas that are still on their way count with what they have waited, which should be more than a goal.
+    time.sleep(2)
+    for crowd in crowds:
+        crowd.interrupt()
+    seconds: dict[int, Counter[int]] = {}
+    for crowd in crowds:
+        crowd.wait(SETTLE_S)
+        for second, waits in json.loads(crowd.log.read_text().splitlines()[-1]).items():
+            if from_unix_s <= int(second) < to_unix_s:
+                seconds.setdefault(int(second), Counter()).update({int(ms): count for ms, count in waits.items()})
+    if not seconds:
+        raise BenchError("the stubs sealed no deltas")
+    return [seconds[second] for second in sorted(seconds)]
+
+
+def percentile(seconds: list[Counter[int]], share: float) -> int:
+    """The wait that this share of the deltas of some seconds did not exceed."""
+    waits: Counter[int] = Counter()
+    for second in seconds:
+        waits.update(second)
+    left = share * waits.total()
+    for ms in sorted(waits):
+        left -= waits[ms]
+        if left <= 0:
+            return ms
+    return max(waits)
 
 
 def written_bytes(process: Process) -> int:
@@ -116,14 +220,21 @@ def numbers(text: str) -> list[int]:
     return [int(number) for number in text.split(",")]
 
 
+def cells(text: str) -> list[tuple[int, int]]:
+    """Cells such as 100x500, apart by commas."""
+    return [(int(workers), int(endpoints)) for workers, endpoints in (cell.split("x") for cell in text.split(","))]
+
+
 def arguments() -> argparse.Namespace:
     """The options."""
     parser = argparse.ArgumentParser(prog="scale.sh", description="Measures masters with many workers.")
-    parser.add_argument("--workers", type=numbers, default=[10, 100, 1000], metavar="N,...")
-    parser.add_argument("--endpoints", type=numbers, default=[10, 20, 100, 500], metavar="E,...")
-    parser.add_argument("--seconds", type=float, default=20.0, metavar="S", help="how long each cell is watched")
+    parser.add_argument("--cells", type=cells, default=list(GOALS), metavar="WxE,...", help="workers and endpoints")
+    parser.add_argument("--workers", type=numbers, metavar="N,...", help="with --endpoints: every combination")
+    parser.add_argument("--endpoints", type=numbers, metavar="E,...")
+    parser.add_argument("--seconds", type=float, default=30.0, metavar="S", help="how long each cell is watched")
     parser.add_argument("--minutes", type=float, default=5.0, metavar="M",
-                        help=f"how long {GOAL_CELL[0]} workers with {GOAL_CELL[1]} endpoints are watched")
+                        help=f"how long {LONG_CELL[0]} workers with {LONG_CELL[1]} endpoints are watched")
+    parser.add_argument("--baseline", type=Path, metavar="PATH", help="another build of Akrida, measured beside it")
     parser.add_argument("--stubs", type=Path, metavar="PATH", help="a build of worker_stubs (default: builds one)")
     script.with_akrida(parser)
     script.with_nice(parser)

@@ -26,6 +26,7 @@ master:
   web: {{ host: 127.0.0.1 }}
   data_dir: {folder}/data
   cluster: {{ secret: {secret} }}
+  resources: {{ max_connections: 20000 }}
 """
 
 SECRET = "only-for-this-measurement"
@@ -39,7 +40,7 @@ worker:
 
 
 class Cluster:
-    """A cluster with the settings that are shipped. Leaving the `with` block ends all of it."""
+    """A cluster with the settings that are shipped, and room for 10 000 workers. Leaving the `with` block ends all of it."""
 
     def __init__(self, akrida: Path, folder: Path, cpu: int | None, nice: int = 0) -> None:
         self._akrida, self.folder, self._cpu, self._nice = akrida, folder, cpu, nice

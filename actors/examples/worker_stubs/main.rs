@@ -1,32 +1,59 @@
 //! Workers without users, to measure what many of them cost their masters:
-//! `worker_stubs WORKERS ENDPOINTS SAMPLES MASTER,... SECRET`.
+//! `worker_stubs WORKERS ENDPOINTS SAMPLES MASTER,... SECRET [FIRST]`.
 //!
 //! Each has the links and the decisions of a real worker, and reports so many samples of each endpoint each second. They
-//! live until they are interrupted. Then it is printed, as JSON, how long their deltas waited for their acknowledgement.
+//! are numbered from `FIRST`, and run until they are interrupted. Then the time from sealing a delta to its
+//! acknowledgement is printed as JSON: counts by the Unix second of the sealing, and by milliseconds.
+
+mod measured;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use actix::{Actor, AsyncContext, Context, Handler, Recipient, SpawnHandle};
 use akrida_cluster::wire::handshake::secret::Secret;
+use akrida_cluster::wire::packed_delta::{PackedDelta, PackedEndpoints};
 use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::histogram::Histogram;
-use akrida_model::stats::measurements::Measurements;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 
-/// How long deltas waited, of all workers.
-type Waits = Rc<RefCell<Histogram>>;
+use measured::Pool;
 
 /// Started so far apart, as workers of several machines are.
-const APART: Duration = Duration::from_millis(5);
+const APART: Duration = Duration::from_millis(2);
+
+/// What all stubs of the process share.
+struct Shared {
+    pool: Pool,
+    /// The deltas of each stub that are not acknowledged.
+    pending: Vec<VecDeque<Pending>>,
+    /// By Unix second and milliseconds.
+    waits: BTreeMap<u64, BTreeMap<u64, u64>>,
+}
+
+struct Pending {
+    seq: Seq,
+    /// They bypass the worker's outbox, and are added when the delta is sent.
+    endpoints: PackedEndpoints,
+    sealed: Instant,
+    unix_s: u64,
+}
+
+impl Shared {
+    /// Records how long a stub's deltas up to this one have waited.
+    fn settle(&mut self, stub: usize, seq: Seq) {
+        while let Some(done) = self.pending[stub].pop_front_if(|pending| pending.seq <= seq) {
+            let waited_ms = done.sealed.elapsed().as_millis() as u64;
+            *self.waits.entry(done.unix_s).or_default().entry(waited_ms).or_default() += 1;
+        }
+    }
+}
 
 struct Stub {
     core: WorkerCore,
@@ -34,11 +61,13 @@ struct Stub {
     /// Up links, and since which term their masters lead.
     links: BTreeMap<LinkId, (Recipient<SendToMaster>, Option<u64>)>,
     leader: Option<(u64, LinkId)>,
-    timer: Option<SpawnHandle>,
+    /// With the time at which it is due.
+    timer: Option<(SpawnHandle, u64)>,
     run: Option<RunId>,
-    measured: Rc<Measurements>,
-    sent: VecDeque<(RunId, Seq, Instant)>,
-    waits: Waits,
+    /// The last delta that was sealed in the run, and when.
+    sealed: Option<(Seq, Instant)>,
+    number: usize,
+    shared: Rc<RefCell<Shared>>,
 }
 
 impl Actor for Stub {
@@ -79,9 +108,8 @@ impl Stub {
 
     /// Takes note of how long the deltas have waited that are safe now.
     fn note(&mut self, message: &ToWorker) {
-        let ToWorker::Acknowledge { run, seq } = message else { return };
-        while let Some((_, _, since)) = self.sent.pop_front_if(|(of, sent, _)| *of == *run && *sent <= *seq) {
-            self.waits.borrow_mut().record(since.elapsed().as_micros() as u64);
+        if let ToWorker::Acknowledge { seq, .. } | ToWorker::Welcome { last_seq: seq, .. } = message {
+            self.shared.borrow_mut().settle(self.number, *seq);
         }
     }
 
@@ -90,21 +118,33 @@ impl Stub {
         for output in self.core.step(input, now_us) {
             self.carry_out(output, context);
         }
-        if let Some(timer) = self.timer.take() {
-            context.cancel_future(timer);
-        }
-        let delay = self.core.next_tick_us().map(|at_us| Duration::from_micros(at_us.saturating_sub(now_us)));
-        self.timer = delay.map(|delay| {
-            context.run_later(delay, |stub, context| {
-                stub.timer = None;
-                stub.step(Input::Tick, context);
-            })
+        // A timer that fires too early does no harm, and is cheaper than a new one for each message.
+        let is_earlier = |due_us: &u64| self.timer.is_none_or(|(_, armed_us)| *due_us < armed_us);
+        let Some(due_us) = self.core.next_tick_us().filter(is_earlier) else { return };
+        let timer = context.run_later(Duration::from_micros(due_us.saturating_sub(now_us)), |stub, context| {
+            stub.timer = None;
+            stub.step(Input::Tick, context);
         });
+        if let Some((earlier, _)) = self.timer.replace((timer, due_us)) {
+            context.cancel_future(earlier);
+        }
+    }
+
+    fn seal(&mut self) -> RunEvent {
+        let seconds = self.sealed.map_or(1, |(_, at)| at.elapsed().as_secs_f64().round() as u64);
+        let (seq, sealed) = (self.sealed.map_or(Seq(1), |(seq, _)| seq.next()), Instant::now());
+        self.sealed = Some((seq, sealed));
+        let mut shared = self.shared.borrow_mut();
+        let (endpoints, measurements) = shared.pool.next(seconds);
+        let unix_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        shared.pending[self.number].push_back(Pending { seq, endpoints, sealed, unix_s });
+        RunEvent::Sealed(Box::new(Sealed { users: vec![1], cpu_permille: 10, measurements, ..Sealed::default() }))
     }
 
     fn carry_out(&mut self, output: Output, context: &mut Context<Self>) {
+        let run = self.run;
         let mut happens = |event| {
-            if let Some(run) = self.run {
+            if let Some(run) = run {
                 context.notify(Happens(run, event));
             }
         };
@@ -114,15 +154,11 @@ impl Stub {
                 self.say(FromWorker::Heartbeat { sent_us, running, vitals: Vitals::default() });
             }
             Output::Prepare(assignment) => {
-                self.run = Some(assignment.run);
+                (self.run, self.sealed) = (Some(assignment.run), None);
+                self.shared.borrow_mut().settle(self.number, Seq(u64::MAX));
                 context.notify(Happens(assignment.run, RunEvent::Prepared(Ok(()))));
             }
-            Output::Seal => happens(RunEvent::Sealed(Box::new(Sealed {
-                users: vec![1],
-                cpu_permille: 10,
-                measurements: (*self.measured).clone(),
-                ..Sealed::default()
-            }))),
+            Output::Seal => happens(self.seal()),
             Output::EndLoad { .. } => happens(RunEvent::UsersStopped),
             Output::MoveSlots { epoch, .. } => happens(RunEvent::SlotsLeft { epoch }),
             Output::Drain { .. } => happens(RunEvent::Drained),
@@ -131,9 +167,16 @@ impl Stub {
     }
 
     fn say(&mut self, message: FromWorker) {
-        if let FromWorker::Delta(delta) = &message {
-            self.sent.push_back((delta.run, delta.seq, Instant::now()));
-        }
+        let message = match message {
+            FromWorker::Delta(delta) => {
+                let shared = self.shared.borrow();
+                let Some(pending) = shared.pending[self.number].iter().find(|pending| pending.seq == delta.seq) else {
+                    return;
+                };
+                FromWorker::PackedDelta(PackedDelta { delta, endpoints: pending.endpoints.clone() })
+            }
+            other => other,
+        };
         if let Some((uplink, _)) = self.leader.and_then(|(_, link)| self.links.get(&link)) {
             // What a full link does not take is said again.
             let _ = uplink.try_send(SendToMaster(message));
@@ -154,30 +197,22 @@ impl Handler<Happens> for Stub {
     }
 }
 
-/// What a worker measures in a second.
-fn measured(endpoints: u64, samples: u64) -> Measurements {
-    let mut measured = Measurements { http_exchanges: endpoints * samples, ..Measurements::default() };
-    for number in 0..endpoints {
-        let endpoint =
-            measured.endpoints.entry(EndpointKey::request("GET", &format!("/endpoint/{number}"))).or_default();
-        (0..samples).for_each(|_| endpoint.ok_latency.record(fastrand::u64(2_000..80_000)));
-    }
-    measured
-}
-
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [workers, endpoints, samples, masters, secret] = &arguments[..] else {
-        eprintln!("usage: worker_stubs WORKERS ENDPOINTS SAMPLES MASTER,... SECRET");
+    let [workers, endpoints, samples, masters, secret, first @ ..] = &arguments[..] else {
+        eprintln!("usage: worker_stubs WORKERS ENDPOINTS SAMPLES MASTER,... SECRET [FIRST]");
         std::process::exit(2);
     };
-    let number = |text: &String| text.parse::<u64>().expect("a number");
+    let number = |text: &String| text.parse::<usize>().expect("a number");
+    let (workers, first) = (number(workers), first.first().map_or(0, number));
     let masters: Vec<MasterAddress> = masters.split(',').map(address).collect();
-    let waits = Waits::new(RefCell::new(Histogram::new(3)));
+    let pool = Pool::new(workers, number(endpoints), number(samples) as u64);
+    let pending = std::iter::repeat_with(VecDeque::new).take(workers).collect();
+    let shared = Rc::new(RefCell::new(Shared { pool, pending, waits: BTreeMap::new() }));
     actix_rt::System::new().block_on(async {
         let mut links = Vec::new();
-        for worker in 0..number(workers) {
-            let (id, life) = (WorkerId(format!("stub-{worker}").into()), Incarnation(fastrand::u64(1..)));
+        for number in 0..workers {
+            let (id, life) = (WorkerId(format!("stub-{}", first + number).into()), Incarnation(fastrand::u64(1..)));
             let stub = Stub {
                 core: WorkerCore::new(id.clone(), life, WorkerProfile::default()),
                 origin: Instant::now(),
@@ -185,9 +220,9 @@ fn main() {
                 leader: None,
                 timer: None,
                 run: None,
-                measured: Rc::new(measured(number(endpoints), number(samples))),
-                sent: VecDeque::new(),
-                waits: Rc::clone(&waits),
+                sealed: None,
+                number,
+                shared: Rc::clone(&shared),
             };
             let secret = Some(Secret::new(secret).expect("a secret"));
             let options = MasterLinksOptions { secret, ..MasterLinksOptions::new(masters.clone(), id, life) };
@@ -195,16 +230,11 @@ fn main() {
             actix_rt::time::sleep(APART).await;
         }
         actix_rt::signal::ctrl_c().await.expect("a signal");
+        // Those without an acknowledgement count with what they have waited so far.
+        let mut shared = shared.borrow_mut();
+        (0..workers).for_each(|stub| shared.settle(stub, Seq(u64::MAX)));
+        println!("{}", serde_json::to_string(&shared.waits).expect("numbers"));
     });
-    let waits = waits.borrow();
-    let ms = |quantile| waits.quantile_us(quantile).unwrap_or(0) as f64 / 1e3;
-    println!(
-        "{{\"deltas\": {}, \"p50_ms\": {}, \"p99_ms\": {}, \"max_ms\": {}}}",
-        waits.count(),
-        ms(0.5),
-        ms(0.99),
-        ms(1.0)
-    );
 }
 
 fn address(text: &str) -> MasterAddress {
