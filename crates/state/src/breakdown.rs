@@ -23,7 +23,8 @@ impl ClusterState {
             .collect();
         let Ok(run) = self.active_run(batch.run) else { return };
         if begins {
-            run.extension.breakdown = Some(Arc::new(Breakdown::new(run.stats.segment)));
+            // A short warm-up may be over before its first batch arrives.
+            run.extension.breakdown = Some(Arc::new(Breakdown::new(run.stats.series_since_segment, run.stats.segment)));
         }
         if let Some(breakdown) = run.breakdown_mut() {
             tags.iter().for_each(|(worker, tags)| breakdown.set_tags(worker, tags));

@@ -64,6 +64,16 @@ fn workers_and_tags_are_ranked_without_the_warm_up() {
 }
 
 #[test]
+fn a_warm_up_that_ends_before_the_first_batch_is_in_the_series() {
+    let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
+    log.apply(Command::ResetStatistics { run: RUN, at_us: SECOND, keep_series: true }).expect("resets");
+    log.apply(counted_batch(1, 0, &[("a", 10)])).expect("continues");
+    let breakdown = log.run().breakdown().expect("series");
+    let point = breakdown.endpoint_series(|_| true)[0].1[0];
+    assert_eq!((breakdown.is_warm_up(point.span), point.counts.requests), (true, 1));
+}
+
+#[test]
 fn a_view_carries_the_series_only_on_request_and_after_the_run() {
     let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
     log.apply(counted_batch(1, 0, &[("a", 10)])).expect("continues");
@@ -140,7 +150,7 @@ mod extended {
     #[test]
     fn a_day_in_small_steps_stays_within_the_bound() {
         assert_eq!(record_a_day(20, 10, 256), [512, 512, 512]);
-        assert_eq!(record_a_day(500, 100, 256), [512, 4_096, 512]);
+        assert_eq!(record_a_day(500, 100, 512), [512, 4_096, 512]);
     }
 
     #[test]

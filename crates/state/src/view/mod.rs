@@ -86,9 +86,6 @@ pub struct RunView {
     /// How latencies were spread over the time of the series.
     #[serde(default)]
     pub heat: HeatMap,
-    /// The time series of each endpoint and each worker.
-    #[serde(default, skip_serializing_if = "breakdown::BreakdownView::is_omitted")]
-    pub breakdown: breakdown::BreakdownView,
     /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds.
     #[serde(default)]
     pub rounded_latencies: u64,
@@ -110,6 +107,9 @@ pub struct RunView {
     /// The custom metrics: all that are declared, and those of streams that had events.
     #[serde(default, skip_serializing_if = "Metrics::is_empty")]
     pub metrics: Metrics,
+    /// The time series of each endpoint and each worker.
+    #[serde(default, skip_serializing_if = "breakdown::BreakdownView::is_omitted")]
+    pub breakdown: breakdown::BreakdownView,
 }
 
 /// What happened in mid-run to the cluster that generated the load.

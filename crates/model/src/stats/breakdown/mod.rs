@@ -15,6 +15,7 @@ use super::endpoint::EndpointKey;
 use super::measurements::Measurements;
 use super::run::{MergedInterval, MergedIntervals};
 use crate::ids::WorkerId;
+use crate::limits;
 use bands::Bands;
 pub use bands::PERCENTILES;
 pub use counts::Counts;
@@ -32,9 +33,6 @@ const WORKER_COUNTS_BYTES_MAX: usize = 3 * 1024 * 1024;
 
 /// Size of a breakdown in memory and in a snapshot, without names and tags.
 pub const BYTES_MAX: usize = ENDPOINT_COUNTS_BYTES_MAX + LATENCIES_BYTES_MAX + WORKER_COUNTS_BYTES_MAX;
-
-/// Endpoints up to which one that only a warm-up knows gets a series. No total bounds those.
-const WARM_UP_ENDPOINTS_MAX: usize = 1_000;
 
 /// The time series of the endpoints and workers of a run. A copy shares all names and columns with the original.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,10 +77,10 @@ pub struct TaggedWorker<'a> {
 }
 
 impl Breakdown {
-    /// An empty breakdown of a run whose statistics are in this segment.
+    /// An empty breakdown of a run whose series begin in one segment of its statistics, and whose totals are of another.
     #[must_use]
-    pub fn new(segment: u32) -> Self {
-        Self { first_segment: segment, segment, ..Self::default() }
+    pub fn new(first_segment: u32, segment: u32) -> Self {
+        Self { first_segment, segment, ..Self::default() }
     }
 
     /// Records the tags of a worker, which the cluster may forget before it forgets the run.
@@ -116,7 +114,8 @@ impl Breakdown {
 
     fn endpoint_row(&mut self, key: &EndpointKey, total: &Measurements, is_warm_up: bool) -> u32 {
         let has_own_row = if is_warm_up {
-            self.endpoints.len() < WARM_UP_ENDPOINTS_MAX || self.endpoints.contains_key(key)
+            // The totals that bounded its names are gone.
+            self.endpoints.len() < limits::ENDPOINTS_MAX || self.endpoints.contains_key(key)
         } else {
             total.endpoints.contains_key(key)
         };
@@ -139,7 +138,7 @@ impl Breakdown {
         if keep_series {
             self.segment = segment;
         } else {
-            *self = Self { workers: Arc::clone(&self.workers), ..Self::new(segment) };
+            *self = Self { workers: Arc::clone(&self.workers), ..Self::new(segment, segment) };
         }
     }
 
