@@ -28,27 +28,36 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 /// What the arguments ask for. If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
 fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<Invocation> {
     let mut first = cli::parse(arguments.clone(), environment)?;
-    let purpose = match &first {
-        Invocation::Run(_) => Purpose::RunHere,
-        Invocation::Master(role) => master::purpose(role),
-        Invocation::RunOnCluster { cluster, .. } if !cluster.keeps_scenario => Purpose::Host,
-        Invocation::DebugUser { .. } => Purpose::Debug,
-        _ => Purpose::Inspect,
-    };
-    let Some(options) = first.options_mut().filter(|options| !options.contested.is_empty()) else { return Ok(first) };
-    // The process needs its client from the start, before the file can say whether the options are its own.
-    if let Ok(Some(unclaimed)) =
-        cli::parse_with_claims(arguments.clone(), environment, &[]).as_mut().map(Invocation::options_mut)
-    {
+    if first.options_mut().is_none_or(|options| options.contested.is_empty()) {
+        return Ok(first);
+    }
+    // The process needs its purpose and its client from the start, before the file can say whether the options are its own.
+    let mut unclaimed = cli::parse_with_claims(arguments.clone(), environment, &[]).ok();
+    let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
+    let Some(options) = first.options_mut() else { return Ok(first) };
+    if let Some(unclaimed) = unclaimed.as_mut().and_then(Invocation::options_mut) {
         options.locust_client = unclaimed.locust_client;
         options.pinned_addresses.clone_from(&unclaimed.pinned_addresses);
     }
     let (client, (claimed, preloaded)) = (client::options_of(options), loading::preload(options, purpose)?);
     let mut invocation = cli::parse_with_claims(arguments, environment, &claimed)?;
-    if let Some(options) = invocation.options_mut().filter(|options| client::options_of(options) == client) {
+    let has_same_purpose = purpose_of(&invocation) == purpose;
+    if let Some(options) =
+        invocation.options_mut().filter(|options| has_same_purpose && client::options_of(options) == client)
+    {
         options.preloaded = preloaded;
     }
     Ok(invocation)
+}
+
+fn purpose_of(invocation: &Invocation) -> Purpose {
+    match invocation {
+        Invocation::Run(_) => Purpose::RunHere,
+        Invocation::Master(role) => master::purpose(role),
+        Invocation::RunOnCluster { cluster, .. } if !cluster.keeps_scenario && !cluster.detaches => Purpose::Host,
+        Invocation::DebugUser { .. } => Purpose::Debug,
+        _ => Purpose::Inspect,
+    }
 }
 
 pub(crate) fn concluded_by(invocation: Invocation, origin: &Origin) -> ExitCode {

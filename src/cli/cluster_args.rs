@@ -9,7 +9,7 @@ use akrida_model::line_break::without_line_break;
 use akrida_state::command::LossPolicy;
 use akrida_tls::master_client;
 
-use super::{Environment, duration};
+use super::{Environment, duration, values};
 
 /// The variable that names the masters of a cluster.
 pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
@@ -126,7 +126,13 @@ pub(crate) struct ClusterRunArgs {
     /// What to do when a worker is lost [default: as the masters are configured]
     #[arg(long, value_name = "POLICY")]
     pub(crate) on_worker_loss: Option<OnWorkerLoss>,
-    /// Wait for the end of another run, but no longer than this [default: give up at once]
+    /// Run on this many workers, and leave the others to other runs [default: all that are selected]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) workers: Option<u32>,
+    /// Print the id of the run and return; 'akrida runs follow' picks it up
+    #[arg(long, conflicts_with = "keep_scenario")]
+    pub(crate) detach: bool,
+    /// Wait in the queue if the workers are busy, but no longer than this [default: give up at once]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
     pub(crate) wait_for_turn: Option<Duration>,
     /// Start nothing, but have the masters keep the scenario for runs from their web pages and /swarm
@@ -158,7 +164,7 @@ impl From<OnWorkerLoss> for LossPolicy {
 /// What can be asked of the runs of a cluster. A run is named by its id, or as `latest` or `previous`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq)]
 pub enum RunsCommand {
-    /// List the runs that the cluster remembers, the newest first
+    /// List the runs that the cluster remembers, the newest first, and the queue
     List {
         /// As JSON
         #[arg(long)]
@@ -197,12 +203,43 @@ pub enum RunsCommand {
         #[command(flatten)]
         to: ExportTo,
     },
-    /// Stop a run
+    /// Stop a run, or cancel it if it is queued
     Stop {
-        /// Id of the run, latest or previous
-        #[arg(value_name = "RUN", default_value = "latest")]
+        /// Id of the run; latest or previous unless several runs are active [default: the only active run]
+        #[arg(value_name = "RUN")]
+        run: Option<String>,
+    },
+    /// List the runs that wait for workers
+    Queue {
+        /// As JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Take a run out of the queue
+    Cancel {
+        /// Id of the run
+        #[arg(value_name = "RUN")]
         run: String,
     },
+    /// Wait for the end of a run, print its statistics and exit with its verdict; Ctrl-C leaves it running
+    Follow(FollowArgs),
+}
+
+/// Which run is followed, and how it is judged.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+pub struct FollowArgs {
+    /// Id of the run, latest or previous
+    #[arg(value_name = "RUN", default_value = "latest")]
+    pub run: String,
+    /// Print only the summary
+    #[arg(long)]
+    pub only_summary: bool,
+    /// Exit code if a request failed or a user raised an exception
+    #[arg(long, value_name = "CODE", default_value_t = 1, value_parser = values::exit_code)]
+    pub exit_code_on_error: i32,
+    /// Exit with 3 if the measurement is INVALID
+    #[arg(long)]
+    pub fail_on_invalid: bool,
 }
 
 /// Which reports to write; at least one.

@@ -8,6 +8,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use akrida_api::MasterUrl;
+use akrida_run::locustfile;
 use akrida_run::option_problem::Problem;
 use akrida_state::command::LossPolicy;
 use clap::{Arg, CommandFactory, FromArgMatches};
@@ -20,6 +21,9 @@ use super::{CliError, Environment, Invocation, argument_text, parse_run, role_he
 /// The name of the command.
 const NAME: &str = "run";
 
+/// Options of the cluster that 0.1.0 did not have: a locustfile that defines one keeps it.
+const CONTESTED: [&str; 2] = ["--workers", "--detach"];
+
 /// Where and how a run uses a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterRun {
@@ -29,7 +33,11 @@ pub struct ClusterRun {
     pub select_workers: Vec<String>,
     /// What happens when a worker is lost; as the masters are configured if `None`.
     pub on_loss: Option<LossPolicy>,
-    /// How long it waits for the end of another run.
+    /// How many workers it owns; all that are selected if `None`.
+    pub workers: Option<u32>,
+    /// Whether the program returns once the run is started or queued.
+    pub detaches: bool,
+    /// How long it waits for busy workers.
     pub wait_for_turn: Duration,
     /// Whether the masters are given the scenario for later runs, and nothing is started.
     pub keeps_scenario: bool,
@@ -61,9 +69,16 @@ pub(super) fn parse(
     if let Some(help) = role_help::asked_for(&arguments) {
         return Err(CliError::of_answer(help));
     }
-    let (own, rest) = split(arguments);
-    let cluster = cluster_run(own, environment);
-    match (cluster, parse_run(rest, environment, source, claims)) {
+    let (mut own, rest) = split(arguments, claims);
+    let mut run = parse_run(rest, environment, source, claims);
+    if let (Claims::Unknown, Ok(Invocation::Run(options))) = (claims, &mut run)
+        && matches!(source, Source::FileForCluster)
+        && locustfile::is_one(&options.scenario)
+    {
+        let texts = |words: Vec<OsString>| words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        options.contested.extend(own.extract_if(.., |words| CONTESTED.contains(&&*name_of(&words[0]))).map(texts));
+    }
+    match (cluster_run(own.concat(), environment), run) {
         (Ok(cluster), Ok(Invocation::Run(mut options))) => {
             // They are about the web UI of this process, which has none.
             options.notices.clear();
@@ -74,28 +89,37 @@ pub(super) fn parse(
     }
 }
 
-/// The options of the cluster, and all else; each with the program's name first.
-fn split(arguments: Vec<OsString>) -> (Vec<OsString>, Vec<OsString>) {
+fn name_of(argument: &OsString) -> String {
+    argument.to_string_lossy().split('=').next().unwrap_or_default().to_owned()
+}
+
+/// The options of the cluster, each with its value, and all else; both with the program's name first.
+fn split(arguments: Vec<OsString>, claims: Claims) -> (Vec<Vec<OsString>>, Vec<OsString>) {
     let line = Line::command();
     let option = |arg: &Arg| Some((format!("--{}", arg.get_long()?), arg.get_action().takes_values()));
-    let options: BTreeMap<String, bool> = line.get_arguments().filter_map(option).collect();
+    let mut options: BTreeMap<String, bool> = line.get_arguments().filter_map(option).collect();
+    if let Claims::Known(claimed) = claims {
+        options.retain(|name, _| !claimed.contains(name));
+    }
     let mut arguments = arguments.into_iter();
     let program = arguments.next().unwrap_or_default();
-    let (mut own, mut rest) = (vec![program.clone()], vec![program]);
+    let (mut own, mut rest) = (vec![vec![program.clone()]], vec![program]);
     // The name of the command is for nobody.
-    let mut arguments = arguments.skip(1);
+    let mut arguments = arguments.skip(1).peekable();
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy().into_owned();
-        let name = text.split('=').next().unwrap_or_default();
+        let name = name_of(&argument);
         if text == "--" {
             rest.push(argument);
             rest.extend(arguments);
             break;
         }
-        if let Some(takes_value) = options.get(name) {
+        if let Some(takes_value) = options.get(&name) {
             let is_value_next = *takes_value && !text.contains('=');
-            own.push(argument);
-            own.extend(if is_value_next { arguments.next() } else { None });
+            // It may be a locustfile's option without a value.
+            let may_be_value = |next: &OsString| !(CONTESTED.contains(&&*name) && name_of(next).starts_with('-'));
+            let value = arguments.next_if(|next| is_value_next && may_be_value(next));
+            own.push([argument].into_iter().chain(value).collect());
         } else {
             rest.push(argument);
         }
@@ -120,6 +144,8 @@ fn cluster_run(own: Vec<OsString>, environment: &Environment) -> Result<ClusterR
         masters,
         select_workers: tags,
         on_loss: line.args.on_worker_loss.map(LossPolicy::from),
+        workers: line.args.workers,
+        detaches: line.args.detach,
         wait_for_turn: line.args.wait_for_turn.unwrap_or_default(),
         keeps_scenario: line.args.keep_scenario,
     })

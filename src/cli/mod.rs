@@ -41,7 +41,7 @@ pub use akrida_run::options::{self as run_options, ExpectedWorkers, RunOptions, 
 use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
 
-pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
+pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
 pub use cluster_run::ClusterRun;
 pub use drill_args::DrillCommand;
 pub use environment::Environment;

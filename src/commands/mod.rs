@@ -7,15 +7,19 @@ mod debug;
 mod demo;
 mod doctor;
 mod drill;
+mod follow;
 mod import;
 mod listings;
 mod password;
+mod queue;
 mod restore;
 mod run;
 mod runs;
 mod runs_text;
 mod status_text;
 mod target;
+
+use std::rc::Rc;
 
 use akrida_api::MasterUrl;
 use akrida_client::{ClientError, ClusterClient, RetryPolicy};
@@ -71,11 +75,11 @@ pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Resu
 fn ask(
     masters: Vec<MasterUrl>,
     patience: RetryPolicy,
-    asked: impl AsyncFnOnce(&ClusterClient) -> anyhow::Result<Exit>,
+    asked: impl AsyncFnOnce(&Rc<ClusterClient>) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;
     actix_rt::System::new().block_on(async {
-        let client = ClusterClient::new(masters, patience);
+        let client = Rc::new(ClusterClient::new(masters, patience));
         match asked(&client).await {
             Err(error) => match error.downcast_ref::<ClientError>() {
                 Some(refused) => {

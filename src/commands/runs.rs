@@ -1,8 +1,9 @@
-//! `akrida runs`: lists, shows, compares, exports and stops the runs of a cluster.
+//! `akrida runs`: lists, shows, compares, exports, follows and stops the runs of a cluster.
 
 use std::path::Path;
+use std::rc::Rc;
 
-use akrida_api::{MasterUrl, run_id};
+use akrida_api::{MasterUrl, RunListed, run_id};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::verdict::{Exit, reason_of_others};
 use akrida_model::ids::RunId;
@@ -13,9 +14,10 @@ use akrida_report::file::replace;
 use akrida_report::html::{self, Theme};
 use akrida_report::{json, junit, summary};
 use akrida_run::outputs;
-use akrida_state::view::RunView;
-use anyhow::Context;
+use akrida_state::view::{RunView, Status};
+use anyhow::{Context, bail};
 
+use super::follow::follow;
 use super::{ask, runs_text};
 use crate::cli::{ExportTo, RunsCommand};
 
@@ -24,10 +26,23 @@ pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &RunsCommand) -> anyho
     ask(masters, RetryPolicy::default(), async |client| done(client, command).await)
 }
 
-async fn done(client: &ClusterClient, command: &RunsCommand) -> anyhow::Result<Exit> {
+async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Result<Exit> {
     match command {
         RunsCommand::List { json: true } => print_all(format!("{:#}\n", serde_json::to_value(client.runs().await?)?))?,
-        RunsCommand::List { json: false } => print_all(runs_text::list(&client.runs().await?))?,
+        RunsCommand::List { json: false } => {
+            let (runs, queue) = (client.runs().await?, client.queue().await?);
+            print_all(runs_text::list(&runs) + &runs_text::queue_section(&queue))?;
+        }
+        RunsCommand::Queue { json: true } => {
+            print_all(format!("{:#}\n", serde_json::to_value(client.queue().await?)?))?
+        }
+        RunsCommand::Queue { json: false } => print_all(runs_text::queue(&client.queue().await?))?,
+        RunsCommand::Cancel { run } => {
+            let id =
+                run_id(run).with_context(|| format!("invalid run {run:?}: expected an id from 'akrida runs queue'"))?;
+            client.cancel(id).await?;
+        }
+        RunsCommand::Follow(arguments) => return follow(client, named(client, &arguments.run).await?, arguments).await,
         RunsCommand::Show { run, json: true } => print_all(summary::to_text(&view(client, run).await?))?,
         RunsCommand::Show { run, json: false } => {
             print_all(outputs::summary_text(&view(client, run).await?))?;
@@ -40,7 +55,7 @@ async fn done(client: &ClusterClient, command: &RunsCommand) -> anyhow::Result<E
             }
         }
         RunsCommand::Export { run, to } => export(&client.view_with_series(named(client, run).await?).await?, to)?,
-        RunsCommand::Stop { run } => client.stop(named(client, run).await?).await?,
+        RunsCommand::Stop { run } => client.stop(to_be_stopped(client, run.as_deref()).await?).await?,
     }
     Ok(Exit::Passed)
 }
@@ -49,15 +64,38 @@ async fn view(client: &ClusterClient, name: &str) -> anyhow::Result<RunView> {
     Ok(client.view(named(client, name).await?).await?)
 }
 
+/// The run that a stop is for. Of several active runs, only an id tells which one is meant.
+async fn to_be_stopped(client: &ClusterClient, name: Option<&str>) -> anyhow::Result<RunId> {
+    if let None | Some("latest" | "previous") = name {
+        let runs = client.runs().await?;
+        let active: Vec<_> = runs.iter().filter(|run| run.status != Status::Stopped.as_str()).collect();
+        if let [_, _, ..] = active[..] {
+            let listed: Vec<_> = active.iter().map(|run| format!("{} ({:?})", run.id, run.scenario)).collect();
+            bail!("several runs are active; name the one to stop by its id: {}", listed.join(", "));
+        }
+        // From this list: another run may have started by the next one.
+        if let (None, Some(listed)) = (name, active.first().copied().or(runs.first())) {
+            return id_of(listed);
+        }
+        return find_back(&runs, name.unwrap_or("latest"));
+    }
+    named(client, name.unwrap_or_default()).await
+}
+
 /// The run of this id, or the newest or the one before it.
 async fn named(client: &ClusterClient, name: &str) -> anyhow::Result<RunId> {
-    let back = match name {
-        "latest" => 0,
-        "previous" => 1,
-        id => return run_id(id).with_context(|| format!("{id:?} is no run; allowed: an id, latest, previous")),
-    };
-    let runs = client.runs().await?;
-    let listed = runs.get(back).with_context(|| format!("there is no {name} run"))?;
+    match name {
+        "latest" | "previous" => find_back(&client.runs().await?, name),
+        id => run_id(id).with_context(|| format!("{id:?} is no run; allowed: an id, latest, previous")),
+    }
+}
+
+/// The latest or the previous run of a list.
+fn find_back(runs: &[RunListed], name: &str) -> anyhow::Result<RunId> {
+    id_of(runs.get(usize::from(name == "previous")).with_context(|| format!("there is no {name} run"))?)
+}
+
+fn id_of(listed: &RunListed) -> anyhow::Result<RunId> {
     run_id(&listed.id).with_context(|| format!("the cluster calls a run {:?}", listed.id))
 }
 

@@ -1,6 +1,6 @@
 //! Formats the runs of a cluster for people.
 
-use akrida_api::RunListed;
+use akrida_api::{QueueEntry, RunListed};
 use akrida_report::table::render_with_headers;
 use jiff::Timestamp;
 
@@ -25,6 +25,30 @@ fn row(run: &RunListed) -> Vec<String> {
         run.validity.clone(),
         run.profile.clone().unwrap_or_default(),
     ]
+}
+
+/// A table of queued runs.
+pub(super) fn queue(entries: &[QueueEntry]) -> String {
+    let heads = ["POSITION", "ID", "SCENARIO", "WORKERS", "TAGS", "QUEUED", "CLIENT", "PROFILE", "REASON"];
+    let row = |entry: &QueueEntry| {
+        vec![
+            entry.position.to_string(),
+            entry.id.clone(),
+            entry.scenario.clone(),
+            entry.workers.map_or_else(|| "all".to_owned(), |workers| workers.to_string()),
+            entry.select_tags.join(","),
+            utc(entry.queued_unix_ms),
+            if entry.detached { "detached" } else { "waiting" }.to_owned(),
+            entry.profile.clone().unwrap_or_default(),
+            entry.reason.clone().unwrap_or_default(),
+        ]
+    };
+    render_with_headers(&heads, &entries.iter().map(row).collect::<Vec<_>>())
+}
+
+/// The same below other tables; nothing if the queue is empty.
+pub(super) fn queue_section(entries: &[QueueEntry]) -> String {
+    if entries.is_empty() { String::new() } else { format!("\nQueue\n{}", queue(entries)) }
 }
 
 /// A point in time in whole seconds of UTC.

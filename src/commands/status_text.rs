@@ -35,11 +35,13 @@ pub(super) fn status(status: &ClusterStatus) -> String {
     }
     match &status.run {
         None => text += "\nNo run yet\n",
+        Some(_) if status.active_runs.len() > 1 => text += &format!("\nRuns\n{}", runs_text::list(&status.active_runs)),
         Some(run) => {
             text += "\nRun\n";
             text += &runs_text::list(std::slice::from_ref(run));
         }
     }
+    text += &runs_text::queue_section(&status.queue);
     for warning in &status.warnings {
         // They may hold words of strangers, which could play tricks on a terminal.
         let _ = writeln!(text, "\nWarning: {}", warning.replace(char::is_control, "?"));
@@ -135,6 +137,7 @@ mod tests {
                 version: "0.1.0".to_owned(),
                 losses: 1,
                 heard_ms_ago: Some(20),
+                run: None,
             }],
             expected_workers: 1,
             run: Some(RunListed {

@@ -39,7 +39,7 @@ fn a_run_waits_for_the_end_of_another_one_if_it_is_told_to() {
     let second = Run::start(&cluster, &target, &second);
     cluster.await_that("the second run to wait", || {
         let log = std::fs::read_to_string(cluster.folder().join("second.log")).ok()?;
-        log.contains("this one waits for its end").then_some(())
+        log.contains("waiting in the queue").then_some(())
     });
     assert!(first.stop(&cluster).passed());
     let second = second.end(&cluster);

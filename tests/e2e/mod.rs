@@ -34,6 +34,7 @@ mod roles;
 mod scenarios;
 mod search;
 mod series;
+mod shared_cluster;
 mod streams;
 mod target;
 mod thresholds;

@@ -1,9 +1,10 @@
 //! The cluster over HTTP.
 
+use akrida_state::cluster_version::SHARED_CLUSTER;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::RunListed;
+use crate::{QueueEntry, RunListed};
 
 /// How the warning of a master begins that does not hear a leader. Another one may lead all the same.
 pub const HEARS_NO_LEADER: &str = "this master hears no leader";
@@ -40,7 +41,7 @@ pub struct ClusterStatus {
     /// How many workers a run that starts by itself waits for.
     #[serde(default)]
     pub expected_workers: u64,
-    /// The active run, or the last one.
+    /// The oldest active run, or else the one that ended last.
     #[serde(default)]
     pub run: Option<RunListed>,
     /// The last entry of the log that this master has applied.
@@ -61,9 +62,21 @@ pub struct ClusterStatus {
     /// Whether the configuration of this master enables drills.
     #[serde(default)]
     pub drills_enabled: bool,
+    /// The active runs, the newest first.
+    #[serde(default)]
+    pub active_runs: Vec<RunListed>,
+    /// The runs that wait for workers, in their order.
+    #[serde(default)]
+    pub queue: Vec<QueueEntry>,
 }
 
 impl ClusterStatus {
+    /// Whether all masters know the queue and concurrent runs. An older leader would ignore those keys of a start.
+    #[must_use]
+    pub fn can_be_shared(&self) -> bool {
+        self.cluster_version >= SHARED_CLUSTER
+    }
+
     /// How many masters have a vote, and how many of them are not known to be unreachable.
     #[must_use]
     pub fn quorum(&self) -> Quorum {
@@ -211,6 +224,9 @@ pub struct WorkerStatus {
     /// How long ago the leader heard of it; not known to followers, nor to a leader that has not heard of it yet.
     #[serde(default)]
     pub heard_ms_ago: Option<u64>,
+    /// The id of the run that it belongs to; not known to followers.
+    #[serde(default)]
+    pub run: Option<String>,
 }
 
 impl WorkerStatus {

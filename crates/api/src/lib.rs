@@ -15,6 +15,7 @@ pub mod limits;
 pub mod masters;
 pub mod openapi;
 pub mod paths;
+pub mod queue;
 mod requested_bundle;
 mod run_params;
 pub mod runs;
@@ -33,6 +34,7 @@ pub use cluster::{
 pub use drills::{Drill, Fault, FaultBegins, FaultKind};
 pub use error::ApiError;
 pub use masters::MasterUrl;
+pub use queue::{QueueEntry, QueueStatus};
 pub use run_params::RunParams;
 pub use runs::{
     Chunks, ClassRequest, DescribeRun, Done, EditRun, KeepScenario, RunListed, ScenarioText, Started, run_id,

@@ -16,3 +16,9 @@ pub const WEB_START_WAIT: Duration = Duration::from_secs(30);
 
 /// Characters of an idempotency key.
 pub const IDEMPOTENCY_KEY_CHARS_MAX: usize = 128;
+
+/// How long a start that needs the queue or concurrent runs waits for the version of a new cluster to rise.
+pub const CLUSTER_VERSION_WAIT: Duration = Duration::from_secs(3);
+
+/// How often it checks meanwhile.
+pub const CLUSTER_VERSION_POLL: Duration = Duration::from_millis(100);

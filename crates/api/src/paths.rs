@@ -9,7 +9,7 @@ pub const RUN: &str = "/api/v1/runs/{id}";
 /// The whole view of a run, as MessagePack.
 pub const RUN_VIEW: &str = "/api/v1/runs/{id}/view";
 
-/// The view of the active or last run as this master knows it; waits for a newer one with `wait_ms`.
+/// The view of the default run as this master knows it; waits for a newer one with `wait_ms`.
 pub const CURRENT_VIEW: &str = "/api/v1/runs/current/view";
 
 /// Stops a run.
@@ -26,6 +26,18 @@ pub const RUN_HOST: &str = "/api/v1/runs/{id}/host";
 
 /// Notes in a run what a drill has cost it.
 pub const RUN_DRILLS: &str = "/api/v1/runs/{id}/drills";
+
+/// The runs that wait for workers.
+pub const QUEUE: &str = "/api/v1/queue";
+
+/// Whether a run is queued, started, cancelled or expired.
+pub const QUEUED_RUN: &str = "/api/v1/queue/{id}";
+
+/// Keeps the place of a queued run that is not detached.
+pub const QUEUE_RENEW: &str = "/api/v1/queue/{id}/renew";
+
+/// Takes a run out of the queue.
+pub const QUEUE_CANCEL: &str = "/api/v1/queue/{id}/cancel";
 
 /// Has a master or worker do something to itself, for a drill.
 pub const FAULTS: &str = "/api/v1/faults";

@@ -69,11 +69,14 @@ pub struct Chunks {
     pub chunks: Vec<ChunkHash>,
 }
 
-/// A run that was started.
+/// A run that was started or queued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Started {
     /// Its id.
     pub run: String,
+    /// Its position if it waits in the queue; 1 for the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub queue_position: Option<u64>,
 }
 
 /// A change of the users of a run.

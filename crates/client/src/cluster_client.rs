@@ -31,7 +31,7 @@ use crate::retry::RetryPolicy;
 
 /// A client of a cluster. It stays on the thread of an actix system.
 pub struct ClusterClient {
-    masters: Masters,
+    pub(super) masters: Masters,
 }
 
 impl fmt::Debug for ClusterClient {
@@ -52,7 +52,7 @@ impl ClusterClient {
         self.masters.in_turn().map(|(_, master)| master.clone()).collect()
     }
 
-    /// Starts a run.
+    /// Starts a run, or queues it if it may wait.
     ///
     /// # Errors
     /// When the cluster refuses it or cannot act.
@@ -301,7 +301,7 @@ impl ClusterClient {
         Ok(self.masters.send(&Request { answer_wait, answer_bytes_max, ..get(paths::CLUSTER_SNAPSHOT) }).await?.body)
     }
 
-    async fn change(&self, path: String, body: &impl Serialize) -> Result<(), ClientError> {
+    pub(super) async fn change(&self, path: String, body: &impl Serialize) -> Result<(), ClientError> {
         let body = serde_json::to_vec(body).expect("writing to memory does not fail");
         let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
         let request = Request { method: Method::POST, body: Some((JSON, body.into())), answer_wait, ..get(&path) };
@@ -335,12 +335,12 @@ fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
     news.map(|said| format!("{name}: {said}")).collect()
 }
 
-fn get(path: &str) -> Request {
+pub(super) fn get(path: &str) -> Request {
     let (answer_wait, answer_bytes_max) = (limits::CLIENT_ANSWER_WAIT, WEB_ANSWER_BYTES_MAX);
     Request { method: Method::GET, path: path.to_owned(), body: None, answer_wait, answer_bytes_max }
 }
 
-fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {
+pub(super) fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {
     serde_json::from_slice(&answer.body).map_err(|error| malformed(answer, &error.to_string()))
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use akrida_api::queue::RUN_WAS_STARTED;
 use akrida_api::{ApiError, FILES_LACKING};
 
 /// Why there is no good answer.
@@ -53,6 +54,12 @@ impl ClientError {
     #[must_use]
     pub fn is_run_active(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == "run_is_active")
+    }
+
+    /// Whether the cluster says that a run has left the queue to start.
+    #[must_use]
+    pub fn is_run_started(&self) -> bool {
+        matches!(self, Self::Refused { error, .. } if error.error == RUN_WAS_STARTED)
     }
 
     /// Whether the cluster says that data files of the run have to be sent first.

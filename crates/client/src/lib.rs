@@ -14,6 +14,7 @@ mod host_link;
 mod http_client;
 pub mod limits;
 mod locate;
+mod queue;
 mod retry;
 
 pub use cluster_client::ClusterClient;

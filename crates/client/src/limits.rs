@@ -24,7 +24,10 @@ pub const CLIENT_LONG_ANSWER_WAIT: Duration = Duration::from_secs(40);
 /// How often a client that follows a run asks for its figures.
 pub const CLIENT_VIEW_EVERY: Duration = Duration::from_secs(1);
 
-/// How often a client that waits for the end of another run looks whether it has come.
+/// How often a client asks whether its queued run has started.
+pub const CLIENT_QUEUE_EVERY: Duration = Duration::from_millis(250);
+
+/// How often a client looks whether a cluster without a queue has become idle.
 pub const CLIENT_TURN_EVERY: Duration = Duration::from_secs(2);
 
 /// How long a client follows a run that no master tells of.

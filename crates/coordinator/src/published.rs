@@ -7,6 +7,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::ids::{LogIndex, RunId};
 use akrida_state::ClusterState;
 use akrida_state::access::Access;
+use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::member::Member;
 use akrida_state::run::RunPhase;
 use akrida_state::view::RunView;
@@ -38,6 +39,8 @@ pub struct CurrentRuns {
     pub active: Vec<RunId>,
     /// The queued ones, in their order.
     pub queued: Vec<RunId>,
+    /// The master that hosts the master-side code of one of the open runs, if any does.
+    pub hosting_master: Option<HostId>,
 }
 
 /// The scenarios of runs.
@@ -198,7 +201,9 @@ impl Publisher {
             }
         });
         let active = state.active_runs().map(|run| run.id()).collect();
-        let current = CurrentRuns { active, queued: state.queue().map(|entry| entry.id).collect() };
+        let mut hosts = state.open_runs().filter_map(|run| run.master_side()?.owner.as_ref());
+        let hosting_master = hosts.find(|host| host.kind == HostKind::Master).cloned();
+        let current = CurrentRuns { active, queued: state.queue().map(|entry| entry.id).collect(), hosting_master };
         if *self.current_runs.borrow() != current {
             self.current_runs.send_replace(current);
         }

@@ -98,6 +98,20 @@ pub async fn follow(
     Ok(ended)
 }
 
+/// Prints the tables of a run until it has ended, and gives no orders: a signal ends this process, and not the run.
+pub async fn watch(mut views: ViewReceiver, prints_tables: bool) -> anyhow::Result<Arc<RunView>> {
+    let (mut table, mut progress) = (interval(TABLE_EVERY), Progress::default());
+    table.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let view = loop {
+        tokio::select! {
+            view = ended(&mut views) => break view?,
+            _ = table.tick(), if prints_tables => latest(&views).into_iter().for_each(|view| progress.print(view)),
+        }
+    };
+    progress.finish();
+    Ok(view)
+}
+
 /// A run that lasts hours must not keep it to its end that it lacks a worker.
 fn warn_of_excluded(view: &RunView, known: &mut BTreeSet<WorkerId>) {
     for (worker, reason) in view.incidents.excluded_workers.iter().filter(|_| view.status != Status::Stopped) {

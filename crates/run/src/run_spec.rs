@@ -20,6 +20,7 @@ use akrida_scenario::model::Scenario;
 use akrida_scenario::select::select;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
+use akrida_state::master_side::HostKind;
 use anyhow::{Context, anyhow, ensure};
 
 use crate::locustfile::own_file::OwnFile;
@@ -161,6 +162,14 @@ pub fn of_start(
     ensure!(params.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
     params.parse_thresholds().map_err(anyhow::Error::msg)?;
     let master_side = own_file.host_of(&bundle, start);
+    ensure!(start.workers != Some(0), "a run needs at least 1 worker");
+    let has_master_side = || locustfile::known_outline(&bundle).is_some_and(|outline| outline.has_master_side);
+    ensure!(
+        !start.detach || master_side == Some(HostKind::Master) || !has_master_side(),
+        "{} has master-side code, which needs its client unless the masters were started with the same file: the run \
+         cannot be detached",
+        bundle.name
+    );
     let bundle = shapes::for_request(bundle, start, master_side.is_some())?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
@@ -168,8 +177,8 @@ pub fn of_start(
         select_tags: start.select_tags.iter().map(|tag| tag.as_str().into()).collect(),
         unique_rows: Vec::new(),
         master_side,
-        workers: None,
-        queue: None,
+        workers: start.workers,
+        queue: start.queue_policy(),
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = runnable::bundled(&bundle, read_large)?;

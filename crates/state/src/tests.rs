@@ -14,6 +14,7 @@ mod losses;
 mod merging;
 mod requests;
 mod search;
+mod sharing;
 mod size;
 mod starting;
 mod validity;

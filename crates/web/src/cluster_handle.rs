@@ -6,10 +6,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
+use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, QueueStatus, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::master_side::HostLink;
-use akrida_coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -44,11 +44,20 @@ pub trait MasterControl: Send + Sync + 'static {
     /// anybody.
     fn has_clock_jumped(&self) -> bool;
 
-    /// Where the view of the active or last run appears, as this master has applied it.
+    /// Where the view of the default run appears, as this master has applied it.
     fn views(&self) -> ViewReceiver;
 
     /// The same with its place in the log.
     fn placed_views(&self) -> PlacedViewReceiver;
+
+    /// The active and the queued runs, at least as recent as the views. It neither waits nor asks anybody.
+    fn current_runs(&self) -> CurrentRuns;
+
+    /// What has become of a run that was submitted, as this master has applied it; `None` if it is unknown.
+    fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>>;
+
+    /// Tells the leader that the client of a queued run still waits for it.
+    fn renew_queued(&self, run: RunId) -> Answering<'_, ()>;
 
     /// The cluster as this master knows it. It answers without a leader too.
     fn status(&self) -> Answering<'_, ClusterStatus>;

@@ -136,12 +136,12 @@ async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<AppState>) 
 }
 
 impl AppState {
-    /// A document of the active or last run, made by the leader, which knows the latest.
+    /// A document of the named or the default run, made by the leader, which knows the latest.
     async fn document(&self, request: &HttpRequest, document: Document, is_download: bool) -> Answer {
         let relayed = Relayed::reading(request);
         let local = async || {
             self.cluster().read_barrier().await?;
-            let view = self.cluster().views().borrow().clone();
+            let view = self.view_of(relayed.named_run()?).await?;
             if view.is_none() && matches!(document, Document::Report(_)) {
                 return Err(Failure::no_such_run().into());
             }

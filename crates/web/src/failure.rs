@@ -5,6 +5,7 @@ use std::fmt;
 use actix_web::http::StatusCode;
 use actix_web::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use actix_web::{HttpResponse, ResponseError};
+use akrida_api::queue::RUN_WAS_STARTED;
 use akrida_api::{ApiError, FILES_LACKING, NOT_LEADER, NOT_LET_IN};
 use akrida_state::command::Refusal;
 
@@ -100,7 +101,11 @@ impl From<ControlError> for Failure {
 
 fn refused(refusal: &Refusal) -> Failure {
     let (status, word) = match refusal {
-        Refusal::RunIsActive => (StatusCode::CONFLICT, "run_is_active"),
+        busy if busy.is_busy() => (StatusCode::CONFLICT, "run_is_active"),
+        Refusal::TooFewWorkers { .. } => (StatusCode::CONFLICT, "too_few_workers"),
+        Refusal::QueueIsFull => (StatusCode::CONFLICT, "queue_full"),
+        Refusal::SeveralRuns { .. } => (StatusCode::CONFLICT, "several_runs"),
+        Refusal::RunWasStarted => (StatusCode::CONFLICT, RUN_WAS_STARTED),
         Refusal::NoSuchRun => (StatusCode::NOT_FOUND, "no_such_run"),
         Refusal::NoWorkers => (StatusCode::SERVICE_UNAVAILABLE, "no_workers"),
         Refusal::NoWorkerHasTags { .. } => (StatusCode::CONFLICT, "no_worker_has_tags"),
@@ -114,6 +119,7 @@ fn refused(refusal: &Refusal) -> Failure {
         Refusal::TokenExists => {
             format!("{refusal}; if an attempt to make it was not answered, revoke it and make it again")
         }
+        Refusal::SeveralRuns { .. } => format!("{refusal}; add ?run=ID"),
         _ => refusal.to_string(),
     };
     Failure::new(status, word, reason)

@@ -24,11 +24,7 @@ pub(super) async fn of_run(
     site: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    let latest = site.cluster().views().borrow().clone().filter(|view| view.run.id == run);
-    let view = match latest {
-        Some(view) => view,
-        None => site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?,
-    };
+    let view = site.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
     let endpoint = of.name.as_deref().map(|name| (&*of.method, name));
     Ok(HttpResponse::Ok().json((site.setup.renderers.latencies)(&view, endpoint)))
 }

@@ -134,3 +134,6 @@ pub const WEB_CUSTOM_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Idempotency keys of requests to custom routes that a master remembers.
 pub const WEB_CUSTOM_KEYS_MAX: usize = 1_024;
+
+/// How often the view of a run is made for the feeds that name it, at most.
+pub const WEB_NAMED_VIEW_EVERY: Duration = Duration::from_millis(500);

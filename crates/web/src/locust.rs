@@ -13,6 +13,7 @@ use akrida_api::{ClassRequest, JSON, RunParams, StartRun};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
+use akrida_model::ids::RunId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
 use akrida_state::command::Refusal;
@@ -24,6 +25,7 @@ use tokio::time::timeout;
 use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
+use crate::named_run::address;
 use crate::relayed::Relayed;
 use crate::runs::goes_on;
 use crate::swarm_form::{Fields, NO_LOAD, SwarmForm};
@@ -43,28 +45,29 @@ const EDITED: &str = "Swarming started; the run that goes on keeps its host, run
 /// What a reset is answered once the run is over.
 const KEPT: &str = "the run is over, and its statistics are kept; the next run starts afresh";
 
-/// The statistics of the active or last run.
+/// The statistics of the named or the default run.
 pub(super) async fn stats_requests(request: HttpRequest, site: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
-        let view = site.cluster().views().borrow().clone();
+        let view = site.view_of(relayed.named_run()?).await?;
         let body = statistics::of(view, &site).await?;
         Ok(HttpResponse::Ok().content_type(JSON).body(body))
     };
     site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
-/// Stops the active run. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
+/// Stops the named run, or else the only active one. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
 /// figures right after it, so it waits for the last ones.
 pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    let local = async || match site.cluster().order(OperatorCommand::Stop, relayed.request_key()).await {
-        Ok(_) | Err(ControlError::Refused(Refusal::NoSuchRun | Refusal::RunIsStopping)) => {
-            site.await_end(site.setup.end_wait).await;
+    let run = relayed.named_run()?;
+    let local = async || match site.order_run(OperatorCommand::Stop, run, &relayed).await? {
+        Ok(_) | Err(Refusal::NoSuchRun | Refusal::RunIsStopping) => {
+            site.await_end(run, site.setup.end_wait).await;
             Ok(HttpResponse::Ok().json(json!({"success": true, "message": "Test stopped"})))
         }
-        Err(error) => Err(error.into()),
+        Err(refusal) => Err(ControlError::Refused(refusal).into()),
     };
     site.at_leader(&relayed, WEB_HOLD + site.setup.end_wait, local).await
 }
@@ -73,28 +76,68 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<AppS
 pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        let said = match site.cluster().order(OperatorCommand::Reset, relayed.request_key()).await {
+        let said = match site.order_run(OperatorCommand::Reset, relayed.named_run()?, &relayed).await? {
             // Before its first request a run has nothing to forget.
-            Ok(_) | Err(ControlError::Refused(Refusal::RunIsPreparing)) => "ok",
-            Err(ControlError::Refused(Refusal::NoSuchRun)) if site.cluster().views().borrow().is_none() => "ok",
-            Err(ControlError::Refused(Refusal::NoSuchRun | Refusal::RunIsStopping)) => KEPT,
-            Err(error) => return Err(error.into()),
+            Ok(_) | Err(Refusal::RunIsPreparing) => "ok",
+            Err(Refusal::NoSuchRun) if site.cluster().views().borrow().is_none() => "ok",
+            Err(Refusal::NoSuchRun | Refusal::RunIsStopping) => KEPT,
+            Err(refusal) => return Err(ControlError::Refused(refusal).into()),
         };
         Ok(HttpResponse::Ok().content_type("text/html").body(said))
     };
     site.at_leader(&relayed, WEB_HOLD, local).await
 }
 
-/// Starts a run, or changes the users of the active one.
+/// Starts a run, or changes the users of the named or the only active one.
 pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     site.at_leader(&relayed, WEB_START_WAIT, async || site.swarm(&relayed).await).await
 }
 
 impl AppState {
+    /// Gives an order to the named run, which must be known, or else to the only active one.
+    async fn order_run(
+        &self,
+        order: OperatorCommand,
+        run: Option<RunId>,
+        relayed: &Relayed,
+    ) -> Result<Result<Reply, Refusal>, LeaderFailure> {
+        if let Some(run) = run {
+            self.cluster().queue_status(run).await?.ok_or_else(Failure::no_such_run)?;
+        }
+        match self.cluster().order(address(order, run), relayed.request_key()).await {
+            Ok(reply) => Ok(Ok(reply)),
+            Err(ControlError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Changes the users of a named run. It never starts one.
+    async fn swarm_named(&self, run: RunId, relayed: &Relayed) -> Local {
+        let view = self.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        let host = view.run.host.as_deref();
+        let form = SwarmForm::read(relayed.content_type.as_deref(), &relayed.body).await;
+        let (users, rate) = match form.and_then(|form| form.load.ok_or_else(|| NO_LOAD.to_owned())) {
+            Ok(load) => load,
+            Err(message) => return Ok(refused(&message, host)),
+        };
+        if goes_on(view.status)
+            && let Some(shape) = self.first_shape(self.cluster().scenario_of(run).await?).await?
+        {
+            return Ok(HttpResponse::Ok().json(swarm_answer(true, &goes_on_with(&shape), host, None)));
+        }
+        Ok(match self.order_run(OperatorCommand::Edit { users, rate }, Some(run), relayed).await? {
+            Ok(_) => HttpResponse::Ok().json(swarm_answer(true, STARTED, host, None)),
+            Err(refusal) => refused(&refusal.to_string(), host),
+        })
+    }
+
     async fn swarm(&self, relayed: &Relayed) -> Local {
         // What is to be done depends on the run, and a stop may just have been answered.
         self.cluster().read_barrier().await?;
+        if let Some(run) = relayed.named_run()? {
+            return self.swarm_named(run, relayed).await;
+        }
         let known = self.known_host().await?;
         let mut form = match SwarmForm::read(relayed.content_type.as_deref(), &relayed.body).await {
             Ok(form) => form,
@@ -171,6 +214,10 @@ impl AppState {
             let shape = if matches!(reply, Reply::Run(_)) { self.shape_of(form).await? } else { None };
             return Ok((reply, shape));
         }
+        let active = self.cluster().current_runs().active;
+        if active.len() > 1 {
+            return Err(Failure::from(ControlError::Refused(Refusal::several_runs(active.into_iter()))).into());
+        }
         let view = self.cluster().views().borrow().clone();
         if let Some(view) = view.filter(|view| goes_on(view.status)) {
             let shape = self.first_shape(self.cluster().scenario_of(view.run.id).await?).await?;
@@ -178,14 +225,12 @@ impl AppState {
                 return Ok((Reply::Done, shape));
             }
             if let Some((users, rate)) = form.load {
-                return Ok((
-                    self.cluster().order(OperatorCommand::Edit { users, rate }, relayed.request_key()).await?,
-                    None,
-                ));
+                let edit = address(OperatorCommand::Edit { users, rate }, Some(view.run.id));
+                return Ok((self.cluster().order(edit, relayed.request_key()).await?, None));
             }
         }
         // If it takes longer, the start is refused.
-        self.await_end(self.setup.hold).await;
+        self.await_end(None, self.setup.hold).await;
         let shape = self.shape_of(form).await?;
         let (users, rate) = match form.load {
             Some(load) => load,
@@ -224,10 +269,11 @@ impl AppState {
     }
 
     /// Waits for the end of a run that was told to stop, but no longer than this.
-    async fn await_end(&self, within: Duration) {
+    async fn await_end(&self, run: Option<RunId>, within: Duration) {
         let mut views = self.cluster().views();
-        let is_over = views.wait_for(|view| view.as_ref().is_none_or(|view| view.status != Status::Stopping));
-        let _ = timeout(within, is_over).await;
+        views.mark_unchanged();
+        let is_stopping = async || matches!(self.view_of(run).await, Ok(Some(view)) if view.status == Status::Stopping);
+        let _ = timeout(within, async { while is_stopping().await && views.changed().await.is_ok() {} }).await;
     }
 
     /// Those of the other fields of a form that are options of the masters' locustfile.

@@ -14,7 +14,7 @@ use akrida_api::{openapi, paths};
 
 use crate::{
     audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, locust,
-    metrics, runs, scenario,
+    metrics, queue, runs, scenario,
 };
 
 /// Registers every path. With a front end of its own the web pages are not served.
@@ -24,6 +24,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
     of_balancers(config);
     of_runs(config);
     crate::series::configure(config);
+    of_queue(config);
     of_people(config);
     config
         .service(at(paths::OPENAPI).route(web::get().to(described)))
@@ -86,6 +87,15 @@ fn of_runs(config: &mut ServiceConfig) {
     config
         .service(at(paths::CHUNKS_LACKING).route(web::post().to(chunks::lacking)))
         .service(at(paths::CHUNK).route(web::put().to(chunks::keep)));
+}
+
+/// Runs that wait for workers.
+fn of_queue(config: &mut ServiceConfig) {
+    config
+        .service(at(paths::QUEUE).route(web::get().to(queue::list)))
+        .service(at(paths::QUEUED_RUN).route(web::get().to(queue::status)))
+        .service(at(paths::QUEUE_RENEW).route(web::post().to(queue::renew)))
+        .service(at(paths::QUEUE_CANCEL).route(web::post().to(queue::cancel)));
 }
 
 /// Who may do what, and who has done what.

@@ -35,6 +35,7 @@ const TOLERANCE: f64 = 0.1;
 /// Starts a run.
 pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
+    site.check_leader_knows(&relayed).await?;
     site.at_leader(&relayed, WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
 }
 
@@ -59,7 +60,8 @@ impl AppState {
     /// Starts a run as the leader.
     async fn start_run(&self, relayed: &Relayed, start: StartRun) -> Local {
         let started = self.started(relayed, start).await?;
-        Ok(HttpResponse::Created().json(Started { run: started.to_string() }))
+        let queue_position = self.cluster().queue_status(started).await?.and_then(|status| status.position);
+        Ok(HttpResponse::Created().json(Started { run: started.to_string(), queue_position }))
     }
 
     /// The run that a request started, now or before.
@@ -185,7 +187,7 @@ pub(super) struct UpdateQuery {
     wait_ms: u64,
 }
 
-/// The view of the active or last run as this master knows it. Nothing is asked of the leader, so its loss
+/// The view of the default run as this master knows it. Nothing is asked of the leader, so its loss
 /// keeps nobody from the view.
 pub(super) async fn current_view(news: Query<UpdateQuery>, site: Data<AppState>) -> Answer {
     let mut views = site.cluster().views();
@@ -199,7 +201,7 @@ pub(super) async fn current_view(news: Query<UpdateQuery>, site: Data<AppState>)
     packed(&*view.ok_or_else(Failure::no_such_run)?)
 }
 
-/// Stops a run. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
+/// Stops a run, or cancels it if it is queued. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
 /// first.
 pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
@@ -209,7 +211,7 @@ pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String
         let ends_anyway = match &stopped {
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::NoSuchRun))) => {
-                site.cluster().run_view(run).await?.is_some()
+                site.cluster().queue_status(run).await?.is_some()
             }
             _ => false,
         };
@@ -233,9 +235,9 @@ pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String
     let local = async || {
         // The run may just have been started.
         site.cluster().read_barrier().await?;
-        let view = site.cluster().views().borrow().clone();
+        let view = site.cluster().latest_view(run).await?;
         // Of a run that is over, the masters may have another scenario by now.
-        if view.is_some_and(|view| view.run.id == run && goes_on(view.status))
+        if view.is_some_and(|view| goes_on(view.status))
             && let Some(shape) = site.first_shape(site.cluster().scenario_of(run).await?).await?
         {
             let reason = format!("the run follows the load shape {shape}, and its load is not edited");

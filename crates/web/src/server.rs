@@ -67,7 +67,7 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
     let security = Security::new(&setup.users, setup.trusted_proxies.clone()).map_err(io::Error::other)?;
     let security = Arc::new(security);
     let broadcaster = Arc::new(Broadcaster::new(&setup));
-    actix_rt::spawn(feed::follow(Arc::clone(&broadcaster), setup.cluster.clone()));
+    actix_rt::spawn(feed::follow(Arc::downgrade(&broadcaster), setup.cluster.placed_views(), setup.cluster.clone()));
     let app = move || {
         let front_end = setup.front_end.clone();
         let (specs, statistics) = (Arc::clone(&specs), Arc::clone(&statistics));

@@ -11,7 +11,6 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::verdict::Exit;
@@ -67,7 +66,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
         let failover = actix_rt::spawn(Failover::watch(Rc::clone(&cluster), target.counter()));
         let request = run::start_run(&options, bundle);
-        let ended = run::run_scenario(client, &request, &[], Duration::ZERO, (&scenario, None), &options).await;
+        let ended = run::run_scenario(client, &request, &[], (&scenario, None), &options).await;
         failover.abort();
         let failover = failover.await.ok().transpose()?;
         let counted = target.stop().await.received;

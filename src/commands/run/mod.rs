@@ -1,21 +1,19 @@
 //! A run on a cluster, followed from here: the same outputs and exit codes as of a run on this machine.
 
+mod submit;
 mod upload;
 mod wait_for_idle;
 
-use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
 use akrida_api::{StartRun, WorkerStatus};
 use akrida_client::{ClientError, ClusterClient, RetryPolicy, follow, limits};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::verdict::Exit;
 use akrida_model::bundle::Bundle;
-use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
-use akrida_os::stdio::print_to_stderr;
+use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
 use akrida_run::bundle_file::{LargeFile, Packed};
 use akrida_run::follow::follow as follow_to_the_end;
@@ -32,11 +30,12 @@ use akrida_state::view::RunView;
 use anyhow::{Context, anyhow};
 use tokio::time::{Instant, sleep};
 
+use self::submit::SubmittedRun;
 use crate::cli::ClusterRun;
 
 /// Runs what the options ask for on a cluster.
 pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
-    let purpose = if cluster.keeps_scenario { Purpose::Inspect } else { Purpose::Host };
+    let purpose = if cluster.keeps_scenario || cluster.detaches { Purpose::Inspect } else { Purpose::Host };
     let (options, loaded) = loading::open(origin, options, purpose, &[])?;
     let options = &options;
     let packed = origin.packed(options)?.context("no scenario is named")?;
@@ -53,15 +52,44 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     let start = StartRun {
         select_tags: cluster.select_workers.clone(),
         on_loss: cluster.on_loss.map(Into::into),
-        hosts_master_side: loaded.is_some(),
+        hosts_master_side: loaded.is_some() && !cluster.detaches,
+        workers: cluster.workers,
+        wait_for_turn_ms: Some(cluster.wait_for_turn.as_millis() as u64).filter(|ms| *ms > 0),
+        detach: cluster.detaches,
         ..start_run(options, bundle)
     };
-    let turn = cluster.wait_for_turn;
+    if cluster.detaches {
+        return actix_rt::System::new().block_on(async { detach(&client(), &start, &large, options).await });
+    }
     let ended = actix_rt::System::new().block_on(async {
         let hosting = loaded.map(|loaded| Hosting::start(loaded, options, (HostKind::Client, "akrida run"), None));
-        run_scenario(client(), &start, &large, turn, (&scenario, hosting.as_ref()), options).await
+        run_scenario(client(), &start, &large, (&scenario, hosting.as_ref()), options).await
     })?;
     Ok(ended.exit)
+}
+
+/// Starts or queues a run, and prints its id.
+async fn detach(
+    client: &ClusterClient,
+    start: &StartRun,
+    files: &[LargeFile],
+    options: &RunOptions,
+) -> anyhow::Result<Exit> {
+    if options.outputs != akrida_run::options::Outputs::default() {
+        tracing::warn!("no effect of the options for reports with --detach: 'akrida runs export' writes them");
+    }
+    let mut signals = Signals::listen()?;
+    if let Some(exit) = without_workers(client, start, options, &mut signals).await {
+        return Ok(exit);
+    }
+    match submit::submit(client, start, files, &mut signals).await {
+        Ok(SubmittedRun { run, is_unwanted: true }) => {
+            client.stop(run).await?;
+            Ok(Exit::Failed { code: 1 })
+        }
+        Ok(SubmittedRun { run, .. }) => print_all(format!("{run}\n")).map(|()| Exit::Passed),
+        Err(exit) => Ok(exit),
+    }
 }
 
 /// Has the masters keep a scenario for runs that bring none.
@@ -100,13 +128,12 @@ impl Ended {
     }
 }
 
-/// Starts a run after these data files were sent, waiting so long for the end of another one, and follows it to its end,
+/// Starts a run after these data files were sent, when its turn has come, and follows it to its end,
 /// prints and writes the result. Needs a running actix system.
 pub(super) async fn run_scenario(
     client: Rc<ClusterClient>,
     start: &StartRun,
     files: &[LargeFile],
-    max_wait: Duration,
     (scenario, hosting): (&Scenario, Option<&Hosting>),
     options: &RunOptions,
 ) -> anyhow::Result<Ended> {
@@ -115,16 +142,9 @@ pub(super) async fn run_scenario(
     if let Some(exit) = without_workers(&client, start, options, &mut signals).await {
         return Ok(Ended::without_result(exit));
     }
-    let started = match started(&client, start, files, max_wait, &mut signals).await {
-        Ok(Some(started)) => started,
-        Ok(None) => {
-            print_to_stderr("akrida: left without knowing whether the run was started; 'akrida runs list' tells\n");
-            return Ok(Ended::without_result(Exit::Failed { code: 1 }));
-        }
-        Err(error) => {
-            print_to_stderr(&format!("akrida: the run was not started: {error}\n"));
-            return Ok(Ended::without_result(exit_of(&error)));
-        }
+    let started = match submit::submit(&client, start, files, &mut signals).await {
+        Ok(started) => started,
+        Err(exit) => return Ok(Ended::without_result(exit)),
     };
     let run = started.run;
     tracing::info!(%run, "started on the cluster");
@@ -197,37 +217,6 @@ async fn await_workers(client: &ClusterClient, tags: &[String], wanted: Expected
             return Err(awaited_workers::given_up(there, expected, tags));
         }
         sleep(limits::CLIENT_VIEW_EVERY).await;
-    }
-}
-
-/// A run that was started.
-struct StartedRun {
-    run: RunId,
-    /// Whether the operator has wished it to stop meanwhile.
-    is_unwanted: bool,
-}
-
-/// Starts a run. Once that is under way nobody knows whether it was done, so a first signal is remembered until it is
-/// known; a second one leaves at once (`None`).
-async fn started(
-    client: &ClusterClient,
-    start: &StartRun,
-    files: &[LargeFile],
-    max_wait: Duration,
-    signals: &mut Signals,
-) -> Result<Option<StartedRun>, ClientError> {
-    let is_unwanted = Cell::new(false);
-    let mut starting = std::pin::pin!(wait_for_idle::start(client, start, files, max_wait, &is_unwanted));
-    loop {
-        tokio::select! {
-            run = &mut starting => return Ok(Some(StartedRun { run: run?, is_unwanted: is_unwanted.get() })),
-            () = signals.next() => {
-                if is_unwanted.replace(true) {
-                    return Ok(None);
-                }
-                tracing::info!("stopping the run as soon as it is known; once more leaves at once");
-            }
-        }
     }
 }
 

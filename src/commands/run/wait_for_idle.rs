@@ -1,4 +1,4 @@
-//! Starts a run on a cluster that others use, too: it does one run at a time.
+//! Starts a run on a busy cluster that has no queue, because not all of its masters are upgraded.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -28,7 +28,7 @@ pub(super) async fn start(
             Err(error) if error.is_run_active() && may_wait() => error,
             done => return done,
         };
-        tracing::info!("another run goes on; this one waits for its end");
+        tracing::info!("another run goes on; this one waits for its end, in no order: not all masters know the queue");
         loop {
             // First, so that a cluster which refuses the run without being busy is not asked without a pause.
             sleep(limits::CLIENT_TURN_EVERY).await;

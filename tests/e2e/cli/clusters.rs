@@ -32,6 +32,8 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
         masters: masters(&["a", "b:80"]),
         select_workers: Vec::new(),
         on_loss: None,
+        workers: None,
+        detaches: false,
         wait_for_turn: Duration::ZERO,
         keeps_scenario: false,
     };
@@ -92,7 +94,7 @@ fn commands_about_runs_and_masters_are_recognised() {
     let latest = || "latest".to_owned();
     assert_eq!(runs(&["runs", "list", "--json"]), RunsCommand::List { json: true });
     assert_eq!(runs(&["runs", "show"]), RunsCommand::Show { run: latest(), json: false });
-    assert_eq!(runs(&["runs", "stop"]), RunsCommand::Stop { run: latest() });
+    assert_eq!(runs(&["runs", "stop"]), RunsCommand::Stop { run: None });
     let (base, new) = ("previous".to_owned(), latest());
     let compare = RunsCommand::Compare { base, new, tolerance: 0.05, json: false };
     assert_eq!(runs(&["runs", "compare", "previous", "latest", "--tolerance", "5%"]), compare);
@@ -123,6 +125,8 @@ fn what_is_wrong_is_a_usage_error() {
         &["run", "--masters"][..],
         &["run", "--masters", "a", "--on-worker-loss", "cry"],
         &["run", "--masters", "a", "--wait-for-turn", "soon"],
+        &["run", "--masters", "a", "--workers", "0"],
+        &["run", "--masters", "a", "--detach", "--keep-scenario"],
         &["run", "--masters", "a", "--select-workers", "eu,,big"],
         &["runs"],
         &["runs", "compare", "latest"],

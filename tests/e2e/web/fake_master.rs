@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use akrida::api::{ClusterStatus, RunListed, StateDigest};
+use akrida::api::{ClusterStatus, QueueStatus, RunListed, StateDigest};
 use akrida::config::credentials::WebUser;
 use akrida::web::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
@@ -13,7 +13,7 @@ use akrida::web::{
 };
 use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
-use akrida_coordinator::{PlacedView, PlacedViewReceiver, ViewReceiver};
+use akrida_coordinator::{CurrentRuns, PlacedView, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
@@ -211,6 +211,21 @@ impl MasterControl for FakeMaster {
 
     fn placed_views(&self) -> PlacedViewReceiver {
         self.placed_views.subscribe()
+    }
+
+    fn current_runs(&self) -> CurrentRuns {
+        CurrentRuns {
+            active: self.behind().state.active_runs().map(|run| run.id()).collect(),
+            ..CurrentRuns::default()
+        }
+    }
+
+    fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>> {
+        Box::pin(async move { Ok(QueueStatus::of(&self.behind().state, run)) })
+    }
+
+    fn renew_queued(&self, _: RunId) -> Answering<'_, ()> {
+        Box::pin(async { Ok(()) })
     }
 
     fn status(&self) -> Answering<'_, ClusterStatus> {

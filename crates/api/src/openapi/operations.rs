@@ -8,7 +8,8 @@ use super::writer::Writer;
 use crate::{
     AddMember, AuditListed, BYTES, Chunks, ClusterStatus, DescribeRun, Done, EditRun, Fault, FaultBegins, Identity,
     JSON, KeepScenario, Login, MSGPACK, MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker,
-    RunListed, ScenarioText, SessionListed, StartRun, Started, StateDigest, TokenListed, Transfer, paths,
+    QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, StartRun, Started, StateDigest, TokenListed,
+    Transfer, paths,
 };
 
 /// What holds for all of them.
@@ -19,6 +20,7 @@ seconds, then the answer is 503. Unknown keys of a request are ignored.";
 /// Writes all of them down.
 pub(super) fn write(api: &mut Writer) {
     runs(api);
+    queue(api);
     scenario(api);
     cluster(api);
     access(api);
@@ -27,7 +29,7 @@ pub(super) fn write(api: &mut Writer) {
 
 fn runs(api: &mut Writer) {
     api.get("listRuns", paths::RUNS, "Lists the runs that are remembered, the newest first.").lists::<RunListed>();
-    api.post("startRun", paths::RUNS, "Starts a run.").takes::<StartRun>().gives::<Started>(201);
+    api.post("startRun", paths::RUNS, "Starts a run, or queues it.").takes::<StartRun>().gives::<Started>(201);
     let summary = Ref::from_schema_name(run_summary::NAME);
     api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
     api.get("getRunView", paths::RUN_VIEW, "The whole view of a run.")
@@ -37,12 +39,12 @@ fn runs(api: &mut Writer) {
     api.get(
         "getCurrentView",
         paths::CURRENT_VIEW,
-        "The whole view of the active or last run, as this master knows it.",
+        "The whole view of the oldest active run, or else the last one, as this master knows it.",
     )
     .asked::<u64>("wait_ms", "How long to wait for news.")
     .fails(&[400, 404])
     .gives_as(200, MSGPACK, bytes());
-    api.post("stopRun", paths::RUN_STOP, "Stops a run.").gives::<Done>(200);
+    api.post("stopRun", paths::RUN_STOP, "Stops a run, or cancels it if it is queued.").gives::<Done>(200);
     api.post("editRun", paths::RUN_EDIT, "Changes the users of a run.").takes::<EditRun>().gives::<Done>(200);
     api.post("resetRun", paths::RUN_RESET, "Forgets the statistics of a run so far.").gives::<Done>(200);
     api.post("describeRun", paths::RUN_DESCRIBE, "Changes the label and the notes of a run.")
@@ -79,8 +81,18 @@ fn runs(api: &mut Writer) {
         .gives_nothing(101);
     api.get("openFeed", paths::FEED, "The live feed, a WebSocket with an event a second.")
         .asked::<u64>("after", "Only what came after this entry of the log.")
+        .asked::<String>("run", "The id of the run; by default the oldest active run, or else the last one.")
         .fails(&[400])
         .gives_nothing(101);
+}
+
+fn queue(api: &mut Writer) {
+    api.get("listQueue", paths::QUEUE, "Lists the runs that wait for workers, in their order.").lists::<QueueEntry>();
+    api.get("getQueuedRun", paths::QUEUED_RUN, "Whether a run is queued, started, cancelled or expired.")
+        .gives::<QueueStatus>(200);
+    api.post("renewQueuedRun", paths::QUEUE_RENEW, "Keeps the place of a queued run; call it every second.")
+        .gives::<QueueStatus>(200);
+    api.post("cancelQueuedRun", paths::QUEUE_CANCEL, "Takes a run out of the queue.").gives::<Done>(200);
 }
 
 fn scenario(api: &mut Writer) {

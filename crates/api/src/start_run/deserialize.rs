@@ -86,6 +86,9 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
             options,
             shape,
             hosts_master_side,
+            workers,
+            wait_for_turn_ms,
+            detach,
         } = self.start;
         while let Some(key) = self.map.next_key_seed(KeyVisitor)? {
             if self.seen.contains(&key) {
@@ -102,6 +105,9 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
                 "options" => *options = self.map.next_value()?,
                 "shape" => *shape = self.map.next_value()?,
                 "hosts_master_side" => *hosts_master_side = self.map.next_value()?,
+                "workers" => *workers = self.map.next_value()?,
+                "wait_for_turn_ms" => *wait_for_turn_ms = self.map.next_value()?,
+                "detach" => *detach = self.map.next_value()?,
                 _ => return seed.deserialize(key.into_deserializer()).map(Some),
             }
             self.seen.insert(key);

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
+use akrida_state::command::QueuePolicy;
 use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -53,6 +54,31 @@ pub struct StartRun {
     /// Whether the client will run the master-side code of the locustfile, as `akrida run` does. The run then waits for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hosts_master_side: bool,
+    /// How many workers the run owns; all that have its tags if `None`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1)]
+    pub workers: Option<u32>,
+    /// How long the run may wait in the queue if its workers are busy; it is refused then if `None` or 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait_for_turn_ms: Option<u64>,
+    /// Whether no client stays with the run. A queued run that is not detached must be renewed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub detach: bool,
+}
+
+impl StartRun {
+    /// Whether it has keys that only a cluster knows that [can be shared](crate::ClusterStatus::can_be_shared).
+    #[must_use]
+    pub fn shares_cluster(&self) -> bool {
+        self.workers.is_some() || self.queue_policy().is_some() || self.detach
+    }
+
+    /// How it waits in the queue, if it may.
+    #[must_use]
+    pub fn queue_policy(&self) -> Option<QueuePolicy> {
+        let max_wait_ms = self.wait_for_turn_ms.filter(|ms| *ms > 0)?;
+        Some(QueuePolicy { max_wait_ms, is_detached: self.detach })
+    }
 }
 
 /// A master's own parameters as it offers them for a start: all but the label, which belongs to one run.

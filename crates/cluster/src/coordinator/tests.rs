@@ -9,6 +9,7 @@ mod moving;
 mod operator_commands;
 mod overload;
 mod plan_time;
+mod queue;
 mod rows;
 mod simulation;
 

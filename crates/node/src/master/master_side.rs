@@ -43,18 +43,24 @@ pub(super) async fn host_requested_runs(
     control: &Arc<Control>,
     has_own_run: bool,
 ) -> Infallible {
-    let (Some(hosting), mut views, mut known) = (hosting, control.views(), None) else { return pending().await };
-    loop {
-        let is_new = |view: &Arc<RunView>| Some(view.run.id) != known && view.status != Status::Stopped;
-        let next = views.wait_for(|view| view.as_ref().is_some_and(is_new)).await.map(|view| view.clone());
-        let Ok(Some(view)) = next else { return pending().await };
-        known = Some(view.run.id);
-        if view.master_side.is_some()
-            && let Err(error) = host_run(hosting, file, control, view.run.id, has_own_run).await
-        {
+    let (Some(hosting), mut views) = (hosting, control.views()) else { return pending().await };
+    let mut known = Vec::new();
+    views.mark_changed();
+    while views.changed().await.is_ok() {
+        let hosted = control.look(|sight| {
+            let hosted = sight.state.active_runs().filter(|run| run.master_side().is_some());
+            hosted.map(|run| run.id()).collect::<Vec<_>>()
+        });
+        let Ok(hosted) = hosted.await else { continue };
+        known.retain(|run| hosted.contains(run));
+        let Some(run) = hosted.into_iter().rfind(|run| !known.contains(run)) else { continue };
+        known.push(run);
+        if let Err(error) = host_run(hosting, file, control, run, has_own_run).await {
             tracing::error!("the master-side code of the run is not hosted here: {error:#}");
         }
+        views.mark_changed();
     }
+    pending().await
 }
 
 async fn host_run(

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_api::{ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, RunListed, WorkerStatus};
+use akrida_api::{
+    ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, QueueEntry, RunListed, WorkerStatus,
+};
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::wire::handshake::PeerHello;
 use akrida_cluster::wire::refused::RefusedCaller;
@@ -28,6 +30,8 @@ pub(super) struct Observation {
     members: Vec<Member>,
     pub(super) workers: Vec<WorkerStatus>,
     run: Option<RunListed>,
+    active_runs: Vec<RunListed>,
+    queue: Vec<QueueEntry>,
     pub(super) excluded: Vec<(WorkerId, Arc<str>)>,
     pub(super) contested: Vec<WorkerId>,
     elections: Vec<ElectionStatus>,
@@ -69,6 +73,8 @@ impl Observation {
             members: sight.state.members().to_vec(),
             workers: workers(&sight),
             run: sight.state.run().map(|run| RunListed::of(&RunLine::of(run))),
+            active_runs: sight.state.active_runs().map(|run| RunListed::of(&RunLine::of(run))).collect(),
+            queue: QueueEntry::all(sight.state),
             elections: sight.state.elections().map(election_status).collect(),
         }
     }
@@ -128,6 +134,7 @@ pub(super) fn worker_status(worker: WorkerView) -> WorkerStatus {
         version: worker.profile.version.to_string(),
         losses: worker.losses,
         heard_ms_ago: worker.heard_ms_ago,
+        run: worker.run.map(|run| run.to_string()),
     }
 }
 
@@ -171,6 +178,8 @@ pub(super) fn cluster_status(
         workers: seen.workers,
         expected_workers: configured.workers as u64,
         run: seen.run,
+        active_runs: seen.active_runs,
+        queue: seen.queue,
         applied: seen.applied,
         cluster_version: seen.cluster_version,
         committed: group.map_or(0, |group| group.commit),

@@ -11,7 +11,7 @@ use akrida_model::ids::RaftId;
 use akrida_storage::status::RaftStatus;
 use akrida_telemetry::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerObservation};
 use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
-use akrida_web::{Https, MasterControl, Role, WebSetup};
+use akrida_web::{ClusterHandle, Https, MasterControl, Role, WebSetup};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -151,7 +151,14 @@ impl WatchedMaster {
             is_healthy: member.is_healthy,
             heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
         };
+        let (cluster, current) = (ClusterHandle::from(Arc::clone(&self.control)), self.control.current_runs());
+        let mut active_runs = Vec::new();
+        for run in current.active {
+            active_runs.extend(cluster.latest_view(run).await.ok()?);
+        }
         Some(LeaderMetrics {
+            active_runs,
+            queued_runs: current.queued.len() as u64,
             workers_expected: self.workers_expected,
             workers: workers.collect(),
             peers: others.map(peer).collect(),

@@ -78,13 +78,15 @@ fn live_run_with_verdict(view: &RunView) -> Value {
     run
 }
 
-/// The answer of `/stats/requests`, with the workers.
+/// The answer of `/stats/requests`, with the workers that are not in another run.
 fn locust_stats(view: Option<&RunView>, status: &ClusterStatus) -> Value {
     let mut stats = match view {
         Some(view) => stats_requests::stats_requests(view),
         None => stats_requests::stats_requests(&RunView::before_the_first()),
     };
-    let workers = status.workers.iter().map(|worker| {
+    let id = view.map(|view| view.run.id.to_string());
+    let own = || status.workers.iter().filter(|worker| worker.run.is_none() || worker.run == id);
+    let workers = own().map(|worker| {
         json!({
             "id": worker.name,
             "state": worker.locust_state(),
@@ -93,7 +95,7 @@ fn locust_stats(view: Option<&RunView>, status: &ClusterStatus) -> Value {
             "memory_usage": worker.memory_bytes.unwrap_or(0),
         })
     });
-    let present = status.workers.iter().filter(|worker| worker.is_present()).count();
+    let present = own().filter(|worker| worker.is_present()).count();
     if let Some(stats) = stats.as_object_mut() {
         stats.insert("workers".to_owned(), workers.collect());
         stats.insert("worker_count".to_owned(), present.into());

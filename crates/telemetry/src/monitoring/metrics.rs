@@ -80,8 +80,12 @@ pub struct LeaderMetrics {
     pub workers: Vec<WorkerObservation>,
     /// The other masters.
     pub peers: Vec<PeerObservation>,
-    /// The run that goes on, or the last one.
+    /// The oldest active run, or else the one that ended last.
     pub run: Option<Arc<RunView>>,
+    /// All active runs.
+    pub active_runs: Vec<Arc<RunView>>,
+    /// How many runs wait in the queue.
+    pub queued_runs: u64,
     /// Entries that it has proposed and that are not applied yet.
     pub proposals_pending: u64,
     /// How far the merged statistics are behind the run, in microseconds.

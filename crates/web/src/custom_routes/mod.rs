@@ -139,7 +139,8 @@ fn is_ambiguous(path: &str) -> bool {
 /// The master that runs the routes, if that is known to be another one.
 fn other_master(site: &AppState) -> Option<WebAddress> {
     let view = site.cluster().views().borrow().clone();
-    let owner = view.as_ref().and_then(|view| view.master_side.as_ref()?.owner.as_ref());
+    let of_default_run = view.and_then(|view| view.master_side.as_ref()?.owner.clone());
+    let owner = site.cluster().current_runs().hosting_master.or(of_default_run);
     match (owner.filter(|owner| owner.kind == HostKind::Master), site.cluster().leadership().role) {
         (Some(owner), _) if owner.name == site.setup.name => None,
         (Some(owner), _) => site.cluster().web_address_of(&owner.name),

@@ -1,13 +1,15 @@
 //! The picture that all live feeds of a master show.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use akrida_model::ids::LogIndex;
+use akrida_coordinator::PlacedViewReceiver;
+use akrida_model::ids::{LogIndex, RunId};
 use akrida_transport::partition_switch::PartitionSwitch;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use super::run_views;
 use super::snapshot::{Event, FeedSnapshot};
 use super::throttle::FeedThrottle;
 use crate::app_state::WebSetup;
@@ -21,6 +23,8 @@ pub(crate) struct Broadcaster {
     beats: watch::Sender<Tick>,
     places: Arc<Semaphore>,
     partition_switch: PartitionSwitch,
+    /// The broadcasters of named runs, for as long as a feed uses each.
+    of_runs: Mutex<BTreeMap<RunId, Weak<Self>>>,
 }
 
 #[derive(Debug)]
@@ -54,7 +58,21 @@ impl Broadcaster {
             beats: watch::channel(Tick::default()).0,
             places,
             partition_switch: setup.cluster.partition_switch(),
+            of_runs: Mutex::default(),
         }
+    }
+
+    /// The broadcaster that all feeds of one run share. A new one is kept up to date on the calling thread's runtime.
+    pub(super) fn of_run(&self, run: RunId, setup: &WebSetup) -> Arc<Self> {
+        let mut of_runs = self.of_runs.lock().unwrap_or_else(PoisonError::into_inner);
+        of_runs.retain(|_, known| known.strong_count() > 0);
+        of_runs.get(&run).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let broadcaster = Arc::new(Self::new(setup));
+            of_runs.insert(run, Arc::downgrade(&broadcaster));
+            let views = run_views::watch(setup.cluster.clone(), run);
+            actix_rt::spawn(follow(Arc::downgrade(&broadcaster), views, setup.cluster.clone()));
+            broadcaster
+        })
     }
 
     /// The place of one more feed, if there is one.
@@ -94,15 +112,14 @@ impl Broadcaster {
     }
 }
 
-/// Keeps the picture true for as long as the master lives, and tells all feeds to look.
-pub(crate) async fn follow(broadcaster: Arc<Broadcaster>, cluster: ClusterHandle) {
-    let mut views = cluster.placed_views();
+/// Keeps the picture true for as long as it is used, and tells all feeds to look.
+pub(crate) async fn follow(used: Weak<Broadcaster>, mut views: PlacedViewReceiver, cluster: ClusterHandle) {
     // What was published before is worth a look, too.
     views.mark_changed();
     let mut look = interval(limits::WEB_FEED_LOOK_EVERY);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut pace = FeedThrottle::new(Instant::now());
-    loop {
+    while let Some(broadcaster) = used.upgrade() {
         let is_urgent = tokio::select! {
             published = views.changed() => {
                 if published.is_err() {
@@ -110,7 +127,7 @@ pub(crate) async fn follow(broadcaster: Arc<Broadcaster>, cluster: ClusterHandle
                 }
                 pace.hear();
                 let placed = views.borrow_and_update().clone();
-                broadcaster.change(|picture| picture.look(placed.index, placed.view))
+                broadcaster.change(|picture| picture.look(placed.index, placed.view) | picture.list(cluster.current_runs()))
             }
             _ = look.tick() => broadcaster.change(|picture| picture.lead(cluster.leadership())),
         };

@@ -5,12 +5,14 @@
 //!
 //! - `snapshot`: what an event says, of what a master knows and what the other side knows
 //! - `broadcaster`: keeps the picture that all feeds of a master show, and tells them when to look
+//! - `run_views`: the views of a run that a feed names
 //! - `throttle`: when that is
 //! - `catch_up`: how long a client that knows more than this master waits for it
 //! - `session`: one connection, an actor; nothing else knows of `actix-web-actors`
 
 mod broadcaster;
 mod catch_up;
+mod run_views;
 mod session;
 mod snapshot;
 mod throttle;
@@ -28,6 +30,7 @@ use serde::Deserialize;
 use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::limits;
+use crate::relayed::Relayed;
 use crate::security::{Caller, origin};
 pub(super) use broadcaster::{Broadcaster, follow};
 use session::Visit;
@@ -58,7 +61,10 @@ pub(super) async fn open(
     let place = site.broadcaster.take_place();
     let place = place.ok_or_else(|| unavailable("too_many_feeds", "this master serves no more live feeds"))?;
     let caller = Caller::of(&request);
-    let broadcaster = Arc::clone(&site.broadcaster);
+    let broadcaster = match Relayed::reading(&request).named_run()? {
+        Some(run) => site.broadcaster.of_run(run, &site.setup),
+        None => Arc::clone(&site.broadcaster),
+    };
     // Somebody who has just signed in may be known to the leader alone, for as long as this master takes to catch up.
     let (opened, was_known) = (Instant::now(), Cell::new(site.still_welcomes(&caller)));
     let is_welcome = Box::new(move || {

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_model::ids::LogIndex;
+use akrida_coordinator::CurrentRuns;
+use akrida_model::ids::{LogIndex, RunId};
 use akrida_state::view::series_changes::{SeriesChanges, SeriesUpdate};
 use akrida_state::view::{RunView, Status};
 use serde_json::{Value, json};
@@ -21,6 +22,7 @@ pub(super) struct FeedSnapshot {
     /// nobody listens to.
     run: Option<Value>,
     changes: SeriesChanges,
+    current: CurrentRuns,
 }
 
 /// An event.
@@ -35,7 +37,15 @@ pub(super) struct Event {
 impl FeedSnapshot {
     /// The picture of the master of this name before it has applied anything.
     pub(super) fn new(name: Arc<str>, renderers: Renderers, leadership: Leadership) -> Self {
-        Self { name, renderers, leadership, view: None, run: None, changes: SeriesChanges::default() }
+        Self {
+            name,
+            renderers,
+            leadership,
+            view: None,
+            run: None,
+            changes: SeriesChanges::default(),
+            current: CurrentRuns::default(),
+        }
     }
 
     /// Takes a view in, and says whether it is worth telling at once.
@@ -45,6 +55,11 @@ impl FeedSnapshot {
         let is_news = status(view.as_deref()) != status(self.view.as_deref());
         (self.view, self.run) = (view, None);
         is_news
+    }
+
+    /// Takes in which runs there are, and says whether it is worth telling at once.
+    pub(super) fn list(&mut self, current: CurrentRuns) -> bool {
+        std::mem::replace(&mut self.current, current) != self.current
     }
 
     /// Takes in who leads, and says whether it is worth telling at once.
@@ -80,6 +95,8 @@ impl FeedSnapshot {
             "index": self.index().0,
             "master": self.master(),
             "run": run,
+            "active": ids(&self.current.active),
+            "queued": ids(&self.current.queued),
             "series": {
                 "is_whole": is_whole,
                 "points": (self.renderers.series)(&points),
@@ -98,6 +115,10 @@ impl FeedSnapshot {
             "leader": leader(&self.leadership, &self.name),
         })
     }
+}
+
+fn ids(runs: &[RunId]) -> Vec<String> {
+    runs.iter().map(RunId::to_string).collect()
 }
 
 fn status(view: Option<&RunView>) -> Option<Status> {
@@ -147,7 +168,7 @@ pub(super) mod tests {
         assert_eq!(event.index, Some(LogIndex(4)));
         let master = json!({"name": "m2", "role": "follower", "term": 3, "leader": "m1"});
         let series = json!({"is_whole": true, "points": [], "sums": {"points": 0, "requests": 0}});
-        let expected = json!({"kind": "state", "index": 4, "master": master, "run": null, "series": series});
+        let expected = json!({"kind": "state", "index": 4, "master": master, "run": null, "active": [], "queued": [], "series": series});
         assert_eq!(said(&event), expected);
     }
 

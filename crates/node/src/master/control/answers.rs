@@ -5,11 +5,11 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
-use akrida_api::{ClusterStatus, Fault, FaultBegins, RunListed, StateDigest};
+use akrida_api::{ClusterStatus, Fault, FaultBegins, QueueStatus, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::master_side::HostLink;
-use akrida_coordinator::messages::{Propose, ProveLeadership, Submit};
-use akrida_coordinator::{PlacedViewReceiver, ViewReceiver};
+use akrida_coordinator::messages::{Propose, ProveLeadership, RenewQueued, Submit};
+use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -79,6 +79,18 @@ impl MasterControl for Control {
 
     fn placed_views(&self) -> PlacedViewReceiver {
         self.published.placed_views.clone()
+    }
+
+    fn current_runs(&self) -> CurrentRuns {
+        self.published.current_runs.borrow().clone()
+    }
+
+    fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>> {
+        Box::pin(self.look(move |sight| QueueStatus::of(sight.state, run)))
+    }
+
+    fn renew_queued(&self, run: RunId) -> Answering<'_, ()> {
+        Box::pin(async move { answered(self.coordinator.send(RenewQueued(run))).await })
     }
 
     fn status(&self) -> Answering<'_, ClusterStatus> {

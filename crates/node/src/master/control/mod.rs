@@ -20,7 +20,6 @@ use akrida_state::cluster_version;
 use akrida_state::command::Command;
 use akrida_state::member::Member;
 use akrida_state::request::Reply;
-use akrida_state::view::Status;
 use akrida_storage::RaftHandle;
 use akrida_storage::status::{MemberStatus, RaftStatus};
 use akrida_telemetry::logging;
@@ -245,11 +244,13 @@ impl Control {
         self.quorum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Has log lines say the term and the run that goes on.
+    /// Has log lines say the term, and the active run if there is only one.
     pub(super) fn note_in_log(&self) {
         let term = self.raft.status().borrow().group.as_ref().map(|group| group.term);
-        let view = self.published.views.borrow().clone();
-        let run = view.filter(|view| view.status != Status::Stopped).map(|view| view.run.id.to_string());
+        let run = match self.published.current_runs.borrow().active[..] {
+            [run] => Some(run.to_string()),
+            _ => None,
+        };
         logging::change_context(|context| (context.term, context.run) = (term, run));
     }
 

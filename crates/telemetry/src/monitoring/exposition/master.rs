@@ -53,6 +53,7 @@ impl MetricSet {
         let states = states.iter().map(|(state, count)| ([("state", *state)], *count as f64));
         self.gauges("locust_workers", "Workers by where they stand.", states);
         self.exporter_workers(&leader.workers);
+        self.active_runs(leader);
         if let Some(run) = &leader.run {
             self.run(run);
             self.exporter_run(run);

@@ -7,6 +7,7 @@
 //! - `master`, `worker`, `run`: what there is of each
 //! - `exporters`: the names under which exporters for Locust tell the same, for dashboards that were made for them
 
+mod active_runs;
 mod custom;
 mod exporters;
 mod master;

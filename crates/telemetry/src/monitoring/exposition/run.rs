@@ -1,4 +1,4 @@
-//! The metrics of the active run, or of the last one.
+//! The metrics of the default run: the oldest active one, or else the last one.
 
 use akrida_state::view::validity::Verdict;
 use akrida_state::view::{EndpointView, RunView, Status};
@@ -8,7 +8,7 @@ use super::metric_set::MetricSet;
 
 const STATES: [Status; 5] = [Status::Ready, Status::Spawning, Status::Running, Status::Stopping, Status::Stopped];
 const VERDICTS: [Verdict; 3] = [Verdict::Valid, Verdict::Degraded, Verdict::Invalid];
-const PERCENTILES: [(&str, f64); 3] = [("50", 0.5), ("95", 0.95), ("99", 0.99)];
+pub(super) const PERCENTILES: [(&str, f64); 3] = [("50", 0.5), ("95", 0.95), ("99", 0.99)];
 const LOSSES: [LossReason; 3] = [LossReason::Goodbye, LossReason::Silence, LossReason::Died];
 
 impl MetricSet {

@@ -1,0 +1,66 @@
+//! The requests about the queue of a cluster.
+
+use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
+use akrida_api::{ClusterStatus, QueueEntry, QueueStatus, paths};
+use akrida_model::ids::RunId;
+use awc::http::Method;
+use serde_json::Value;
+use tokio::time::{Instant, sleep};
+
+use crate::cluster_client::{ClusterClient, get, parsed};
+use crate::error::ClientError;
+use crate::exchange::Request;
+
+impl ClusterClient {
+    /// Whether all masters know the queue and concurrent runs. A new cluster gets a moment to find that out.
+    ///
+    /// # Errors
+    /// When no master answers.
+    pub async fn can_be_shared(&self) -> Result<bool, ClientError> {
+        let mut deadline = None;
+        loop {
+            let status: ClusterStatus = parsed(&self.masters.send(&get(paths::CLUSTER)).await?)?;
+            let deadline = *deadline.get_or_insert_with(|| Instant::now() + CLUSTER_VERSION_WAIT);
+            if status.can_be_shared() || Instant::now() >= deadline {
+                return Ok(status.can_be_shared());
+            }
+            sleep(CLUSTER_VERSION_POLL).await;
+        }
+    }
+
+    /// The queued runs, in their order; none if the masters are too old for a queue.
+    ///
+    /// # Errors
+    /// When the cluster cannot act.
+    pub async fn queue(&self) -> Result<Vec<QueueEntry>, ClientError> {
+        match self.masters.send(&get(paths::QUEUE)).await {
+            Err(ClientError::Refused { status: 404, .. }) => Ok(Vec::new()),
+            answer => parsed(&answer?),
+        }
+    }
+
+    /// What has become of a run.
+    ///
+    /// # Errors
+    /// When there is no such run, or the cluster cannot act.
+    pub async fn queue_status(&self, run: RunId) -> Result<QueueStatus, ClientError> {
+        parsed(&self.masters.send(&get(&paths::of_run(paths::QUEUED_RUN, &run.to_string()))).await?)
+    }
+
+    /// The same for the client that waits for the run, which keeps its place by that.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::queue_status`].
+    pub async fn renew_queued(&self, run: RunId) -> Result<QueueStatus, ClientError> {
+        let request = Request { method: Method::POST, ..get(&paths::of_run(paths::QUEUE_RENEW, &run.to_string())) };
+        parsed(&self.masters.send(&request).await?)
+    }
+
+    /// Takes a run out of the queue.
+    ///
+    /// # Errors
+    /// When it has started or is unknown, or the cluster cannot act.
+    pub async fn cancel(&self, run: RunId) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::QUEUE_CANCEL, &run.to_string()), &Value::Null).await
+    }
+}

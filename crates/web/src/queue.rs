@@ -1,0 +1,83 @@
+//! Shows the queue of runs, and renews and cancels its entries.
+
+use actix_web::web::{Data, Path, Payload};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
+use akrida_api::{Done, StartRun, run_id};
+use akrida_cluster::coordinator::OperatorCommand;
+use akrida_config::limits::WEB_HOLD;
+use akrida_model::ids::RunId;
+use akrida_state::command::Refusal;
+use tokio::time::{Instant, sleep};
+
+use crate::app_state::AppState;
+use crate::cluster_handle::{ControlError, Role};
+use crate::failure::Failure;
+use crate::limits;
+use crate::relayed::Relayed;
+use crate::to_leader::Local;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// Lists the queued runs.
+pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(site.cluster().status().await?.queue))
+    };
+    site.at_leader(&Relayed::reading(&request), WEB_HOLD, local).await
+}
+
+/// What has become of a run.
+pub(super) async fn status(request: HttpRequest, id: Path<String>, site: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    site.at_leader(&Relayed::reading(&request), WEB_HOLD, async || site.queue_status(run).await).await
+}
+
+/// The same for the client that waits for the run. Only the leader's memory changes.
+pub(super) async fn renew(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || {
+        site.cluster().renew_queued(run).await?;
+        site.queue_status(run).await
+    };
+    site.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+/// Takes a run out of the queue. It never stops one that has started.
+pub(super) async fn cancel(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let local = async || match site.cluster().order(OperatorCommand::Cancel(run), relayed.request_key()).await {
+        Ok(_) | Err(ControlError::Refused(Refusal::RunIsCancelled)) => Ok(HttpResponse::Ok().json(Done { done: true })),
+        Err(error) => Err(error.into()),
+    };
+    site.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+impl AppState {
+    async fn queue_status(&self, run: RunId) -> Local {
+        self.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(self.cluster().queue_status(run).await?.ok_or_else(Failure::no_such_run)?))
+    }
+
+    /// Refuses to forward a start to a leader that may be older: it would ignore `workers`, and take them all.
+    pub(super) async fn check_leader_knows(&self, start: &Relayed) -> Result<(), Failure> {
+        let may_be_older = async || {
+            let follows = matches!(self.cluster().leadership().role, Role::Following { .. });
+            follows && self.cluster().status().await.is_ok_and(|status| !status.can_be_shared())
+        };
+        if !may_be_older().await || !start.parsed::<StartRun>().is_ok_and(|start| start.shares_cluster()) {
+            return Ok(());
+        }
+        let deadline = Instant::now() + CLUSTER_VERSION_WAIT;
+        while may_be_older().await {
+            if Instant::now() >= deadline {
+                return Err(ControlError::Refused(Refusal::NotKnownToAll).into());
+            }
+            sleep(CLUSTER_VERSION_POLL).await;
+        }
+        Ok(())
+    }
+}
