@@ -59,11 +59,17 @@ pub enum Bug {
     HideOutage,
     /// A worker runs iterations that it has given back.
     KeepReturnedIterations,
+    /// A leader begins a run also on the workers of other runs.
+    BeginEverywhere,
+    /// Runs share the buffer of their batches.
+    SharedBatch,
+    /// A queued run loses its mark as detached on the way to the log.
+    ForgetDetach,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 27] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -88,6 +94,9 @@ impl Bug {
         Self::RepeatHook,
         Self::HideOutage,
         Self::KeepReturnedIterations,
+        Self::BeginEverywhere,
+        Self::SharedBatch,
+        Self::ForgetDetach,
     ];
 
     /// Its name on the command line.
@@ -118,6 +127,9 @@ impl Bug {
             Self::RepeatHook => "repeat-hook",
             Self::HideOutage => "hide-outage",
             Self::KeepReturnedIterations => "keep-returned-iterations",
+            Self::BeginEverywhere => "begin-everywhere",
+            Self::SharedBatch => "shared-batch",
+            Self::ForgetDetach => "forget-detach",
         }
     }
 
@@ -145,6 +157,9 @@ impl Bug {
             Self::StaleHost | Self::SecondSetup => &[O],
             Self::HideOutage => &[P],
             Self::KeepReturnedIterations => &[Invariant::R],
+            Self::BeginEverywhere => &[Invariant::T],
+            Self::SharedBatch => &[Invariant::U],
+            Self::ForgetDetach => &[Invariant::V],
         }
     }
 }

@@ -64,6 +64,8 @@ pub(crate) enum Event {
     /// The timer of a host of master-side code goes off, or a status reaches it.
     HostTick(usize),
     HostStatus(HostId, Box<HostStatus>),
+    /// Clients renew their queued runs.
+    RenewQueue,
     /// The operator looks whether a change of members is done.
     Operator,
     /// The world looks whether it has healed.
@@ -96,6 +98,7 @@ pub(crate) enum MasterEvent {
     Arrived(ConnectionId),
     Order(ActionId),
     FromHost(FromHost),
+    RenewQueued(RunId),
 }
 
 /// What happens to a worker.

@@ -18,6 +18,8 @@ pub(crate) struct Features {
     pub(crate) has_hosts: bool,
     /// Those without master-side code have a setup, a refresh and a teardown.
     pub(crate) has_hooks: bool,
+    /// Clients start runs side by side, and wait in the queue.
+    pub(crate) is_shared: bool,
 }
 
 /// What an autostarted run waits for.
@@ -38,6 +40,7 @@ impl Features {
             has_files: random.u32(..4) == 0,
             has_hosts: random.u32(..4) == 0,
             has_hooks: random.u32(..3) == 0,
+            is_shared: random.u32(..3) == 0,
         }
     }
 }

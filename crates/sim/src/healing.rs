@@ -34,6 +34,8 @@ pub(crate) enum Stage {
     Gathering { since_us: u64 },
     /// The run that goes on gets all its users, or ends by itself.
     Recovering { since_us: u64 },
+    /// In a shared cluster, each run is stopped once it has load, until the queue is empty. `left` runs are active or queued.
+    Draining { since_us: u64, left: usize },
     /// The run that goes on is to stop.
     Stopping { since_us: u64, was_asked: bool },
     /// A new run is to start.
@@ -54,6 +56,7 @@ impl Stage {
             Self::Chaos | Self::Done => None,
             Self::Gathering { since_us }
             | Self::Recovering { since_us }
+            | Self::Draining { since_us, .. }
             | Self::Stopping { since_us, .. }
             | Self::Starting { since_us, .. }
             | Self::Serving { since_us, .. }
@@ -110,14 +113,21 @@ impl World {
             }
             Stage::Gathering { .. } => self.have_gathered().then_some(Stage::Recovering { since_us: now_us }),
             Stage::Recovering { .. } => (self.has_recovered() && self.have_all_chunks()).then(|| {
+                if self.features.is_shared {
+                    return Stage::Draining { since_us: now_us, left: usize::MAX };
+                }
                 let was_asked = self.phase() == Some(Some(RunPhase::Active));
                 if was_asked {
                     self.want(OperatorRequest::Stop);
                 }
                 Stage::Stopping { since_us: now_us, was_asked }
             }),
+            Stage::Draining { left, .. } => self.drain(left, now_us),
             Stage::Stopping { was_asked, .. } => (self.is_over() && self.clients.are_done()).then(|| {
-                self.check_ended_run(was_asked);
+                let ended: Vec<_> = self.state().into_iter().flat_map(ClusterState::runs).map(|run| run.id()).collect();
+                for (age, run) in ended.into_iter().enumerate() {
+                    self.check_ended_run(run, was_asked && age == 0);
+                }
                 let users = self.random.u64(2..self.pace.users_max.max(3));
                 let spec = self.load_kind.shape(spec(users, 50, None));
                 let action = self.want(OperatorRequest::Start(Box::new(spec)));
@@ -135,6 +145,19 @@ impl World {
             }),
             Stage::Agreeing { .. } => self.masters_agree().then_some(Stage::Done),
             Stage::Done => None,
+        }
+    }
+
+    fn drain(&mut self, left_before: usize, now_us: u64) -> Option<Stage> {
+        let state = self.state().filter(|_| self.clients.are_done())?;
+        let left = state.active_runs().count() + state.queue().count();
+        let loaded = state.active_runs().find(|run| run.phase() == RunPhase::Active).map(|run| run.id());
+        if let Some(run) = loaded {
+            self.want(OperatorRequest::To(run, Box::new(OperatorRequest::Stop)));
+        }
+        match left {
+            0 => Some(Stage::Stopping { since_us: now_us, was_asked: false }),
+            _ => (left < left_before).then_some(Stage::Draining { since_us: now_us, left }),
         }
     }
 
@@ -200,8 +223,10 @@ impl World {
     /// Whether every user of the plan runs once, if its slot is to be run by anybody. In the open model, whether all arrivals
     /// are served.
     fn has_recovered(&self) -> bool {
-        let Some(state) = self.state() else { return false };
-        let Some(run) = state.run() else { return true };
+        self.state().is_some_and(|state| state.active_runs().all(|run| self.has_run_recovered(run)))
+    }
+
+    fn has_run_recovered(&self, run: &Run) -> bool {
         match run.phase() {
             RunPhase::Preparing => return false,
             RunPhase::Stopping | RunPhase::Ended => return true,
@@ -250,15 +275,15 @@ impl World {
     }
 
     /// Whoever took part to the end has everything counted; if the run ended when all was well, that is everybody.
-    fn check_ended_run(&mut self, all_was_well: bool) {
-        let Some(run) = self.state().and_then(ClusterState::run) else { return };
+    fn check_ended_run(&mut self, id: RunId, all_was_well: bool) {
+        let Some(run) = self.state().and_then(|state| state.find_run(id)) else { return };
         if all_was_well && !run.missing().is_empty() {
             let what = format!("{:?} never sent their last deltas, although faults had ended", run.missing());
             return self.oracle.fail(Invariant::G, what);
         }
         let finished = run.participants().iter().enumerate();
         let finished = finished.filter(|(_, known)| known.state == ParticipantState::Finished);
-        let (id, places): (RunId, Vec<usize>) = (run.id(), finished.map(|(at, _)| at).collect());
+        let places: Vec<usize> = finished.map(|(at, _)| at).collect();
         for place in places {
             let whole = self.oracle.ledger.is_whole(id, place);
             self.oracle.check(whole);
@@ -267,8 +292,8 @@ impl World {
 
     /// The run that the healed cluster has served is whole.
     fn check_served(&mut self, id: RunId) {
-        self.check_ended_run(true);
-        let Some(run) = self.state().and_then(ClusterState::run).filter(|run| run.id() == id) else {
+        self.check_ended_run(id, true);
+        let Some(run) = self.state().and_then(|state| state.open_run(id)) else {
             return self.oracle.fail(Invariant::G, format!("run {id} is not the last one"));
         };
         let counted = run.stats().total.total().requests();
@@ -286,7 +311,7 @@ impl World {
 
     /// Of every arrival and every row of that run it is known what became of it.
     fn account_for(&mut self, id: RunId) {
-        let Some(run) = self.state().and_then(ClusterState::run).filter(|run| run.id() == id) else { return };
+        let Some(run) = self.state().and_then(|state| state.open_run(id)) else { return };
         let (arrivals, rows) = (self.oracle.arrivals.account(run), RowWatch::account(run));
         self.oracle.check(arrivals);
         self.oracle.check(rows);
@@ -310,9 +335,9 @@ impl World {
     /// What there is to see when something does not come about.
     fn describe(&self) -> String {
         let state = self.state();
-        let run = state.and_then(ClusterState::run);
+        let runs = state.into_iter().flat_map(ClusterState::open_runs);
         let workers: Vec<_> = state.into_iter().flat_map(ClusterState::workers).collect();
-        let phase = run.map(|run| (run.id(), run.phase(), run.participants()));
+        let phase: Vec<_> = runs.map(|run| (run.id(), run.phase(), run.participants())).collect();
         let leading: Vec<_> = self
             .masters
             .iter()

@@ -17,6 +17,9 @@ use crate::clock::{MS, SECOND};
 use crate::event::{Event, MasterEvent};
 use crate::world::World;
 
+/// In a shared cluster, so many sets of hosts each look after some of the runs.
+const TEAMS: usize = 2;
+
 const TICK_US: u64 = 250 * MS;
 
 /// A process that may host runs.
@@ -103,8 +106,9 @@ impl Host {
 impl World {
     pub(crate) fn start_hosts(&mut self) {
         let hosts = [(HostKind::Client, "client"), (HostKind::Master, "host-a"), (HostKind::Master, "host-b")];
-        for (at, (kind, name)) in hosts.into_iter().enumerate() {
-            self.hosts.push(Host::new(kind, name, 0));
+        let teams = if self.features.is_shared { TEAMS } else { 1 };
+        for (at, (kind, name)) in hosts.repeat(teams).into_iter().enumerate() {
+            self.hosts.push(Host::new(kind, &format!("{name}-{at}"), 0));
             self.schedule.after(self.random.u64(1..TICK_US), Event::HostTick(at));
         }
     }
@@ -112,7 +116,9 @@ impl World {
     pub(crate) fn tick_host(&mut self, at: usize) {
         self.schedule.after(TICK_US, Event::HostTick(at));
         let (now_us, is_chaos) = (self.schedule.now_us(), !self.faults.are_over);
-        let run = self.oracle.log.run.map_or(RunId(0), |(run, _)| run);
+        let is_of_team = |run: &&RunId| run.0 as usize % TEAMS == at * TEAMS / self.hosts.len();
+        let of_team = self.oracle.sharing.hosted().iter().find(is_of_team).copied().filter(|_| self.features.is_shared);
+        let run = of_team.or(self.oracle.log.run.map(|(run, _)| run)).unwrap_or(RunId(0));
         let host = &mut self.hosts[at];
         if now_us < host.stalled_until_us {
             return;
@@ -148,7 +154,7 @@ impl World {
         let bug = self.bug;
         self.raise_version(at);
         self.with_master(at, |master, now| {
-            if let Some(side) = master.state().run().and_then(|run| run.master_side())
+            if let Some(side) = master.state().open_run(message.run).and_then(|run| run.master_side())
                 && let (Some(Bug::StaleHost), Some(owner)) = (bug, &side.owner)
                 && let HostRequest::Act { epoch, seq, .. } = &mut message.request
                 && *epoch < side.epoch

@@ -14,6 +14,7 @@
 //! - `load_kind`: whether runs have a closed plan or arrivals, and whether users draw rows
 //! - `features`, `uploads`: whether masters autostart a run, and whether clients upload data files
 //! - `hosts`: the hosts of master-side code, where runs have some
+//! - `sharing`: clients that run side by side and wait in the queue
 //! - `healing`: what must come to pass when faults have ended
 //! - `invariants`: what must always hold, and the ledger of everything that was measured
 //! - `bugs`: known bugs, which must be caught
@@ -33,6 +34,7 @@ mod master;
 mod network;
 mod operator;
 mod schedule;
+mod sharing;
 mod trace;
 mod uploads;
 mod worker;

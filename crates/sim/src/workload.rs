@@ -31,6 +31,8 @@ pub(crate) enum OperatorRequest {
     Edit { users: u64, per_s: u32 },
     Reset,
     Stop,
+    Cancel(RunId),
+    To(RunId, Box<OperatorRequest>),
 }
 
 /// An action and what came of it.
@@ -99,11 +101,12 @@ impl World {
             70..85 => OperatorRequest::Reset,
             _ => OperatorRequest::Stop,
         };
+        let wish = if self.features.is_shared { self.next_shared_action(wish) } else { wish };
         self.want(wish);
     }
 
     /// A run of any kind.
-    fn some_run(&mut self) -> OperatorRequest {
+    pub(crate) fn some_run(&mut self) -> OperatorRequest {
         let users = self.random.u64(1..self.pace.users_max);
         let run_time_s = self.random.bool().then(|| self.random.u64(5..60));
         let mut spec = spec(users, self.random.u32(2..60), run_time_s.map(|s| s * SECOND));
@@ -131,6 +134,9 @@ impl World {
                 refresh_every_ms: Some(8_000),
                 teardown_timeout_ms: timeout_ms,
             };
+        }
+        if self.features.is_shared {
+            self.share_workers(&mut spec.distribution);
         }
         OperatorRequest::Start(Box::new(spec))
     }
@@ -173,12 +179,10 @@ impl World {
     pub(crate) fn submit(&mut self, at: usize, action: ActionId) {
         let request =
             RequestKey { key: format!("key-{}", action.0).into(), fingerprint: action.0 as u64, author: None };
-        let order = match &self.clients.actions[action.0].wish {
-            OperatorRequest::Start(spec) => OperatorCommand::Start(RunId(self.random.u64(1..)), spec.clone()),
-            OperatorRequest::Edit { users, per_s } => OperatorCommand::Edit { users: *users, rate: rate(*per_s) },
-            OperatorRequest::Reset => OperatorCommand::Reset,
-            OperatorRequest::Stop => OperatorCommand::Stop,
-        };
+        let order = self.clients.actions[action.0].wish.to_order(&mut self.random);
+        if let OperatorCommand::Start(run, spec) = &order {
+            self.oracle.sharing.request(*run, &spec.distribution);
+        }
         let request = (self.bug != Some(Bug::NoKey)).then_some(request);
         self.with_master(at, |master, now| master.order(order, request, Asker::Client(action), now));
     }
@@ -212,6 +216,19 @@ impl World {
                 self.oracle.counts.actions += u64::from(outcome.is_ok());
                 action.outcome = Some(outcome);
             }
+        }
+    }
+}
+
+impl OperatorRequest {
+    fn to_order(&self, random: &mut fastrand::Rng) -> OperatorCommand {
+        match self {
+            Self::Start(spec) => OperatorCommand::Start(RunId(random.u64(1..)), spec.clone()),
+            Self::Edit { users, per_s } => OperatorCommand::Edit { users: *users, rate: rate(*per_s) },
+            Self::Reset => OperatorCommand::Reset,
+            Self::Stop => OperatorCommand::Stop,
+            Self::Cancel(run) => OperatorCommand::Cancel(*run),
+            Self::To(run, request) => OperatorCommand::To(*run, Box::new(request.to_order(random))),
         }
     }
 }

@@ -8,6 +8,7 @@ use akrida_cluster::limits;
 use akrida_model::ids::RaftId;
 use akrida_replica::fail_back::FailBackRule;
 use akrida_replica::stored::{NamedMember, Stored};
+use akrida_state::command::DeltaBatch;
 use akrida_state::worker::WorkerProfile;
 use fastrand::Rng;
 
@@ -75,6 +76,8 @@ pub(crate) struct World {
     pub(crate) features: Features,
     pub(crate) stage: Stage,
     pub(crate) bug: Option<Bug>,
+    /// For [`Bug::SharedBatch`].
+    pub(crate) last_batch: Option<Box<DeltaBatch>>,
     trace: Trace,
     tokens: u64,
 }
@@ -122,6 +125,7 @@ impl World {
             load_kind: LoadKind::of(seed),
             stage: Stage::Chaos,
             bug,
+            last_batch: None,
             trace: Trace::new(trace),
             tokens: 0,
             random,
@@ -132,6 +136,9 @@ impl World {
     }
 
     fn begin(&mut self) {
+        if self.features.is_shared {
+            self.start_sharing();
+        }
         for at in 0..self.masters.len() {
             self.start_master(at);
         }
@@ -182,6 +189,7 @@ impl World {
             Event::Answered { action, outcome } => self.hear_answer(action, outcome),
             Event::HostTick(at) => self.tick_host(at),
             Event::HostStatus(to, status) => self.receive_host_status(&to, *status),
+            Event::RenewQueue => self.renew_queue(),
             Event::Operator => self.operate(),
             Event::LookAtHealing => self.look_at_healing(),
         }

@@ -21,12 +21,12 @@ impl ActionWatch {
         self.proposals.insert(proposal, action);
     }
 
-    /// An entry was applied for the first time. What has effects has taken effect.
+    /// An entry was applied for the first time. Unless it was recognised as a repeat, it has taken effect.
     pub(crate) fn applied(&mut self, done: &Done<Asker>, counts: &mut Counts) -> Result<(), (Invariant, String)> {
         let Some(action) = self.proposals.get(&done.proposal).filter(|_| done.applied.reply.is_ok()) else {
             return Ok(());
         };
-        if done.applied.effects.is_empty() {
+        if done.is_repeated {
             counts.repeats += 1;
             return Ok(());
         }

@@ -44,6 +44,10 @@ impl HostWatch {
         let hosted = self.runs.entry(run.id()).or_default();
         let fail = |what: &str| Err((Invariant::O, format!("{what}: {command:?}")));
         match command {
+            Command::ClaimHost { run: id, .. }
+            | Command::LoseHost { run: id, .. }
+            | Command::HostAct { run: id, .. }
+                if *id != run.id() => {}
             Command::ClaimHost { host, .. } => {
                 if hosted.owner.replace(host.clone()).is_some() {
                     return fail("the run has two owners");

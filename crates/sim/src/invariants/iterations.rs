@@ -1,7 +1,7 @@
 //! R: a load runs at most its iterations, and exactly so many unless a worker is lost or the run is cut short. What the
 //! run reports of them is true.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_model::ids::RunId;
 use akrida_model::plan::loads::{ClassLoad, IterationCount};
@@ -18,8 +18,8 @@ type Outcome = Result<(), (Invariant, String)>;
 pub(crate) struct IterationWatch {
     /// By run, load and user.
     begun: BTreeMap<(RunId, usize), BTreeMap<u64, u64>>,
-    /// The last run that was checked.
-    checked: Option<RunId>,
+    /// The runs that were checked.
+    checked: BTreeSet<RunId>,
 }
 
 impl IterationWatch {
@@ -39,7 +39,7 @@ impl IterationWatch {
 
     /// An entry was applied. Checks the run when that has ended it.
     pub(crate) fn applied(&mut self, run: &Run, counts: &mut Counts) -> Outcome {
-        if run.phase() != RunPhase::Ended || self.checked.replace(run.id()) == Some(run.id()) {
+        if run.phase() != RunPhase::Ended || !self.checked.insert(run.id()) {
             return Ok(());
         }
         let has_gone =

@@ -1,4 +1,4 @@
-//! A and B: every request has a number of its own and is in one sealed delta; every delta has a name, which travels with
+//! A, B and U: every request has a number of its own and is in one sealed delta; every delta has a name, which travels with
 //! what it holds. So the ledger knows exactly what was merged, and what the totals must be.
 
 use std::collections::BTreeMap;
@@ -10,6 +10,7 @@ use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_state::ClusterState;
 use akrida_state::command::{DeltaBatch, DeltaPart};
+use akrida_state::run::{Run, RunPhase};
 
 use super::{Counts, Invariant};
 use crate::worker::engine::Open;
@@ -140,7 +141,10 @@ impl Ledger {
             let is_in = |(seq, of): (Seq, u32)| (part.first..=part.last).contains(&seq) && of == segment;
             part.worker == by.worker && part.incarnation == by.incarnation && sealed.number.is_some_and(is_in)
         };
-        if by.run != batch.run || !batch.parts.iter().any(|part| is_of(&part)) {
+        if by.run != batch.run {
+            return broken(Invariant::U, format!("{sealed:?} counts in run {}", batch.run));
+        }
+        if !batch.parts.iter().any(|part| is_of(&part)) {
             return broken(Invariant::A, format!("{sealed:?} is in a batch of others: {:?}", batch.parts));
         }
         if sealed.is_accepted {
@@ -169,9 +173,22 @@ impl Ledger {
         Ok(())
     }
 
-    /// The totals of the current run are those of what was accepted.
-    pub(crate) fn check_totals(&self, state: &ClusterState) -> Outcome {
-        let Some(run) = state.run() else { return Ok(()) };
+    /// Whatever other runs do, each run expects the next delta of each of its workers.
+    pub(crate) fn check_sequences(&self, run: &Run, state: &ClusterState) -> Outcome {
+        for (position, participant) in run.live().filter(|_| run.phase() != RunPhase::Ended) {
+            let accepted = self.last.get(&(run.id(), position)).map_or(Seq::default(), |(_, seq)| *seq);
+            let known = state.worker(&participant.worker).map(|worker| worker.last_seq);
+            if known != Some(accepted) {
+                let what =
+                    format!("run {} has {accepted:?} of {}, and goes on after {known:?}", run.id(), participant.worker);
+                return broken(Invariant::U, what);
+            }
+        }
+        Ok(())
+    }
+
+    /// The totals of a run are those of what was accepted.
+    pub(crate) fn check_totals(&self, run: &Run) -> Outcome {
         let stats = run.stats();
         let expected = self.totals.get(&(run.id(), stats.segment)).copied().unwrap_or_default();
         let total = stats.total.endpoints.values();

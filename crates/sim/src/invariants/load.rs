@@ -3,7 +3,7 @@
 //! The truth comes from the simulated engines, which know the users that exist. It is a range: a user that is stopping
 //! may count or not, and so may the beginning of a pause. Plans of several loads are not checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use akrida_model::ids::RunId;
@@ -35,10 +35,10 @@ pub(crate) struct Bounds {
 pub(crate) struct LoadWatch {
     /// By place and second of plan time.
     seconds: BTreeMap<Place, BTreeMap<u64, Bounds>>,
-    /// The current run, its statistics segment, and when that was opened.
-    segment: Option<(RunId, u32, u64)>,
-    /// The last run that was checked.
-    checked: Option<RunId>,
+    /// When each statistics segment of a run was opened.
+    segments: BTreeMap<(RunId, u32), u64>,
+    /// The runs that were checked.
+    checked: BTreeSet<RunId>,
 }
 
 impl LoadWatch {
@@ -64,12 +64,8 @@ impl LoadWatch {
         counts: &mut Counts,
     ) -> Result<(), (Invariant, String)> {
         let (id, stats) = (run.id(), run.stats());
-        let since_us = match self.segment {
-            Some((known, segment, since_us)) if (known, segment) == (id, stats.segment) => since_us,
-            _ => stats.since_us,
-        };
-        self.segment = Some((id, stats.segment, since_us));
-        if run.phase() != RunPhase::Ended || self.checked.replace(id) == Some(id) {
+        let since_us = *self.segments.entry((id, stats.segment)).or_insert(stats.since_us);
+        if run.phase() != RunPhase::Ended || !self.checked.insert(id) {
             return Ok(());
         }
         let outcome = match run.load_measured_since_us().filter(|_| run.plan().loads().is_empty()) {

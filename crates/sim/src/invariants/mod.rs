@@ -14,6 +14,7 @@ pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod rows;
 pub(crate) mod series;
+pub(crate) mod sharing;
 pub(crate) mod slots;
 pub(crate) mod terms;
 pub(crate) mod verdicts;
@@ -41,6 +42,7 @@ use ledger::Ledger;
 use load::LoadWatch;
 use log::LogWatch;
 use rows::RowWatch;
+use sharing::SharingWatch;
 use slots::SlotWatch;
 use terms::TermWatch;
 use verdicts::VerdictWatch;
@@ -86,6 +88,12 @@ pub enum Invariant {
     R,
     /// The series of each endpoint adds up to its totals, and that of each worker to the deltas that it sent.
     S,
+    /// A worker is in at most one run, and a run has no more workers than it asked for.
+    T,
+    /// Each run counts the deltas of its own workers exactly once, whatever other runs do.
+    U,
+    /// A queued run starts once and in its turn, unless it is cancelled or expires.
+    V,
 }
 
 /// A rule was broken.
@@ -163,6 +171,12 @@ pub struct Counts {
     pub iterations: u64,
     /// Loads that had to run exactly their iterations.
     pub exact_loads: u64,
+    /// Runs that started while another was active.
+    pub concurrent_starts: u64,
+    /// Runs that started from the queue.
+    pub queued_starts: u64,
+    /// Queued runs that expired.
+    pub expiries: u64,
 }
 
 impl Counts {
@@ -197,6 +211,9 @@ impl Counts {
             large_shortfalls,
             iterations,
             exact_loads,
+            concurrent_starts,
+            queued_starts,
+            expiries,
         } = *other;
         self.requests += requests;
         self.deltas += deltas;
@@ -225,6 +242,9 @@ impl Counts {
         self.large_shortfalls += large_shortfalls;
         self.iterations += iterations;
         self.exact_loads += exact_loads;
+        self.concurrent_starts += concurrent_starts;
+        self.queued_starts += queued_starts;
+        self.expiries += expiries;
     }
 }
 
@@ -249,6 +269,7 @@ pub(crate) struct Oracle {
     pub(crate) hosts: HostWatch,
     pub(crate) load: LoadWatch,
     pub(crate) iterations: IterationWatch,
+    pub(crate) sharing: SharingWatch,
 }
 
 impl Oracle {
@@ -284,11 +305,17 @@ impl Oracle {
                 self.check(merged);
             }
             (Command::MergeDeltas(_), Err(_)) => self.counts.refused_batches += 1,
-            (Command::StartRun { run, spec }, Ok(_)) if !done.applied.effects.is_empty() => self.started(*run, spec),
+            (Command::StartRun { run, .. } | Command::StartQueued { run }, Ok(_)) if !done.is_repeated => {
+                state.open_run(*run).into_iter().for_each(|run| self.started(run.id(), run.spec()));
+            }
             (Command::LoseWorker { .. }, Ok(_)) => self.counts.losses += 1,
             _ => {}
         }
-        if let (Some(run), Ok(_)) = (state.run(), &done.applied.reply) {
+        if done.applied.reply.is_ok() {
+            let shared = self.sharing.applied(done, state, &mut self.counts);
+            self.check(shared);
+        }
+        for run in state.open_runs().filter(|_| done.applied.reply.is_ok()) {
             let hosted = self.hosts.applied(&done.command, run, &mut self.counts);
             self.check(hosted);
             let hooked = self.hooks.applied(&done.command, run);
@@ -298,8 +325,10 @@ impl Oracle {
             let counted = self.iterations.applied(run, &mut self.counts);
             self.check(counted);
         }
-        let totals = self.ledger.check_totals(state);
-        self.check(totals);
+        for run in state.open_runs() {
+            self.check(self.ledger.check_totals(run));
+            self.check(self.ledger.check_sequences(run, state));
+        }
         if done.applied.reply.is_ok() {
             let sums = self.series.applied(&done.command, state);
             self.check(sums);
@@ -348,7 +377,7 @@ impl Oracle {
 /// Where the workers of a batch are in the run.
 fn places_of(batch: &DeltaBatch, state: &ClusterState) -> BTreeMap<WorkerId, usize> {
     let place = |part: &DeltaPart| {
-        let (position, _) = state.run()?.participant(&part.worker, part.incarnation)?;
+        let (position, _) = state.open_run(batch.run)?.participant(&part.worker, part.incarnation)?;
         Some((part.worker.clone(), position))
     };
     batch.parts.iter().filter_map(place).collect()

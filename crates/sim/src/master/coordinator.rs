@@ -46,12 +46,14 @@ impl World {
                 if let Some(Asker::Client(action)) = process.wiring.master().asker_of(proposal) {
                     self.oracle.actions.proposed(proposal, *action);
                 }
+                let record = self.plant_in_proposal(record);
                 let times = if self.is_repeated(&record) { 2 } else { 1 };
                 (0..times).for_each(|_| self.tell_raft(at, Inbox::Propose(proposal, record.clone())));
             }
             Effect::Raft(inbox) => self.tell_raft(at, inbox),
             Effect::Send(link, what) => {
                 self.note(format_args!("master {at} > {link}: {what:?}"));
+                self.plant_foreign_begin(at, &what);
                 self.send_down(link, what);
             }
             Effect::SendToHost(to, message) => self.send_to_host(&to, message),
@@ -79,6 +81,8 @@ impl World {
             || matches!(
                 record.command,
                 Command::MergeDeltas(_)
+                    | Command::StartQueued { .. }
+                    | Command::Dequeue { .. }
                     | Command::LeaseRows { .. }
                     | Command::Hook { .. }
                     | Command::ClaimHost { .. }
@@ -168,9 +172,10 @@ fn spoil(entry: Committed, bug: Bug, state: &ClusterState, now: Now) -> Committe
 
 /// Leaves of a batch the parts that continue what is merged.
 fn keep_what_fits(batch: &mut DeltaBatch, state: &ClusterState) {
+    let run = state.open_run(batch.run);
     batch.parts.retain(|part| {
         let known = state.worker(&part.worker).filter(|known| known.incarnation == part.incarnation);
-        let run = state.run().and_then(|run| run.participant(&part.worker, part.incarnation));
+        let run = run.and_then(|run| run.participant(&part.worker, part.incarnation));
         known.is_some_and(|known| known.last_seq.next() == part.first)
             && run.is_some_and(|(_, participant)| participant.is_live())
     });

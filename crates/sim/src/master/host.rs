@@ -1,6 +1,8 @@
 //! The host of a master's wiring (`akrida_cluster::wiring`): it collects the I/O for the world to perform, and shows
 //! the oracle what is applied.
 
+use std::collections::BTreeSet;
+
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::master::{Master, Outcome};
 use akrida_cluster::wire::master_side::ToHost;
@@ -44,8 +46,8 @@ pub(crate) struct SimulatedHost<'a> {
     pub(super) now: Now,
     pub(super) oracle: &'a mut Oracle,
     pub(super) bug: Option<Bug>,
-    /// The last run that this process has evaluated.
-    pub(super) evaluated: &'a mut Option<RunId>,
+    /// The runs that this process has evaluated.
+    pub(super) evaluated: &'a mut BTreeSet<RunId>,
     pub(super) effects: Vec<Effect>,
     /// Whether it has done what only a leader may.
     pub(super) has_acted: bool,
@@ -113,12 +115,12 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
 impl SimulatedHost<'_> {
     /// Evaluates a run when this process first sees it ended, as a master that follows the run does.
     fn evaluate_ended_run(&mut self, master: &Master<Asker>) {
-        let Some(run) = master.state().run().filter(|run| *self.evaluated != Some(run.id())) else { return };
         let is_hasty = self.bug == Some(Bug::EarlyVerdict) && master.coordinator().is_none();
-        if run.is_over() || (is_hasty && run.phase() == RunPhase::Stopping) {
-            *self.evaluated = Some(run.id());
-            let checked = self.oracle.verdicts.evaluate(run, &mut self.oracle.counts);
-            self.oracle.check(checked);
+        for run in master.state().open_runs() {
+            if (run.is_over() || (is_hasty && run.phase() == RunPhase::Stopping)) && self.evaluated.insert(run.id()) {
+                let checked = self.oracle.verdicts.evaluate(run, &mut self.oracle.counts);
+                self.oracle.check(checked);
+            }
         }
     }
 }

@@ -11,7 +11,7 @@ mod coordinator;
 pub(crate) mod host;
 pub(crate) mod raft;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use akrida_cluster::coordinator::Now;
@@ -71,8 +71,8 @@ pub(crate) struct Process {
     pub(crate) changes: BTreeMap<u64, changes::Task>,
     pub(crate) autostart: Option<Autostart>,
     transfers: Transfers,
-    /// The last run that it has evaluated.
-    evaluated: Option<RunId>,
+    /// The runs that it has evaluated.
+    evaluated: BTreeSet<RunId>,
     mono: Monotonic,
     ticks: TickClock,
     /// What the raft thread said to the coordinator, and what the coordinator said to it, in order.
@@ -163,7 +163,7 @@ impl World {
             changes: BTreeMap::new(),
             autostart: self.features.autostart.map(|options| Autostart::new(master, options)),
             transfers: Transfers::default(),
-            evaluated: None,
+            evaluated: BTreeSet::new(),
             mono: Monotonic::started(master.clock, now_us),
             ticks: TickClock::new(RAFT_TICK_US, ELECTION_TICKS, 0),
             log: VecDeque::new(),
@@ -261,6 +261,7 @@ impl World {
             MasterEvent::ChunkTimeout(question) => self.end_chunk_question(at, question, None),
             MasterEvent::Arrived(link) => self.read_link(at, link),
             MasterEvent::Order(action) => self.master_takes_order(at, action),
+            MasterEvent::RenewQueued(run) => self.with_master(at, |master, now| master.renew_queued(run, now)),
             MasterEvent::FromHost(message) => self.master_hears_host(at, message),
         }
     }

@@ -203,6 +203,9 @@ impl World {
         let now_us = self.schedule.now_us();
         self.check_confirmed(at, &input);
         self.plant_repeated_hook(at, &input);
+        if let Input::Message(ToWorker::Begin(assignment)) = &input {
+            self.check_leaves_no_run(at, assignment.run);
+        }
         self.record_load(at);
         let Some(process) = &mut self.workers[at].process else { return };
         let outputs = process.core.step(input, process.mono.at(now_us));

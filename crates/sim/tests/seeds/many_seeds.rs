@@ -24,6 +24,8 @@ fn hold(part: u64) {
     assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
     assert!(counts.iterations > 0 && counts.exact_loads > 0, "no load runs all its iterations: {counts:?}");
+    let shared = [counts.concurrent_starts, counts.queued_starts, counts.expiries];
+    assert!(shared.iter().all(|count| *count > 0), "the cluster is never shared: {counts:?}");
     assert!(requests > 50_000 && deltas > 5_000 && leads > SEEDS && counts.runs > SEEDS, "{counts:?}");
 }
 
@@ -172,6 +174,21 @@ fn an_action_of_a_lost_host_is_caught() {
 #[test]
 fn a_hook_that_runs_again_for_a_new_leader_is_caught() {
     is_caught(Bug::RepeatHook);
+}
+
+#[test]
+fn a_run_that_begins_on_the_workers_of_another_is_caught() {
+    is_caught(Bug::BeginEverywhere);
+}
+
+#[test]
+fn a_batch_with_the_deltas_of_another_run_is_caught() {
+    is_caught(Bug::SharedBatch);
+}
+
+#[test]
+fn a_detached_run_that_expires_with_its_client_is_caught() {
+    is_caught(Bug::ForgetDetach);
 }
 
 #[test]
