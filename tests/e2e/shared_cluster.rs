@@ -157,10 +157,10 @@ mod extended {
         let old = cluster.leader();
         cluster.kill_master(old);
         cluster.leader_other_than(Some(old));
-        for team in 0..teams.len() {
+        for (team, (client, _)) in teams.iter_mut().enumerate() {
             targets[team..3].iter().for_each(|target| await_requests(target, 100));
             assert_eq!(targets[3].received(), 0);
-            assert_eq!(teams[team].0.interrupt(), Some(0), "{}", cluster.logs());
+            assert_eq!(client.interrupt(), Some(0), "{}", cluster.logs());
         }
         assert!(waiting.0.wait().unwrap().success(), "{}", cluster.logs());
         let runs = teams.iter().map(|(_, run)| run).chain([&queued]);

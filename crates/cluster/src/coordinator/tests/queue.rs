@@ -26,10 +26,10 @@ impl Leader {
             queue.map(|(wait, is_detached)| QueuePolicy { max_wait_ms: wait.as_millis() as u64, is_detached });
         self.order(OperatorCommand::Start(run, spec)).expect("starts or waits");
         self.commit_all();
-        self.pass(limits::QUEUE_CHECK_EVERY);
+        self.elapse(limits::QUEUE_CHECK_EVERY);
     }
 
-    fn pass(&mut self, time: Duration) {
+    fn elapse(&mut self, time: Duration) {
         self.now.mono_us += time.as_micros() as u64;
         self.now.unix_ms += time.as_millis() as u64;
         self.step(Input::Tick);
@@ -47,7 +47,7 @@ fn a_queued_run_starts_at_the_next_tick_after_its_workers_are_free() {
     let mut leader = Leader::sharing();
     leader.submit(NEXT, 2, Some((HOUR, true)));
     leader.stop(RUN);
-    leader.pass(Duration::ZERO);
+    leader.elapse(Duration::ZERO);
     assert_eq!(leader.run().id(), NEXT);
     assert_eq!(leader.order(OperatorCommand::Cancel(NEXT)), Err(Refusal::RunWasStarted));
 }
@@ -58,13 +58,13 @@ fn a_run_whose_client_is_silent_keeps_its_place_without_starting_and_then_expire
     leader.submit(NEXT, 2, Some((HOUR, false)));
     leader.submit(RunId(3), 1, Some((HOUR, false)));
     leader.stop(RUN);
-    leader.pass(QUEUE_CLIENT_TIMEOUT - 2 * SECOND);
+    leader.elapse(QUEUE_CLIENT_TIMEOUT - 2 * SECOND);
     leader.step(Input::RenewQueued(RunId(3)));
-    leader.pass(SECOND);
+    leader.elapse(SECOND);
     assert_eq!((leader.state.queue().count(), leader.state.has_active_run()), (2, false));
-    leader.pass(SECOND);
+    leader.elapse(SECOND);
     assert_eq!(leader.state.dequeue_reason(NEXT), Some(DequeueReason::ClientGone));
-    leader.pass(Duration::ZERO);
+    leader.elapse(Duration::ZERO);
     assert_eq!(leader.run().id(), RunId(3));
 }
 
@@ -73,11 +73,11 @@ fn a_new_leader_gives_clients_their_time_again_and_keeps_the_deadline() {
     let mut leader = Leader::sharing();
     leader.submit(NEXT, 2, Some((HOUR, false)));
     leader.submit(RunId(3), 2, Some((QUEUE_CLIENT_TIMEOUT, true)));
-    leader.pass(QUEUE_CLIENT_TIMEOUT / 2);
+    leader.elapse(QUEUE_CLIENT_TIMEOUT / 2);
     leader.fail_over();
     leader.hello("b", 1, None);
-    leader.pass(Duration::ZERO);
-    leader.pass(QUEUE_CLIENT_TIMEOUT - SECOND);
+    leader.elapse(Duration::ZERO);
+    leader.elapse(QUEUE_CLIENT_TIMEOUT - SECOND);
     assert!(leader.state.queued(NEXT).is_some());
     assert_eq!(leader.state.dequeue_reason(RunId(3)), Some(DequeueReason::TimedOut));
 }
@@ -88,9 +88,9 @@ fn a_run_for_which_the_cluster_has_become_too_small_does_not_block_the_queue_for
     leader.submit(NEXT, 2, Some((HOUR, true)));
     leader.say("b", FromWorker::Goodbye);
     leader.commit_all();
-    leader.pass(QUEUE_WORKERS_TIMEOUT - SECOND);
+    leader.elapse(QUEUE_WORKERS_TIMEOUT - SECOND);
     assert!(leader.state.queued(NEXT).is_some());
-    leader.pass(SECOND);
+    leader.elapse(SECOND);
     assert_eq!(leader.state.dequeue_reason(NEXT), Some(DequeueReason::WorkersGone));
 }
 
