@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, maturin and zig
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin and zig
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -27,6 +27,8 @@ readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
 readonly NEWMAN_VERSION=6.2.1
 readonly GRPCIO_VERSION=1.86.0
+readonly OTLP_PROTO_VERSION=1.46.2
+readonly STANDARD_WEBHOOKS_VERSION=1.4.2
 readonly MATURIN_VERSION=1.17.0
 readonly ZIG_VERSION=0.17.1
 readonly TOOLS="$PWD/target/tools"
@@ -186,5 +188,6 @@ if "$is_full"; then
   install_schemathesis
   install_newman
   install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
+  install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
 fi

@@ -12,3 +12,4 @@ mod resolve;
 mod secrets;
 mod shipped;
 mod variables;
+mod webhooks;

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use akrida_config::logging::LoggingConfig;
 use akrida_model::class_change::ClassChange;
+use akrida_push::otlp::Otlp;
 use akrida_run::locustfile::loading::Preloaded;
 use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_run::option_problem::Problem;
@@ -20,7 +21,7 @@ use super::layers::Effective;
 use super::roles::{self, Role};
 use super::scenario_source::Source;
 use super::values::{self, PROCESSES_MAX, Processes};
-use super::{Environment, Flags, class_changes, opentelemetry, start_mode};
+use super::{Environment, Flags, class_changes, opentelemetry, otlp, start_mode};
 
 /// What is said of Locust's `--enable-rebalancing`.
 const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are spread anew when workers come or go";
@@ -32,6 +33,7 @@ struct Decided {
     mode: StartMode,
     notices: Vec<String>,
     otel: bool,
+    otlp: Otlp,
 }
 
 /// Fills in the defaults and checks the options against each other.
@@ -57,6 +59,7 @@ pub(super) fn check(
     }
     let runs_locustfile = is_python || scenario.as_os_str() == SENT_LOCUSTFILE;
     let (otel, of_otel) = or_noted(opentelemetry::decide(flags, effective, role, runs_locustfile), &mut problems);
+    let (otlp, of_otlp) = or_noted(otlp::decide(flags, environment, role), &mut problems);
     // A worker gets them with the run.
     let of_classes = if role == Role::Worker { &[][..] } else { &flags.scenario.config_users[..] };
     let class_changes = class_changes::read(of_classes, environment)
@@ -75,11 +78,12 @@ pub(super) fn check(
         .chain(roles::notices(role, mode, effective, runs_locustfile))
         .chain(flags.cluster.enable_rebalancing.then(|| ALWAYS_REBALANCED.to_owned()))
         .chain(of_otel)
+        .chain(of_otlp)
         .chain(project_notice(flags, source, role, &scenario, is_python))
         .chain(client_notice(flags, role, runs_locustfile))
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
         .collect();
-    Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel }))
+    Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel, otlp }))
 }
 
 /// Why an option for Python projects has no effect.
@@ -134,7 +138,7 @@ fn unmet_needs(flags: &Flags, effective: &Effective) -> Vec<Problem> {
 
 fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunOptions {
     let Flags { scenario: selection, load, connection, cluster, output, logging } = flags;
-    let Decided { scenario, class_changes, mode, notices, otel } = decided;
+    let Decided { scenario, class_changes, mode, notices, otel, otlp } = decided;
     let load_flags = [("--users", load.users.is_some()), ("--spawn-rate", load.spawn_rate.is_some())];
     RunOptions {
         scenario,
@@ -154,7 +158,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         load_flags: load_flags.into_iter().filter_map(|(flag, given)| given.then_some(flag)).collect(),
         mode,
         notices,
-        outputs: outputs(output),
+        outputs: Outputs { otlp, ..outputs(output) },
         console: Console { only_summary: output.only_summary, print_stats: output.print_stats },
         otel,
         tags: selection.tags.clone(),
@@ -201,6 +205,7 @@ fn outputs(output: &OutputFlags) -> Outputs {
         json_file: output.json_file.clone().map(with_json_extension),
         summary_json: output.summary_json.clone(),
         junit: output.junit.clone(),
+        otlp: Otlp::Off,
     }
 }
 

@@ -21,6 +21,7 @@ pub mod layers;
 mod locustfile_options;
 mod opentelemetry;
 pub mod option_table;
+mod otlp;
 mod role_help;
 pub mod roles;
 pub mod scenario_source;

@@ -74,7 +74,8 @@ impl Akrida {
         self.ended(output)
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
+    /// The command that runs the scenario headless with these arguments.
+    pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = self.program.as_ref().map_or_else(program, |program| cleared(Command::new(program)));
         if self.program.is_none() && !arguments.contains(&"-f") {
             command.args(["-f", "scenario.yml"]);
@@ -88,7 +89,8 @@ impl Akrida {
         self.folder().join("out.json")
     }
 
-    fn ended(&self, output: Output) -> Ended {
+    /// What a command left behind.
+    pub fn ended(&self, output: Output) -> Ended {
         let summary = fs::read_to_string(self.summary_file()).ok();
         Ended {
             code: output.status.code(),

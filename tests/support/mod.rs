@@ -18,6 +18,7 @@ pub mod nginx;
 pub mod nginx_exporter;
 pub mod prometheus;
 pub mod raw_http;
+pub mod receiver;
 pub mod relaunch;
 pub mod target;
 pub mod terminal;

@@ -12,6 +12,7 @@ mod locust;
 mod operations;
 mod postman;
 mod proxy;
+mod push;
 mod test_servers;
 mod truth;
 pub(crate) mod ui;

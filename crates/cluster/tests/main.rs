@@ -15,6 +15,7 @@ mod search_formats;
 mod state_formats;
 mod state_variants;
 mod untimed_formats;
+mod webhook_formats;
 mod wire_formats;
 mod wire_frames;
 mod wire_handshake;

@@ -314,6 +314,7 @@ fn an_earlier_log_gives_the_same_state() {
             vec![crate::hook_formats::command()],
             crate::class_load_formats::new_commands(),
             crate::queue_formats::commands(),
+            vec![crate::webhook_formats::command()],
         ]
         .concat(),
     );

@@ -18,6 +18,7 @@ pub mod network;
 pub mod quantity;
 pub mod secret;
 mod settings_text;
+pub mod webhook;
 pub mod worker;
 pub mod written;
 

@@ -7,6 +7,7 @@ use crate::logging::{LogFormat, LoggingConfig};
 use crate::monitoring::MonitoringConfig;
 use crate::quantity::{bytes_text, span_text};
 use crate::secret::{MASK, Secret};
+use crate::webhook::WebhookConfig;
 use crate::written::{loss_policy_word, role_word, strategy_word};
 use crate::{MasterConfig, NodeConfig, WorkerConfig};
 
@@ -56,6 +57,10 @@ impl MasterConfig {
                 yaml.plain("enabled", self.drills.is_enabled);
                 yaml.or("supervised", self.drills.is_supervised, "found out by each master");
             });
+            match &self.webhooks[..] {
+                [] => yaml.comment("webhooks: none"),
+                webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),
+            }
         });
         yaml.text
     }
@@ -206,6 +211,19 @@ impl Yaml {
         self.depth += 1;
         self.text(if matches!(proof, Proof::Hash(_)) { "hash" } else { "password" }, MASK);
         self.plain("role", role_word(*role));
+        self.depth -= 1;
+    }
+
+    fn webhook(&mut self, webhook: &WebhookConfig) {
+        self.line(&format!("- name: {}", quoted(&webhook.name)));
+        self.depth += 1;
+        self.text("url", MASK);
+        self.plain("format", webhook.format.as_str());
+        self.or("secret", webhook.secret.as_ref().map(|_| quoted(MASK)), "none");
+        self.texts("events", &webhook.events.iter().map(|event| event.as_str().to_owned()).collect::<Vec<_>>());
+        self.plain("timeout", span_text(webhook.timeout));
+        self.plain("max_attempts", webhook.max_attempts);
+        self.or("ca", webhook.ca.as_ref().map(|ca| quoted(&ca.display().to_string())), "the system's");
         self.depth -= 1;
     }
 

@@ -14,6 +14,7 @@
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`positional`]: how types are written that later versions extend
 //! - [`hooks`], [`masking`]: setup and teardown, and their secret values
+//! - [`receiver`]: URLs and secrets of OTLP collectors and webhooks
 //! - [`rows`]: leases of the rows of data files
 //! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`], [`excerpt`]: rules for texts
 
@@ -34,6 +35,7 @@ pub mod masking;
 pub mod one_line;
 pub mod plan;
 pub mod positional;
+pub mod receiver;
 pub mod rows;
 pub mod search;
 pub mod secret_names;

@@ -71,6 +71,7 @@ pub async fn follow(
             view = ended(&mut views) => break Some(view?),
             _ = files.tick() => if let Some(view) = latest(&views) {
                 outputs.update(&view);
+                outputs.export(&view, group);
                 warn_of_excluded(&view, &mut excluded);
                 warn_of_failed_refresh(&view, &mut failed_refreshes);
             },
@@ -92,7 +93,8 @@ pub async fn follow(
     if let Display::Live { view, .. } = display {
         view.finish();
     }
-    if ended.is_some() {
+    if let Some(view) = &ended {
+        outputs.export(view, group);
         progress.finish();
     }
     Ok(ended)

@@ -12,6 +12,7 @@ use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
+use akrida_push::otlp::Otlp;
 use akrida_scenario::dns::DnsPolicy;
 
 use crate::locustfile::loading::Preloaded;
@@ -163,6 +164,8 @@ pub struct Outputs {
     pub summary_json: Option<PathBuf>,
     /// The file for thresholds and verdict as JUnit test cases.
     pub junit: Option<PathBuf>,
+    /// Where metrics are exported to.
+    pub otlp: Otlp,
 }
 
 /// What is printed while the run lasts.

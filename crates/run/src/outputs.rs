@@ -2,11 +2,13 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_push::otlp::Exporter;
 use akrida_report::console::{self, Layout};
 use akrida_report::csv::CsvWriter;
-use akrida_report::file::{WriteError, check_writable, replace};
+use akrida_report::file::{check_writable, replace};
 use akrida_report::html::{self, Theme};
 use akrida_report::{json, junit, summary};
 use akrida_scenario::model::Scenario;
@@ -14,24 +16,38 @@ use akrida_scenario::ratio::Ratios;
 use akrida_state::view::{RunInfo, RunView};
 
 use crate::options::RunOptions;
+use crate::run_group::RunGroup;
 
 /// Writes what the options ask for.
 #[derive(Debug)]
 pub struct Outputs {
     csv: Option<CsvWriter>,
+    /// Dropping it waits for the final export.
+    otlp: Option<Exporter>,
+    /// Logged with the first view: a master opens its outputs before its log.
+    otlp_warnings: Vec<String>,
 }
 
 impl Outputs {
     /// Creates the files that grow with the run, and makes sure that the others can be written at its end.
-    pub fn open(options: &RunOptions) -> Result<Self, WriteError> {
+    pub fn open(options: &RunOptions) -> anyhow::Result<Self> {
         let wanted = &options.outputs;
+        let otlp = Exporter::start(&wanted.otlp)?;
         // A folder that bears figures of the run has no name yet.
         let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|folder| !has_gaps(folder)));
         let at_the_end = [html, wanted.json_file.as_ref(), wanted.summary_json.as_ref(), wanted.junit.as_ref()];
         at_the_end.into_iter().flatten().try_for_each(|file| check_writable(file))?;
         let csv = wanted.csv_prefix.as_deref();
         let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history)).transpose()?;
-        Ok(Self { csv })
+        Ok(Self { csv, otlp, otlp_warnings: wanted.otlp.warnings() })
+    }
+
+    /// Hands a view to the OTLP exporter, without waiting for it.
+    pub fn export(&mut self, view: &Arc<RunView>, group: &impl RunGroup) {
+        self.otlp_warnings.drain(..).for_each(|warning| tracing::warn!("{warning}"));
+        if let Some(exporter) = self.otlp.as_ref().filter(|_| group.is_exporter()) {
+            exporter.submit(view);
+        }
     }
 
     /// Brings the growing files up to date. A disk that fails in mid-run is reported, and the run goes on.

@@ -20,6 +20,11 @@ pub trait RunGroup {
 
     /// Opens a link to the leader for a host of this run's master-side code.
     async fn host_link(&self, run: RunId) -> HostLink;
+
+    /// Whether this process exports the run's metrics now. Of several masters that follow one run, only the leader does.
+    fn is_exporter(&self) -> bool {
+        true
+    }
 }
 
 impl RunGroup for Standalone {

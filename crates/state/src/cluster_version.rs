@@ -99,6 +99,7 @@ impl Command {
             | Self::DescribeRun { .. }
             | Self::Access { .. } => 0,
             Self::Hook { .. } => TEST_PLANS,
+            Self::Webhook(_) => SHARED_CLUSTER,
             Self::ReadmitWorker { .. } => 1,
             Self::ClaimHost { .. }
             | Self::HostAct { .. }

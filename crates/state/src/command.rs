@@ -19,6 +19,7 @@ use crate::member::Member;
 use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
 pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
+use crate::webhooks::WebhookChange;
 use crate::worker::{LossReason, WorkerProfile};
 
 /// One change of the state.
@@ -240,6 +241,8 @@ pub enum Command {
         /// The change.
         change: HookChange,
     },
+    /// Changes the subscriptions of webhooks, or records an attempt to deliver one.
+    Webhook(WebhookChange),
     /// Gives the next epoch of a run's master side to a host, if the run has none.
     ClaimHost {
         /// The run.

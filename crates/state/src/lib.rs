@@ -49,6 +49,7 @@ pub mod slots;
 pub mod snapshot;
 pub mod view;
 pub mod warning;
+pub mod webhooks;
 pub mod worker;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -110,12 +111,15 @@ pub struct ClusterState {
     /// The queue, and what concurrent runs need. From version 5 on.
     #[serde(default)]
     sharing: Sharing,
+    /// The progress of webhook deliveries.
+    #[serde(default)]
+    webhooks: BTreeMap<webhooks::Subscription, webhooks::Ledger>,
 }
 
 serialize_by_position!(ClusterState {
     applied, time_ms, clock_ms, members, workers, run, history, requests, scenario, intended, cluster_version, elections,
     access, audit
-} optional { sharing });
+} optional { sharing, webhooks });
 
 /// A command at its place in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -303,6 +307,7 @@ impl ClusterState {
             }
             Command::Access { change, author } => self.change_access(change, author).map(|()| Vec::new()),
             Command::Hook { run, change } => self.change_hooks(*run, change),
+            Command::Webhook(change) => Ok(self.change_webhooks(change)),
             Command::ReadmitWorker { worker } => self.readmit(worker),
             Command::ClaimHost { run, host, after_epoch, at_us } => {
                 self.change_hosted(*run, |run, side| side.claim(run, host, *after_epoch, *at_us))

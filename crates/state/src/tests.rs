@@ -18,6 +18,7 @@ mod sharing;
 mod size;
 mod starting;
 mod validity;
+mod webhooks;
 
 use std::sync::Arc;
 

@@ -37,6 +37,9 @@ pub struct OutputFlags {
     /// With a locustfile: have Locust send traces and metrics to OpenTelemetry, by its OTEL_* variables
     #[arg(long)]
     pub otel: bool,
+    /// Export the run's metrics to an OpenTelemetry collector, configured by the OTEL_* variables
+    #[arg(long)]
+    pub otlp: bool,
     /// Label of the run in the reports
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,

@@ -121,6 +121,7 @@ fn a_whole_command_line() {
         json_file: Some("v1.2.json".into()),
         summary_json: Some("sum.json".into()),
         junit: Some("junit.xml".into()),
+        otlp: akrida_push::otlp::Otlp::Off,
     };
     assert_eq!(run.outputs, outputs);
     assert_eq!((run.tags, run.exclude_tags), (vec!["a".to_owned()], vec!["b".to_owned()]));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_state::command::Command;
+use akrida_state::webhooks::WebhookChange;
 
 /// The purpose of a command, whatever its instant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,6 +39,7 @@ pub(super) enum Intent {
     Access,
     Readmit(WorkerId),
     Hook(RunId),
+    Webhook(WebhookChange),
     ClaimHost(RunId, u64),
     HostAct(RunId, u64, u64),
     LoseHost(RunId, u64),
@@ -78,6 +80,7 @@ impl Intent {
             Command::Access { .. } => Self::Access,
             Command::ReadmitWorker { worker } => Self::Readmit(worker.clone()),
             Command::Hook { run, .. } => Self::Hook(*run),
+            Command::Webhook(change) => Self::Webhook(change.clone()),
             Command::ClaimHost { run, after_epoch, .. } => Self::ClaimHost(*run, *after_epoch),
             Command::HostAct { run, epoch, seq, .. } => Self::HostAct(*run, *epoch, *seq),
             Command::LoseHost { run, epoch, .. } => Self::LoseHost(*run, *epoch),

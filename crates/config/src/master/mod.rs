@@ -14,6 +14,7 @@ use crate::logging::LoggingConfig;
 use crate::monitoring::MonitoringConfig;
 use crate::network::{SocketBind, TrustedProxy};
 use crate::secret::Secret;
+use crate::webhook::WebhookConfig;
 
 /// The configuration of one master, with every value filled in.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,6 +59,8 @@ pub struct MasterConfig {
     pub monitoring: MonitoringConfig,
     /// Which drills may be asked for.
     pub drills: DrillsConfig,
+    /// Who is notified of runs.
+    pub webhooks: Vec<WebhookConfig>,
     /// What it logs.
     pub logging: LoggingConfig,
     /// What is allowed but should be known.

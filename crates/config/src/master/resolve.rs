@@ -167,6 +167,7 @@ impl MasterFile {
                 is_enabled: self.drills_enabled.unwrap_or(false),
                 is_supervised: self.drills_supervised,
             },
+            webhooks: self.webhooks,
             logging: self.logging.with_defaults(overrides.logging),
             warnings: Vec::new(),
         };

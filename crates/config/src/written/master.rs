@@ -6,7 +6,7 @@ use akrida_model::document::cursor::Object;
 use akrida_state::command::{LossPolicy, Strategy};
 
 use super::reader::Reader;
-use super::{MasterFile, WrittenWeb, cluster, web_users};
+use super::{MasterFile, WrittenWeb, cluster, web_users, webhooks};
 use crate::base_path::base_path;
 use crate::credentials::WebTlsFiles;
 use crate::keys;
@@ -45,6 +45,7 @@ pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
     master.trust = reader.trust(&object, &keys::CLUSTER, &keys::TLS);
     master.monitoring = reader.monitoring(&object, &keys::MONITORING);
     master.logging = reader.logging(&object, &keys::LOGGING);
+    master.webhooks = webhooks::decode(reader, &object);
     if let Some(drills) = reader.section(&object, "drills", &keys::DRILLS) {
         master.drills_enabled = reader.switch(&drills, "enabled");
         master.drills_supervised = reader.switch(&drills, "supervised");

@@ -5,6 +5,7 @@ mod master;
 mod reader;
 mod shared;
 mod web_users;
+mod webhooks;
 mod worker;
 
 use std::path::Path;
@@ -19,6 +20,7 @@ use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::{LogFormat, LogLevel};
 use crate::network::{HostAndPort, TrustedProxy};
 use crate::secret::Secret;
+use crate::webhook::WebhookConfig;
 use crate::{ConfigContext, ConfigFile, keys};
 pub(super) use master::{loss_policy_word, strategy_word};
 use reader::Reader;
@@ -74,6 +76,8 @@ pub struct MasterFile {
     pub drills_enabled: Option<bool>,
     /// `master.drills.supervised`.
     pub drills_supervised: Option<bool>,
+    /// `master.webhooks`.
+    pub webhooks: Vec<WebhookConfig>,
 }
 
 /// What a file says about the group of masters.

@@ -68,6 +68,12 @@ impl ThresholdWatch {
         self.seconds = Seconds::default();
     }
 
+    /// Whether a threshold has failed in the course of the run.
+    #[must_use]
+    pub fn has_failure(&self) -> bool {
+        self.states.iter().any(|state| state.failed.is_some())
+    }
+
     /// The first threshold that has failed and stops the run, by its place in the list.
     #[must_use]
     pub fn aborting(&self, thresholds: &[Threshold]) -> Option<usize> {

@@ -48,6 +48,10 @@ impl RunGroup for Followed {
         self.views.clone()
     }
 
+    fn is_exporter(&self) -> bool {
+        self.control.raft_status().borrow().leads()
+    }
+
     async fn host_link(&self, _: RunId) -> HostLink {
         self.control.host_link()
     }

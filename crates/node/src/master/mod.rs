@@ -34,6 +34,7 @@ mod status;
 mod steady_clock;
 mod warnings;
 mod watched;
+mod webhooks;
 mod welcome;
 
 use std::net::TcpListener;
@@ -74,6 +75,7 @@ pub use self::members::member_of;
 use self::placement::Placement;
 use self::reconciler::Reconciler;
 use self::watched::Watching;
+use self::webhooks::{WebhookSender, Webhooks};
 use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
@@ -150,6 +152,7 @@ struct Master {
     _watching: Watching,
     reconciler: Reconciler,
     _files_upkeep: FilesReconciler,
+    _webhooks: WebhookSender,
     /// Dropped last: everything above speaks through it.
     _runtime: LinkRuntime,
 }
@@ -158,6 +161,7 @@ impl Master {
     async fn start(home: &Placement, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
         let config = &home.config;
         check_front_end(config)?;
+        let webhooks = Webhooks::load(&config.webhooks)?;
         let (store, chunks) = (home.log()?, home.files()?);
         let ports = Ports::open(config)?;
         let runtime = LinkRuntime::start().context(TransientError::new("no thread for links"))?;
@@ -204,6 +208,7 @@ impl Master {
         let control = Arc::new(control);
         let reconciler = Reconciler::start(Arc::clone(&control), own);
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
+        let webhooks = webhooks.start(Arc::clone(&control));
         let watching = Watching::start(config, https.clone(), Arc::clone(&control), published);
         let setup = WebSetup { https, ..web_setup(config, &control, watching.watched(), part) };
         let web = akrida_web::start(ports.web, setup).context(TransientError::new("the web port cannot be used"))?;
@@ -222,6 +227,7 @@ impl Master {
             _watching: watching,
             reconciler,
             _files_upkeep: files_reconciler,
+            _webhooks: webhooks,
             _runtime: runtime,
         })
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::control::Control;
+use super::webhooks;
 
 /// How often it is looked who is still there.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -26,6 +27,7 @@ pub(super) async fn dismiss(control: &Arc<Control>) {
 
 /// Waits until this master may end without anybody missing it.
 pub(super) async fn farewell(control: &Arc<Control>) {
+    webhooks::await_first_attempts(control).await;
     let until = Instant::now() + WORKERS_WAIT;
     while Instant::now() < until && !workers_are_gone(control).await {
         dismiss(control).await;

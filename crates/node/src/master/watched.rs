@@ -156,6 +156,7 @@ impl WatchedMaster {
         for run in current.active {
             active_runs.extend(cluster.latest_view(run).await.ok()?);
         }
+        let webhooks = self.control.look(|sight| sight.state.webhook_statuses()).await.ok()?;
         Some(LeaderMetrics {
             active_runs,
             queued_runs: current.queued.len() as u64,
@@ -168,6 +169,7 @@ impl WatchedMaster {
             repeated_deltas: work.repeated_deltas,
             rebalances: work.rebalances,
             audited,
+            webhooks,
         })
     }
 }

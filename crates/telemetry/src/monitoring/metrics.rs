@@ -1,10 +1,12 @@
 //! The figures of a master or worker that monitoring shows.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::stats::histogram::Histogram;
 use akrida_state::view::RunView;
+use akrida_state::webhooks::WebhookStatus;
 
 /// The figures of a master or worker.
 #[derive(Clone, Debug)]
@@ -96,6 +98,8 @@ pub struct LeaderMetrics {
     pub rebalances: u64,
     /// Actions and logins that the audit has noted, ever.
     pub audited: u64,
+    /// The webhooks, by name.
+    pub webhooks: BTreeMap<Arc<str>, WebhookStatus>,
 }
 
 /// A worker as its leader sees it.

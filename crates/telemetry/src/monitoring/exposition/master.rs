@@ -52,6 +52,7 @@ impl MetricSet {
         leader.workers.iter().for_each(|worker| *states.entry(&worker.state).or_default() += 1);
         let states = states.iter().map(|(state, count)| ([("state", *state)], *count as f64));
         self.gauges("locust_workers", "Workers by where they stand.", states);
+        self.webhooks(&leader.webhooks);
         self.exporter_workers(&leader.workers);
         self.active_runs(leader);
         if let Some(run) = &leader.run {

@@ -13,6 +13,7 @@ mod exporters;
 mod master;
 mod metric_set;
 mod run;
+mod webhooks;
 mod worker;
 
 use std::sync::OnceLock;

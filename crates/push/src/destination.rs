@@ -1,0 +1,114 @@
+//! Posts to an HTTP server. No error has the URL or a header in it.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use akrida_model::url_credentials::basic_authorization;
+use akrida_tls::client::TlsOptions;
+use akrida_tls::fault;
+use awc::error::{ConnectError, SendRequestError};
+use awc::http::StatusCode;
+use awc::http::header::{AUTHORIZATION, HttpDate, RETRY_AFTER, USER_AGENT};
+use bytes::Bytes;
+use rustls::ClientConfig;
+use tokio::time::{Instant, timeout_at};
+use url::{Position, Url};
+
+use crate::VERSION;
+
+/// A longer response body is not read.
+const BODY_BYTES_MAX: usize = 64 * 1024;
+
+/// A URL, and the TLS settings to reach it.
+pub(crate) struct Destination {
+    url: Url,
+    tls: Option<Arc<ClientConfig>>,
+}
+
+/// A server's response.
+#[derive(Debug)]
+pub(crate) struct Response {
+    pub(crate) status: StatusCode,
+    pub(crate) retry_after: Option<Duration>,
+    /// Empty if it was too long or too late.
+    pub(crate) body: Bytes,
+}
+
+impl Destination {
+    /// Reads the certificates, if the URL needs any.
+    pub(crate) fn new(url: Url, tls: &TlsOptions) -> anyhow::Result<Self> {
+        let tls = (url.scheme() == "https").then(|| akrida_tls::client::build(tls)).transpose()?;
+        Ok(Self { url, tls })
+    }
+
+    /// Posts on a new connection, and follows no redirect. A later header replaces an earlier one of its name.
+    pub(crate) async fn post(
+        &self,
+        headers: &[(&str, &str)],
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<Response, String> {
+        let deadline = Instant::now() + timeout;
+        let mut connector = awc::Connector::new().timeout(timeout).handshake_timeout(timeout);
+        if let Some(tls) = &self.tls {
+            connector = connector.rustls_0_23(Arc::clone(tls));
+        }
+        let client = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
+        let url = format!("{}://{}", self.url.scheme(), &self.url[Position::BeforeHost..Position::AfterQuery]);
+        let mut request = client.post(url).force_close().no_decompress();
+        request = request.insert_header((USER_AGENT, format!("akrida/{VERSION}")));
+        if let Some(authorization) = basic_authorization(&self.url) {
+            request = request.insert_header((AUTHORIZATION, authorization));
+        }
+        let request = headers.iter().fold(request, |request, header| request.insert_header(*header));
+        let sent = timeout_at(deadline, request.send_body(body)).await.unwrap_or(Err(SendRequestError::Timeout));
+        let mut response = sent.map_err(|error| describe(&error))?;
+        let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+        let retry_after = retry_after.and_then(|value| parse_retry_after(value, SystemTime::now()));
+        let body = timeout_at(deadline, response.body().limit(BODY_BYTES_MAX)).await;
+        Ok(Response {
+            status: response.status(),
+            retry_after,
+            body: body.ok().and_then(Result::ok).unwrap_or_default(),
+        })
+    }
+}
+
+fn describe(error: &SendRequestError) -> String {
+    match error {
+        SendRequestError::Timeout | SendRequestError::Connect(ConnectError::Timeout) => "timeout".to_owned(),
+        SendRequestError::Connect(ConnectError::Io(cause)) => match fault::of_stream(cause) {
+            Some(tls) => format!("TLS: {}", fault::text(tls)),
+            None => format!("connection failed: {cause}"),
+        },
+        SendRequestError::Connect(ConnectError::Resolver(_) | ConnectError::NoRecords) => {
+            "DNS lookup failed".to_owned()
+        }
+        SendRequestError::Connect(ConnectError::Disconnected) => "connection closed without a response".to_owned(),
+        other => other.to_string(),
+    }
+}
+
+/// Seconds, or a date.
+fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
+    let seconds = value.parse().ok().map(|seconds: u32| Duration::from_secs(seconds.into()));
+    seconds.or_else(|| SystemTime::from(value.parse::<HttpDate>().ok()?).duration_since(now).ok())
+}
+
+/// The wait before a retry: the backoff and up to a fifth more, by `jitter` from 0 to 1, or what the server asks for if
+/// that is longer.
+pub(crate) fn retry_delay(backoff: Duration, jitter: f64, retry_after: Option<Duration>) -> Duration {
+    backoff.mul_f64(1.0 + jitter / 5.0).max(retry_after.unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retry_after_is_seconds_or_a_date() {
+        let seconds = |value| parse_retry_after(value, SystemTime::UNIX_EPOCH).map(|wait| wait.as_secs());
+        assert_eq!(["7", "Thu, 01 Jan 1970 00:02:00 GMT"].map(seconds), [Some(7), Some(120)]);
+        assert_eq!(["", "-1", "soon", "99999999999999999999"].map(seconds), [None; 4]);
+    }
+}

@@ -1,0 +1,29 @@
+//! `--otlp`: exports the metrics of the runs that this process follows.
+
+use akrida_push::otlp::{InvalidVariable, Otlp};
+use akrida_run::option_problem::{Origin, Problem};
+use akrida_run::options::StartMode;
+
+use super::flags::Flags;
+use super::roles::Role;
+use super::{Environment, start_mode};
+
+/// The configuration of the export, and a notice if this process follows no run.
+///
+/// # Errors
+/// If an `OTEL_*` variable prevents the export.
+pub(super) fn decide(flags: &Flags, environment: &Environment, role: Role) -> Result<(Otlp, Option<String>), Problem> {
+    let ignored = |why: &str| Ok((Otlp::Off, Some(format!("--otlp has no effect {why}"))));
+    let lookup = |name: &str| environment.variable(name).map(|value| value.to_string_lossy().into_owned());
+    match role {
+        _ if !flags.output.otlp => Ok((Otlp::Off, None)),
+        Role::Worker => ignored("on a worker"),
+        Role::Master if start_mode::decide(&flags.load).0 == StartMode::WebUi => {
+            ignored("on a master without --headless or --autostart: pass it to 'akrida run'")
+        }
+        Role::Master | Role::Alone => match Otlp::from_variables(&lookup) {
+            Ok(otlp) => Ok((otlp, None)),
+            Err(InvalidVariable { name, message }) => Err(Problem::new(Origin::Variable(name), "otlp", message)),
+        },
+    }
+}
