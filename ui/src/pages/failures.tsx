@@ -38,12 +38,14 @@ const COLUMNS: Column<Failure>[] = [
     title: "First seen",
     show: (row) => dateTime(row.first_seen_unix_ms),
     sort: (row) => row.first_seen_unix_ms,
+    isTight: true,
   },
   {
     key: "last",
     title: "Last seen",
     show: (row) => dateTime(row.last_seen_unix_ms),
     sort: (row) => row.last_seen_unix_ms,
+    isTight: true,
   },
 ];
 

@@ -48,8 +48,10 @@ export function WorkerCharts({ run: { run, incidents }, group, workerCount, them
     [group.name],
   );
   const data = useMemo(() => {
+    // The two responses may be of different moments.
+    const endMs = Math.min(...[own.value, all.value].map((series) => series?.points.at(-1)?.unix_ms ?? Infinity));
     const columns = (series: Series | null, of: Curve<SeriesPoint>["of"]) =>
-      dataOf(settled(run, series?.points ?? []), [{ of }], 0);
+      dataOf(settled(run, series?.points.filter((point) => point.unix_ms <= endMs) ?? []), [{ of }], 0);
     return MEASURES.map(({ of }) =>
       uPlot.join([
         columns(own.value, (point) => of(point, group.size)),

@@ -150,7 +150,7 @@ export function Workers({ cluster, run, theme }: Props) {
         <LockedOut key={worker.name} worker={worker} />
       ))}
       {run !== null && breakdown !== null && breakdown.workers.length > 0 ? (
-        <WorkersOfRun workers={workers} state={state} run={run} breakdown={breakdown} theme={theme} />
+        <WorkersOfRun key={run.run.id} workers={workers} state={state} run={run} breakdown={breakdown} theme={theme} />
       ) : (
         <>
           {breakdown?.unavailable && <p class="muted caption">{breakdown.unavailable}</p>}
@@ -196,7 +196,9 @@ function WorkersOfRun({ workers, state, run, breakdown, theme }: RunProps) {
   const stats = new Map(breakdown.workers.map((worker) => [worker.name, worker]));
   const names = new Set(workers.map((worker) => worker.name));
   const gone = breakdown.workers.filter(({ name }) => !names.has(name)).map(({ name, tags }) => departed(name, tags));
-  const group = selectedGroup(breakdown);
+  // The ranking may change with every poll, and the charts should not.
+  const [slowest] = useState(breakdown.workers[0]?.name ?? "");
+  const group = selectedGroup(breakdown) ?? { kind: "name", name: slowest, size: 1 };
   const link = (kind: WorkerGroup["kind"], name: string) => linkTo("workers", { [kind]: name });
   const anchor = (kind: WorkerGroup["kind"], name: string) => (
     <a href={link(kind, name)} aria-current={group.kind === kind && group.name === name ? "true" : undefined}>
@@ -250,13 +252,13 @@ function WorkersOfRun({ workers, state, run, breakdown, theme }: RunProps) {
   );
 }
 
-/** The tag or worker that the address names, or else the slowest worker. */
-function selectedGroup({ workers, tags }: WorkerBreakdown): WorkerGroup {
+/** The tag or worker that the address names. */
+function selectedGroup({ workers, tags }: WorkerBreakdown): WorkerGroup | null {
   const { query } = currentAddress();
   const tag = tags.find(({ name }) => name === query.get("tag"));
   if (tag !== undefined) {
     return { kind: "tag", name: tag.name, size: tag.worker_count };
   }
-  const worker = workers.find(({ name }) => name === query.get("name")) ?? workers[0];
-  return { kind: "name", name: worker?.name ?? "", size: 1 };
+  const worker = workers.find(({ name }) => name === query.get("name"));
+  return worker ? { kind: "name", name: worker.name, size: 1 } : null;
 }

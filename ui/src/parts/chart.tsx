@@ -79,7 +79,7 @@ export function TimeChart({
           label: curve.label,
           stroke: colorOf(element, curve.color),
           width: 2,
-          points: { show: false },
+          points: { show: false, size: 4, fill: colorOf(element, curve.color), filter: isolatedPoints },
           // Without a cursor the newest figure is shown.
           value: (made: uPlot, value: number | null, place: number, at: number | null) =>
             shownOr(at === null ? made.data[place]?.at(-2) : value, curve.show),
@@ -106,6 +106,15 @@ export function TimeChart({
       of={run.id}
       remade={[theme, curves, run.id]}
     />
+  );
+}
+
+/** The values between two gaps, which no line shows: the latencies of an endpoint that is rarely requested. */
+function isolatedPoints(plot: uPlot, series: number): number[] {
+  const values = Array.from(plot.data[series] ?? []);
+  const isGap = (index: number) => values[index] === null || index < 0;
+  return [...values.keys()].filter(
+    (index) => typeof values[index] === "number" && isGap(index - 1) && isGap(index + 1),
   );
 }
 
