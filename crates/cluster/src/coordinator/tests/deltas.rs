@@ -220,7 +220,8 @@ fn statistics_above_the_limit_are_gathered_for_longer_but_not_longer_than_the_in
     let mut leader = Leader::running_with(&["a", "b"], settings, endless());
     let (_, bytes, longest_us) = leader.merges(8, 490);
     assert!(longest_us > 1_000_000, "{longest_us}");
-    assert!(longest_us <= 3_050_000, "{longest_us}");
+    // The interval counts from the next delta, which comes within a second.
+    assert!(longest_us <= 4_000_000, "{longest_us}");
     // What both say of the same second is merged, as soon as there is reason to wait for it.
     let alone: usize =
         (1..=8).map(|seq| rmp_serde::to_vec(&large("a", seq, 490).interval).expect("serializes").len()).sum();
