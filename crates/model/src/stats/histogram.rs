@@ -268,6 +268,7 @@ fn put_in_place(all: &mut Vec<(u32, u64)>, new: &[(u32, u64)]) {
 }
 
 /// log2 of half the number of buckets of the first, exact range: of `2 × 10^digits`, rounded up to a power of two.
+#[inline]
 fn half_bits(digits: u8) -> u32 {
     [0, 4, 7, 10, 14, 17][usize::from(digits)]
 }
@@ -277,6 +278,7 @@ pub(super) fn convert(bucket: u32, from_digits: u8, to_digits: u8) -> u32 {
     bucket_of(to_digits, highest_of(from_digits, bucket))
 }
 
+#[inline]
 pub(super) fn bucket_of(digits: u8, value: u64) -> u32 {
     let half_bits = half_bits(digits);
     let shift = (64 - value.leading_zeros()).saturating_sub(half_bits + 1);

@@ -17,7 +17,7 @@ impl<'a> PackedHistogram<'a> {
     ///
     /// # Errors
     /// When it is truncated or invalid.
-    #[inline]
+    #[inline(always)]
     pub fn parse(bytes: &'a [u8]) -> Result<Self, Malformed> {
         // Most histograms of an endpoint are empty.
         if let [digits @ 1..=5, 0, 0, 0, 0] = *bytes {
@@ -49,6 +49,7 @@ impl<'a> PackedHistogram<'a> {
         self.exact
     }
 
+    #[inline]
     pub(super) fn bucket_count(&self) -> usize {
         self.bucket_count
     }
@@ -63,6 +64,7 @@ impl<'a> PackedHistogram<'a> {
     }
 
     /// Visits the index and count of each bucket, and returns the number of values.
+    #[inline(always)]
     pub(super) fn read_buckets(&self, mut visit: impl FnMut(u32, u64)) -> Result<u64, Malformed> {
         let bucket_max = u64::from(bucket_of(self.digits, u64::MAX));
         let (mut rest, mut bucket, mut total) = (self.buckets, 0_u64, 0_u64);
@@ -81,7 +83,7 @@ impl<'a> PackedHistogram<'a> {
 }
 
 /// Reads a distance and a count. Whether the distance has one byte or two is unpredictable, so it is no branch.
-#[inline]
+#[inline(always)]
 fn read_pair(bytes: &mut &[u8]) -> Option<(u64, u64)> {
     if let [first, second, third, ..] = **bytes {
         let extra = first >> 7;
@@ -92,5 +94,17 @@ fn read_pair(bytes: &mut &[u8]) -> Option<(u64, u64)> {
             return Some((u64::from(first & 0x7f) | (u64::from(high) << 7), u64::from(count)));
         }
     }
-    Some((varint::read(bytes)?, varint::read(bytes)?))
+    if let [distance @ ..0x80, count @ ..0x80] = **bytes {
+        *bytes = &[];
+        return Some((distance.into(), count.into()));
+    }
+    let (pair, rest) = read_long_pair(bytes)?;
+    *bytes = rest;
+    Some(pair)
+}
+
+/// It takes and returns the bytes by value, so that the caller's stay in registers.
+#[inline(never)]
+fn read_long_pair(mut bytes: &[u8]) -> Option<((u64, u64), &[u8])> {
+    Some(((varint::read(&mut bytes)?, varint::read(&mut bytes)?), bytes))
 }

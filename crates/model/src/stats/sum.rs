@@ -43,11 +43,15 @@ impl HistogramSum {
     ///
     /// # Errors
     /// When [`PackedHistogram::count`] fails. Some buckets may have been added then.
+    #[inline]
     pub fn add_packed(&mut self, packed: &PackedHistogram<'_>) -> Result<(), Malformed> {
-        if packed.bucket_count() > 0 {
-            let count = packed.read_buckets(|bucket, count| self.add_bucket(packed.digits(), bucket, count))?;
-            self.totals.merge_totals(count, packed.exact());
-        }
+        if packed.bucket_count() == 0 { Ok(()) } else { self.add_packed_buckets(packed) }
+    }
+
+    fn add_packed_buckets(&mut self, packed: &PackedHistogram<'_>) -> Result<(), Malformed> {
+        let digits = packed.digits();
+        let count = packed.read_buckets(|bucket, count| self.add_bucket(digits, bucket, count))?;
+        self.totals.merge_totals(count, packed.exact());
         Ok(())
     }
 
@@ -66,7 +70,7 @@ impl HistogramSum {
         sum
     }
 
-    #[inline]
+    #[inline(always)]
     fn add_bucket(&mut self, digits: u8, bucket: u32, count: u64) {
         let own = self.totals.digits();
         let at = if digits == own { bucket } else { convert(bucket, digits, own) } as usize;

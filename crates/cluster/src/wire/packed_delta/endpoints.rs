@@ -100,6 +100,7 @@ pub fn add_up<'a>(
     }
     let mut sum = EndpointSum::default();
     let add_row = |(row, values): (EndpointKey, Vec<&[u8]>)| {
+        prefetch(&values);
         for value in values {
             let add = |at: usize, histogram: PackedHistogram<'_>| sum.histograms[at].add_packed(&histogram).ok();
             let (content_bytes, untimed) = read_value(&mut Cursor(value), add).expect("the value was validated");
@@ -108,6 +109,13 @@ pub fn add_up<'a>(
         (row, sum.take())
     };
     rows.into_iter().map(add_row).collect()
+}
+
+/// Each value is in another delta's memory. Touching all of them first overlaps their cache misses.
+fn prefetch(values: &[&[u8]]) {
+    let ends =
+        values.iter().map(|value| [0, value.len() / 3, value.len() / 3 * 2, value.len() - 1].map(|at| value[at]));
+    std::hint::black_box(ends.fold(0, |all, [a, b, c, d]| all ^ a ^ b ^ c ^ d));
 }
 
 fn group_by_key<'a>(deltas: impl IntoIterator<Item = &'a PackedEndpoints>) -> Vec<(&'a [u8], Vec<&'a [u8]>)> {
