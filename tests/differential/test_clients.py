@@ -23,7 +23,7 @@ PORT_OR_ADDRESS = re.compile(r"(?:(?<=:)|(?<=port=)|(?<=', ))\d{5}\b|0x[0-9a-f.]
 # Akrida's table has the text of `response.failure()` alone, as Locust's console has.
 CAUGHT = re.compile(r"""^CatchResponseError\((['"])(.*)\1\)$""")
 MAX_SHOWN_DIFFERENCES = 12
-# A case has about two names in the statistics, and Akrida reports 500.
+# A case has about two names in the statistics, and Akrida reports 1000.
 MAX_CASES_PER_RUN = 195
 # The names of the default tier's cases, by variant: as many as fit into four runs and one.
 QUICK = {
