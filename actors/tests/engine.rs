@@ -79,6 +79,7 @@ pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> Engin
         seed: 1,
         compile: None,
         row_origin: RowOrigin::Own,
+        capture: Default::default(),
     }
 }
 
@@ -91,6 +92,7 @@ fn links(told: &Told) -> RunLinks {
         warnings: told.recipient(),
         master_side: MasterSideLink::open(RunId(1)).0,
         is_hosted: false,
+        capture: Arc::default(),
     }
 }
 

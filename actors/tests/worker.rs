@@ -147,6 +147,7 @@ pub(super) fn options(host: &str) -> EngineOptions {
         seed: 1,
         compile: None,
         row_origin: RowOrigin::Own,
+        capture: Default::default(),
     }
 }
 

@@ -50,6 +50,10 @@ pub(super) fn check(
     let mut problems = unmet_needs(flags, effective);
     let conflict = flags.connection.resolve_conflict();
     problems.extend(conflict.map(|message| Problem::new(effective.origin("resolve"), "resolve", message)));
+    if source.is_for_cluster() && flags.capture.request_log.is_some() {
+        let message = "each worker writes its own request log: start the workers with this option";
+        problems.push(Problem::new(effective.origin("request-log"), "request-log", message.to_owned()));
+    }
     let scenario = or_noted(source.scenario(flags, effective, environment, role), &mut problems);
     // A program may bear the name of a folder.
     let is_python = !source.is_program() && is_locustfile(&scenario, &environment.current_dir);
@@ -120,12 +124,14 @@ fn or_noted<T: Default>(value: Result<T, Problem>, problems: &mut Vec<Problem>) 
 
 /// The options that were given without the option that they need.
 fn unmet_needs(flags: &Flags, effective: &Effective) -> Vec<Problem> {
-    let Flags { load, connection, output, .. } = flags;
+    let Flags { load, connection, output, capture, .. } = flags;
     let autoquits = matches!(load.autoquit, Some(super::values::Autoquit::After(_)));
     [
         ("csv-full-history", output.csv_full_history, "csv", output.csv.is_some()),
         ("debug-secrets", flags.scenario.debug_secrets, "debug-user", flags.scenario.debug_user),
         ("debug-body", flags.scenario.debug_body.is_some(), "debug-user", flags.scenario.debug_user),
+        ("request-log-lines", capture.request_log_lines.is_some(), "request-log", capture.request_log.is_some()),
+        ("trace-sampled", capture.trace_sampled.is_some(), "trace-context", capture.trace_context),
         ("autoquit", autoquits, "autostart", load.autostart),
         ("client-cert", connection.client_cert.is_some(), "client-key", connection.client_key.is_some()),
         ("client-key", connection.client_key.is_some(), "client-cert", connection.client_cert.is_some()),
@@ -137,7 +143,7 @@ fn unmet_needs(flags: &Flags, effective: &Effective) -> Vec<Problem> {
 }
 
 fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunOptions {
-    let Flags { scenario: selection, load, connection, cluster, output, logging } = flags;
+    let Flags { scenario: selection, load, connection, cluster, output, capture, logging } = flags;
     let Decided { scenario, class_changes, mode, notices, otel, otlp } = decided;
     let load_flags = [("--users", load.users.is_some()), ("--spawn-rate", load.spawn_rate.is_some())];
     RunOptions {
@@ -154,7 +160,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         preloaded: Preloaded::default(),
         unknown_keys: Vec::new(),
         host: load.host.clone(),
-        params: load.to_params(output.profile.clone()),
+        params: capture.add_to(load.to_params(output.profile.clone())),
         load_flags: load_flags.into_iter().filter_map(|(flag, given)| given.then_some(flag)).collect(),
         mode,
         notices,
@@ -178,6 +184,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         unix_socket: connection.unix_socket.clone(),
         locust_client: connection.locust_client.unwrap_or_default(),
         log: log(logging),
+        request_log: capture.request_log(),
     }
 }
 

@@ -20,8 +20,17 @@ struct Role {
 
 const RUN: Role = Role {
     name: "run",
-    headings: &["Scenario", "Load", "Output", "Logging"],
-    but_for: &["headless", "autostart", "autoquit", "processes", "print_stats", "otel"],
+    headings: &["Scenario", "Load", "Output", "Samples and traces", "Logging"],
+    but_for: &[
+        "headless",
+        "autostart",
+        "autoquit",
+        "processes",
+        "print_stats",
+        "otel",
+        "request_log",
+        "request_log_lines",
+    ],
     others: &[
         "masters",
         "token",
@@ -40,7 +49,7 @@ const RUN: Role = Role {
 
 const MASTER: Role = Role {
     name: "master",
-    headings: &["Scenario", "Load", "Cluster", "Output", "Logging"],
+    headings: &["Scenario", "Load", "Cluster", "Output", "Samples and traces", "Logging"],
     but_for: &[
         "master",
         "worker",
@@ -51,6 +60,8 @@ const MASTER: Role = Role {
         "worker_tags",
         "install_requirements",
         "processes",
+        "request_log",
+        "request_log_lines",
         "otel",
     ],
     others: &["locust_client"],
@@ -73,6 +84,9 @@ const WORKER: Role = Role {
         "install_requirements",
         "metrics_port",
         "health_check_port",
+        "no_samples",
+        "request_log",
+        "request_log_lines",
         "otel",
     ],
 };

@@ -58,6 +58,9 @@ const OF_WEB_UI: [&str; 11] = [
 const OF_WORKERS: [&str; 6] =
     ["master-host", "master-port", "node-id", "worker-tags", "listen", "install-requirements"];
 
+/// Options of a run that one might expect on the workers, which send the requests.
+const OF_TRACES: [&str; 2] = ["trace-context", "trace-url"];
+
 /// Options that all processes have which serve something.
 const OF_SERVERS: [&str; 2] = ["metrics-port", "health-check-port"];
 
@@ -142,9 +145,9 @@ pub(super) fn notices(role: Role, mode: StartMode, effective: &Effective, runs_l
             ([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE),
         ],
         Role::Alone => vec![([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE)],
-        Role::Master => vec![([&OF_WORKERS[..], &["processes"]].concat(), "on a master")],
-        Role::Worker if runs_locustfile => vec![(of_both, "on a worker")],
-        Role::Worker => vec![([&of_both[..], &["locustfile"]].concat(), "on a worker")],
+        Role::Master => vec![([&OF_WORKERS[..], &["processes", "request-log"]].concat(), "on a master")],
+        Role::Worker if runs_locustfile => vec![([&of_both[..], &OF_TRACES[..]].concat(), "on a worker")],
+        Role::Worker => vec![([&of_both[..], &OF_TRACES[..], &["locustfile"]].concat(), "on a worker")],
     };
     // Variables of an image or a host are there for whatever runs on it.
     let is_of_the_host = |key: &str| OF_SERVERS.contains(&key) && matches!(effective.origin(key), Origin::Variable(_));

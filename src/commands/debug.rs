@@ -13,6 +13,7 @@ use akrida_cluster::verdict::Exit;
 use akrida_http::observe::{Event, Observer as _};
 use akrida_locust::python::outline::Outline;
 use akrida_model::hooks::{Hook, HookEnd};
+use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
 use akrida_run::locustfile::loading::{self, Loaded, Purpose};
@@ -20,6 +21,8 @@ use akrida_run::locustfile::{advice, client};
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::{Origin, Runnable};
 use akrida_run::{http_setup, logging};
+use akrida_samples::capture::{CaptureOptions, RunCapture};
+use akrida_samples::mask::Masker;
 use anyhow::bail;
 use tokio::sync::mpsc;
 
@@ -43,6 +46,11 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(Arc::clone(&scenario), http.clone(), clock, fastrand::u64(..));
         let context = context.with_natives(Arc::clone(&natives)).observed_by(Rc::clone(&printer) as _);
+        // For the trace context; everything else is printed.
+        let settings = options.params.parse_capture().map_err(anyhow::Error::msg)?;
+        let unkept = CaptureOptions { no_samples: true, request_log: None };
+        let context =
+            context.captured_by(Arc::new(RunCapture::new(&unkept, &settings, (RunId(0), "", 1), Masker::default())));
         let context = Rc::new(ArbiterContext { setup_values: Some(printer.setup_values()), ..context });
         let hooks = HookRunner { scenario, natives, http, permit: Arc::default(), values: printer.setup_values() };
         let mut signals = Signals::listen()?;

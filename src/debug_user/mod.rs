@@ -2,10 +2,8 @@
 //!
 //! - [`DebugPrinter`]: an observer that writes each event to standard output as it happens
 //! - `locust`: the events of a locustfile's user
-//! - `secrets`: which headers are masked
 
 mod locust;
-mod secrets;
 mod text;
 
 use std::cell::{Cell, RefCell};

@@ -7,12 +7,11 @@ use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent, Took};
 use akrida_http::response::Response;
+use akrida_samples::mask::mask_header;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
 use akrida_scenario::value::json;
 use minijinja::Value;
-
-use super::secrets::masked;
 
 /// Bytes of a body that are shown if nobody asks for more.
 const BODY_SHOWN_BYTES: usize = 16 * 1024;
@@ -71,6 +70,10 @@ pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
         Event::StopsUser => "  stop_user\n".to_owned(),
         Event::Variables(_) => String::new(),
     }
+}
+
+fn masked(name: &str, value: &str, shows_secrets: bool) -> String {
+    if shows_secrets { value.to_owned() } else { mask_header(name, value) }
 }
 
 /// The variables that are not as they were shown last; as JSON, so that the text `7` and the number 7 look different.

@@ -32,6 +32,7 @@ mod otlp;
 mod parallel;
 mod raft;
 mod roles;
+pub(crate) mod samples;
 mod scenarios;
 mod search;
 mod series;

@@ -56,6 +56,7 @@ impl EchoWorker {
             seed: 1,
             compile: None,
             row_origin: RowOrigin::Leader,
+            capture: Default::default(),
         };
         let arbiter = Arbiter::new();
         arbiter.spawn_fn(move || {

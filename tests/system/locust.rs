@@ -16,3 +16,4 @@ mod locustfiles_on_cluster;
 mod native_client;
 mod on_one_machine;
 mod projects;
+mod samples;

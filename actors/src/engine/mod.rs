@@ -6,12 +6,14 @@
 //! - [`Engine`]: gets a run ready, which may take its time: its scenario is compiled, once and then for each arbiter
 //! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
 //!   run them, too, with the help of `services`
+//! - `capture`: sets up the samples and the request log of a run
 //! - `hooks`: runs a setup, a refresh or a teardown
 //! - `loads`: a plan of several loads has such users for each
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
 //!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
 
 mod alarm;
+mod capture;
 mod cpu;
 mod hooks;
 mod host;
@@ -33,6 +35,7 @@ use std::time::Instant;
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
+use akrida_samples::capture::RunCapture;
 use akrida_scenario::data::Feeder;
 use futures_util::future::{LocalBoxFuture, join_all};
 use tokio::sync::oneshot;
@@ -77,6 +80,8 @@ pub struct RunLinks {
     pub master_side: MasterSideLink,
     /// Whether the run has such a host, or waits for one.
     pub is_hosted: bool,
+    /// Takes samples and lines of the request log.
+    pub capture: Arc<RunCapture>,
 }
 
 /// What each arbiter needs to get ready.
@@ -88,6 +93,7 @@ struct Preparation {
     assignment: Arc<Assignment>,
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
+    capture: Arc<RunCapture>,
     remote_users: Option<Arc<dyn RemoteUsers>>,
     /// Which load, if the plan has several. The assignment is then that of this load.
     load: Option<LoadPlace>,
@@ -134,6 +140,7 @@ impl Engine {
                 assignment,
                 feeders: shared,
                 permit,
+                capture: Arc::clone(&links.capture),
                 remote_users: None,
                 load: None,
             };
@@ -189,13 +196,13 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, hooks, assignment, feeders, permit, remote_users, load: among } = self;
+        let Self { options, prepared, hooks, assignment, feeders, permit, capture, remote_users, load: among } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, options.seed).sharing(feeders);
         let context = ArbiterContext { remote_users, ..context.with_natives(options.natives).permitted_by(permit) };
         let setup_values = hooks.and_then(|hooks| hooks.values.get(place.arbiter as usize).cloned());
-        let context = ArbiterContext { setup_values, ..context };
+        let context = ArbiterContext { setup_values, ..context.captured_by(capture) };
         let (iterations, has_arrivals) =
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
         let context = ArbiterContext { iterations, has_arrivals, ..context };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_http::HttpOptions;
 use akrida_model::bundle::Bundle;
+use akrida_samples::capture::CaptureOptions;
 use akrida_scenario::model::Scenario;
 
 use super::user_pool::ExternalRunner;
@@ -29,6 +30,8 @@ pub struct EngineOptions {
     pub compile: Option<Compile>,
     /// Where rows come from that only one user may have.
     pub row_origin: RowOrigin,
+    /// Samples and the request log, as far as this worker decides on them.
+    pub capture: CaptureOptions,
 }
 
 /// A scenario that users can run, and how they connect.

@@ -47,6 +47,7 @@ impl Handler<Drain> for StatsCollector {
         let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
         let mut measurements = self.context.recorder.borrow_mut().drain();
         self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut measurements));
+        self.context.sampler.borrow_mut().drain(|text| self.context.mask(text));
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
             measurements.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
         }

@@ -11,6 +11,8 @@ use akrida_http::observe::{Event, Observer};
 use akrida_model::hooks::Hook;
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Recorder;
+use akrida_samples::capture::RunCapture;
+use akrida_samples::sampler::Sampler;
 use akrida_scenario::data::Feeder;
 use akrida_scenario::model::Scenario;
 
@@ -33,6 +35,10 @@ pub struct ArbiterContext {
     pub natives: Arc<NativeUsers>,
     /// Where they record.
     pub recorder: RefCell<Recorder>,
+    /// What the worker captures of single requests.
+    pub capture: Arc<RunCapture>,
+    /// Selects the samples for that.
+    pub sampler: RefCell<Sampler>,
     /// Plan time.
     pub clock: ArbiterClock,
     /// Until when requests may be sent.
@@ -73,6 +79,8 @@ impl ArbiterContext {
             scenario,
             natives: Arc::default(),
             recorder: RefCell::default(),
+            capture: Arc::default(),
+            sampler: RefCell::default(),
             clock: ArbiterClock::new(clock),
             permit: Arc::default(),
             http,
@@ -93,6 +101,12 @@ impl ArbiterContext {
     #[must_use]
     pub fn permitted_by(self, permit: Arc<SendPermit>) -> Self {
         Self { permit, ..self }
+    }
+
+    /// The same with samples, a request log or trace context.
+    #[must_use]
+    pub fn captured_by(self, capture: Arc<RunCapture>) -> Self {
+        Self { sampler: Sampler::new(Arc::clone(&capture)).into(), capture, ..self }
     }
 
     /// The same with feeders that other arbiters draw from, too.
@@ -121,7 +135,7 @@ impl ArbiterContext {
     }
 
     /// The text with `***` in place of the setup's values.
-    pub(super) fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
+    pub(crate) fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
         self.setup_values.as_ref().map_or(Cow::Borrowed(text), |values| values.mask(text))
     }
 

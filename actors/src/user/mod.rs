@@ -12,6 +12,7 @@
 //! - [`permit`]: until when requests may be sent
 //! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
 //! - [`native`]: users that are code of the program; `recording` is what their requests share with those of steps
+//! - `exchanges`: requests as samples and the request log see them
 //! - [`remote`]: users of an open model whose code runs in another process
 //! - `tasks`, `wait`: which task is next and when, as pure functions
 //! - [`functions`]: what templates may call
@@ -23,6 +24,7 @@
 pub mod actor;
 pub mod context;
 pub mod dispatcher;
+mod exchanges;
 pub mod exhausted;
 pub mod feeders;
 pub mod functions;

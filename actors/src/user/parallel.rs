@@ -1,5 +1,6 @@
 //! Requests that one user sends at once: the `parallel` step, and the loop that it shares with users in Rust.
 
+use std::borrow::Cow;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::Poll;
@@ -23,7 +24,7 @@ pub(super) trait Batch {
     fn prepare(&mut self, runner: &mut Runner, index: usize) -> Option<(EndpointId, Outgoing)>;
 
     /// Takes what came back for a request.
-    fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer);
+    fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer<'static>);
 }
 
 /// A request of a batch that is yet to be recorded.
@@ -36,7 +37,7 @@ pub(super) struct Queued {
 /// One of a user's clients.
 enum Lane {
     Idle(Box<Client>),
-    Busy(Queued, LocalBoxFuture<'static, (Box<Client>, Answer)>),
+    Busy(Queued, LocalBoxFuture<'static, (Box<Client>, Answer<'static>)>),
 }
 
 impl Runner {
@@ -118,7 +119,7 @@ impl Runner {
         let send = async move {
             let outcome = client.send(&outgoing).await;
             in_flight.landed();
-            (client, Answer { endpoint, outcome })
+            (client, Answer { endpoint, request: Cow::Owned(outgoing), outcome })
         };
         Lane::Busy(queued, Box::pin(send))
     }
@@ -133,7 +134,7 @@ impl Runner {
 
 /// The next request that ends; `None` if none is in flight. It waits only once every lane was polled, so each request
 /// that was launched has begun by then.
-async fn next_answer(lanes: &mut [Lane]) -> Option<(Queued, Answer)> {
+async fn next_answer(lanes: &mut [Lane]) -> Option<(Queued, Answer<'static>)> {
     poll_fn(|cx| {
         let mut none = Poll::Ready(None);
         for lane in &mut *lanes {
@@ -170,7 +171,7 @@ struct StepBatch<'a> {
     /// The values that were extracted, with the index of their request.
     extracted: Vec<(usize, (Arc<str>, Value))>,
     /// Answers that wait for `on_unauthorized`; `None` once it has run.
-    refused: Option<Vec<(Queued, Answer)>>,
+    refused: Option<Vec<(Queued, Answer<'static>)>>,
     ends_task: bool,
 }
 
@@ -181,7 +182,7 @@ impl Batch for StepBatch<'_> {
         ready.map(|(endpoint, outgoing)| (endpoint, outgoing.into_owned()))
     }
 
-    fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer) {
+    fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer<'static>) {
         let request = &self.requests[index];
         if let Some(refused) = self.refused.as_mut().filter(|_| runner.is_to_authorize(request, &answer)) {
             return refused.push((Queued { index, lag_us: runner.lag_us() }, answer));

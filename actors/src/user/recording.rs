@@ -10,8 +10,12 @@ use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_http::websocket::WebSocket;
 use akrida_model::stats::recorder::{EndpointId, Phases, Sample};
+use akrida_samples::exchange::Exchange;
+use akrida_samples::sampler::Observation;
 
 use super::context::SharedContext;
+use super::exchanges::HttpExchange;
+use super::request::Answer;
 use super::runner::{Flow, Runner};
 use super::stop::{Phase, StopSignal};
 use crate::limits;
@@ -94,9 +98,10 @@ impl Runner {
     }
 
     /// Records an HTTP request that has ended.
-    pub(super) fn record_outcome(&mut self, endpoint: EndpointId, outcome: &Outcome, failure: Option<&str>) {
-        self.record_exchanged(
-            endpoint,
+    pub(super) fn record_outcome(&mut self, answer: &Answer<'_>, failure: Option<&str>) {
+        let Answer { endpoint, request, outcome } = answer;
+        self.record_exchange(
+            *endpoint,
             &Exchanged {
                 latency: outcome.latency,
                 ended: outcome.ended,
@@ -104,6 +109,7 @@ impl Runner {
                 failure,
                 content_bytes: outcome.result.as_ref().map_or(0, |response| response.content_bytes),
             },
+            Some(&HttpExchange::new(request, outcome)),
         );
     }
 
@@ -114,19 +120,23 @@ impl Runner {
         self.record_exchanged(endpoint, &failed);
     }
 
-    /// Records what has ended. In an open model the first one after an arrival takes on how late its task started.
+    /// Records what has ended, if there is no request and response to show.
     pub(super) fn record_exchanged(&mut self, endpoint: EndpointId, exchanged: &Exchanged<'_>) {
+        self.record_exchange(endpoint, exchanged, None);
+    }
+
+    /// Records what has ended. In an open model the first one after an arrival takes on how late its task started.
+    pub(super) fn record_exchange(
+        &mut self,
+        endpoint: EndpointId,
+        exchanged: &Exchanged<'_>,
+        exchange: Option<&dyn Exchange>,
+    ) {
         let Exchanged { latency, ended, phases, failure, content_bytes } = *exchanged;
         let lag_us = self.take_lag_us();
-        self.record_sample(&Sample {
-            endpoint,
-            latency_us: latency.as_micros() as u64,
-            failure,
-            content_bytes,
-            phases,
-            lag_us,
-            ended_us: self.context.clock.at_us(ended),
-        });
+        let (latency_us, ended_us) = (latency.as_micros() as u64, self.context.clock.at_us(ended));
+        let sample = Sample { endpoint, latency_us, failure, content_bytes, phases, lag_us, ended_us };
+        self.record_sample(&sample, exchange);
     }
 
     /// Begins a transaction. Leaves the lag for the first request in it, which takes it on as well.
@@ -150,11 +160,22 @@ impl Runner {
     }
 
     /// Records a request of any protocol.
-    pub(super) fn record_sample(&mut self, sample: &Sample<'_>) {
+    pub(super) fn record_sample(&mut self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
         self.failures += u64::from(sample.failure.is_some());
         let latency = Duration::from_micros(sample.latency_us);
         self.context.show(&Event::Samples { latency, failure: sample.failure });
         self.context.recorder.borrow_mut().record(sample);
+        if self.context.sampler.borrow().is_interested(sample) {
+            self.observe(sample, exchange);
+        }
+    }
+
+    #[cold]
+    fn observe(&self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
+        if let Some(endpoint) = self.context.recorder.borrow().key(sample.endpoint) {
+            let (user, user_class) = (self.spec.index.0, &self.program.classes[self.spec.class].name);
+            self.context.sampler.borrow_mut().observe(&Observation { sample, endpoint, user, user_class, exchange });
+        }
     }
 
     pub(super) fn count_exchanges(&mut self, exchanges: u32) {

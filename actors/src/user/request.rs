@@ -16,6 +16,7 @@ use akrida_scenario::render::Renderer;
 use akrida_scenario::response::ResponseView;
 use minijinja::Value;
 
+use super::exchanges::add_traceparent;
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use super::runner::{Flow, Runner};
 
@@ -23,8 +24,9 @@ use super::runner::{Flow, Runner};
 const UNAUTHORIZED: u16 = 401;
 
 /// What came back for a request, and where it is counted.
-pub(super) struct Answer {
+pub(super) struct Answer<'r> {
     pub(super) endpoint: EndpointId,
+    pub(super) request: Cow<'r, Outgoing>,
     pub(super) outcome: Outcome,
 }
 
@@ -50,9 +52,10 @@ impl Runner {
 
     /// Renders a request, sends it and counts its exchanges. Where nothing came of it that says something about the
     /// target, all is recorded and the task ends.
-    async fn send(&mut self, request: &RequestProgram) -> Result<Answer, Flow> {
+    async fn send<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
         let (endpoint, outgoing) = self.ready(request)?;
-        self.exchange(&outgoing).await.map(|outcome| Answer { endpoint, outcome })
+        let outcome = self.exchange(&outgoing).await?;
+        Ok(Answer { endpoint, request: outgoing, outcome })
     }
 
     /// A request that is ready to be sent, and where it is counted. One that cannot be rendered is recorded.
@@ -68,13 +71,16 @@ impl Runner {
         if self.context.observer.is_some() {
             outgoing.to_mut().keep_body = true;
         }
+        if self.context.capture.trace_sampled_ppm().is_some() {
+            add_traceparent(outgoing.to_mut(), &self.context.capture);
+        }
         match self.endpoint_of(&request.endpoint) {
             Ok(endpoint) => Ok((endpoint, outgoing)),
             Err(reason) => Err(self.record_unsent(request, &reason)),
         }
     }
 
-    pub(super) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer) -> bool {
+    pub(super) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer<'_>) -> bool {
         let refused = matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED);
         refused
             && !self.authorizing
@@ -84,7 +90,7 @@ impl Runner {
 
     /// Runs `on_unauthorized` and sends the request once more. The sample is the second answer; the first one if the
     /// steps did not come to their end.
-    async fn authorize_and_repeat(&mut self, request: &RequestProgram, refused: Answer) -> Flow {
+    async fn authorize_and_repeat(&mut self, request: &RequestProgram, refused: Answer<'_>) -> Flow {
         let flow = self.authorize().await;
         if flow != Flow::Continue {
             self.judge(request, &refused);
@@ -126,7 +132,8 @@ impl Runner {
         }
     }
 
-    pub(super) fn judge(&mut self, request: &RequestProgram, Answer { endpoint, outcome }: &Answer) -> Flow {
+    pub(super) fn judge(&mut self, request: &RequestProgram, answer: &Answer<'_>) -> Flow {
+        let outcome = &answer.outcome;
         let verdict = match &outcome.result {
             Ok(response) => self.examine(request, response, outcome),
             Err(error) => {
@@ -134,7 +141,7 @@ impl Runner {
                 Verdict { failure: Some(error.to_string()), flow }
             }
         };
-        self.record_outcome(*endpoint, outcome, verdict.failure.as_deref());
+        self.record_outcome(answer, verdict.failure.as_deref());
         verdict.flow
     }
 

@@ -12,6 +12,7 @@ use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_scenario::stream::StreamFormat;
 use serde::de::IgnoredAny;
 
+use super::exchanges::{HttpExchange, OwnedHttpExchange};
 use super::recording::{Exchanged, InFlight};
 use super::runner::{Flow, Runner};
 use crate::limits;
@@ -35,6 +36,7 @@ pub(super) struct OpenStream<'u> {
     pub(super) duration: Option<Duration>,
     pub(super) idle_timeout: Option<Duration>,
     timeout: Duration,
+    exchange: Box<OwnedHttpExchange>,
     format: StreamFormat,
     /// `None` for a response without events, such as an error.
     reader: Option<EventReader>,
@@ -75,9 +77,8 @@ impl<'u> OpenStream<'u> {
     pub(super) fn new(
         user: &'u mut Runner,
         endpoint: EndpointId,
-        (outcome, reader): (&Outcome, Option<EventReader>),
+        (request, outcome, reader): (&Outgoing, &Outcome, Option<EventReader>),
         format: StreamFormat,
-        timeout: Duration,
     ) -> Self {
         let metrics = user.context.recorder.borrow_mut().stream_metrics(endpoint);
         Self {
@@ -85,7 +86,8 @@ impl<'u> OpenStream<'u> {
             user,
             duration: None,
             idle_timeout: None,
-            timeout,
+            timeout: request.timeout,
+            exchange: Box::new(HttpExchange::new(request, outcome).to_owned()),
             format,
             reader,
             endpoint,
@@ -182,7 +184,7 @@ impl<'u> OpenStream<'u> {
         let content_bytes = self.reader.as_ref().map_or(self.body_bytes, EventReader::content_bytes);
         self.user.put_lag_back(self.lag_us);
         let sample = Exchanged { latency: ended - self.began, ended, phases: self.phases, failure, content_bytes };
-        self.user.record_exchanged(self.endpoint, &sample);
+        self.user.record_exchange(self.endpoint, &sample, Some(&self.exchange.as_exchange()));
         if failure.is_some() {
             self.reader = None;
         }

@@ -26,8 +26,8 @@ impl StreamProgram {
     }
 }
 
-/// The head of a response, the reader of its events, and the timeout of its request.
-type Opened = (Answer, Option<EventReader>, Duration);
+/// The head of a response, and the reader of its events.
+type Opened<'r> = (Answer<'r>, Option<EventReader>);
 
 impl Runner {
     /// Reads a stream, which is one sample from the start of its request to its end.
@@ -66,25 +66,30 @@ impl Runner {
             }
             opened = self.send_streamed(request, rules).await?;
         }
-        let (answer, reader, timeout) = opened;
+        let (answer, reader) = opened;
         let without_events = |flow| if rules.extracts.is_empty() { flow } else { Flow::EndTask };
         let (Ok(response), Some(_)) = (&answer.outcome.result, &reader) else {
             return Err(without_events(self.judge(request, &answer)));
         };
         let verdict = self.examine(request, response, &answer.outcome);
         if verdict.failure.is_some() {
-            self.record_outcome(answer.endpoint, &answer.outcome, verdict.failure.as_deref());
+            self.record_outcome(&answer, verdict.failure.as_deref());
             return Err(without_events(verdict.flow));
         }
-        let mut stream = OpenStream::new(self, answer.endpoint, (&answer.outcome, reader), rules.format, timeout);
+        let mut stream =
+            OpenStream::new(self, answer.endpoint, (&answer.request, &answer.outcome, reader), rules.format);
         (stream.duration, stream.idle_timeout) = (rules.duration, rules.idle_timeout);
         Ok(stream)
     }
 
-    async fn send_streamed(&mut self, request: &RequestProgram, rules: &StreamRules) -> Result<Opened, Flow> {
+    async fn send_streamed<'r>(
+        &mut self,
+        request: &'r RequestProgram,
+        rules: &StreamRules,
+    ) -> Result<Opened<'r>, Flow> {
         let (endpoint, outgoing) = self.ready(request)?;
         let (outcome, reader) = self.open_stream(&outgoing, rules.format).await?;
-        Ok((Answer { endpoint, outcome }, reader, outgoing.timeout))
+        Ok((Answer { endpoint, request: outgoing, outcome }, reader))
     }
 }
 

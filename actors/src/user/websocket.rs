@@ -15,6 +15,7 @@ use akrida_scenario::template::Condition;
 use akrida_scenario::websocket::bytes_of;
 use minijinja::Value;
 
+use super::exchanges::HttpExchange;
 use super::program::Action;
 use super::recording::{Exchanged, InFlight};
 use super::runner::{Flow, Runner};
@@ -65,7 +66,8 @@ impl Runner {
         let failure = outcome.result.as_ref().err().map(ToString::to_string);
         let (latency, ended, phases) = (outcome.latency, outcome.ended, outcome.phases);
         let opened = Exchanged { latency, ended, phases, failure: failure.as_deref(), content_bytes: 0 };
-        self.record_exchanged(endpoint, &opened);
+        let exchange = HttpExchange { request: &outgoing, last_hop: &outcome.last_hop, response: None };
+        self.record_exchange(endpoint, &opened, Some(&exchange));
         let Ok(socket) = outcome.result else { return program.after_failure() };
         let mut conversation = Conversation { socket, opening: endpoint, timeout: outgoing.timeout, asked: None };
         let conversed = self.converse(&mut conversation, &program.steps).await;

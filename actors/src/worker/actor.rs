@@ -9,6 +9,7 @@ use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
 use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::memory;
+use akrida_samples::capture::RunCapture;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use tokio::sync::{oneshot, watch};
 
@@ -38,6 +39,8 @@ pub struct WorkerActor {
     masters: Masters,
     permit: Arc<SendPermit>,
     load: Option<Load>,
+    /// Of the run that is prepared or runs.
+    capture: Option<Arc<RunCapture>>,
     /// Held while a run is being prepared that is still wanted.
     preparing: Option<oneshot::Sender<()>>,
     /// Held while a hook is to go on.
@@ -71,6 +74,7 @@ impl WorkerActor {
             masters: Masters::new(0),
             permit: Arc::new(SendPermit::endless(origin)),
             load: None,
+            capture: None,
             preparing: None,
             hook: None,
             leaving: watch::Sender::new(0),
@@ -253,7 +257,10 @@ impl WorkerActor {
                 );
             }
             HookAction::Interrupt => self.hook = None,
-            HookAction::SetValues(values) => self.engine.set_values(&values),
+            HookAction::SetValues(values) => {
+                self.capture.iter().for_each(|capture| capture.add_setup_values(&values));
+                self.engine.set_values(&values);
+            }
         }
     }
 
@@ -336,7 +343,7 @@ impl WorkerActor {
             }
             actor.of_run(run, RunEvent::Sealed(Box::new(sealed)), context);
         };
-        context.spawn(load.drain(self.core.segment()).into_actor(self).map(told));
+        context.spawn(load.drain(self.core.segment(), self.core.ends_segment()).into_actor(self).map(told));
     }
 
     fn prepare(&mut self, assignment: Assignment, context: &mut Context<Self>) {
@@ -351,6 +358,7 @@ impl WorkerActor {
         }
         let (run, stop_timeout_ms) = (assignment.run, assignment.stop_timeout_ms);
         let counts_iterations = assignment.plan.loads().iter().any(|load| load.iterations.is_some());
+        let capture = self.capture.insert(self.engine.capture(&self.id, &assignment)).clone();
         let links = RunLinks {
             exhausted: context.address().recipient(),
             rows: context.address().recipient(),
@@ -358,6 +366,7 @@ impl WorkerActor {
             warnings: context.address().recipient(),
             master_side: self.open_master_side(run),
             is_hosted: assignment.is_hosted,
+            capture: Arc::clone(&capture),
         };
         let (gone, prepared) = (all_gone(self.leaving.subscribe()), self.engine.prepare(&assignment, links));
         let getting_ready = async move {
@@ -378,8 +387,8 @@ impl WorkerActor {
                 return actor.leaving.send_modify(|runs| *runs -= 1);
             };
             actor.preparing = None;
-            let outcome =
-                ready.map(|users| actor.load = Some(Load::new(run, users, stop_timeout_ms, counts_iterations)));
+            let outcome = ready
+                .map(|users| actor.load = Some(Load::new(run, users, capture, stop_timeout_ms, counts_iterations)));
             if let Err(reason) = &outcome {
                 tracing::error!(%run, %reason, "the run cannot be prepared");
             }
@@ -405,6 +414,7 @@ impl WorkerActor {
             self.leaving.send_modify(|runs| *runs += 1);
         }
         self.engine.forget_hooks();
+        self.capture = None;
         self.vitals = Vitals::default();
         self.load.take()
     }

@@ -8,6 +8,8 @@ use akrida_cluster::worker::{LoadOrder, Sealed, UserStart};
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
+use akrida_samples::capture::RunCapture;
+use akrida_samples::limits::{LOG_FLUSH_WAIT, LOG_GATHER};
 use futures_util::future::LocalBoxFuture;
 
 use crate::clock::PlanClock;
@@ -24,6 +26,7 @@ pub(super) struct Load {
     /// Whether users get all the time there is when their worker must stop, since a cut iteration is not repeated.
     counts_iterations: bool,
     clock: PlanClock,
+    capture: Arc<RunCapture>,
 }
 
 /// What is done once the engine has done something.
@@ -31,12 +34,18 @@ pub(super) type Done<T = ()> = LocalBoxFuture<'static, T>;
 
 impl Load {
     /// A run that is ready.
-    pub(super) fn new(run: RunId, users: Box<dyn UserPool>, stop_timeout_ms: u64, counts_iterations: bool) -> Self {
+    pub(super) fn new(
+        run: RunId,
+        users: Box<dyn UserPool>,
+        capture: Arc<RunCapture>,
+        stop_timeout_ms: u64,
+        counts_iterations: bool,
+    ) -> Self {
         let stop_mode = match stop_timeout_ms {
             0 => StopMode::Now,
             timeout_ms => StopMode::AfterTask(Duration::from_millis(timeout_ms)),
         };
-        Self { run, users, stop_mode, counts_iterations, clock: PlanClock::anchored_at(Instant::now()) }
+        Self { run, users, stop_mode, counts_iterations, clock: PlanClock::anchored_at(Instant::now()), capture }
     }
 
     /// Starts its clock: plan time is 0 so long after the origin.
@@ -81,7 +90,17 @@ impl Load {
 
     /// Stops all users for good, so that none is left within this time if there is one.
     pub(super) fn end(&self, within_us: Option<u64>) -> Done {
-        self.users.stop_all(within_us.map_or(self.stop_mode, |within_us| self.stop_mode_within(within_us)))
+        let gone = self.users.stop_all(within_us.map_or(self.stop_mode, |within_us| self.stop_mode_within(within_us)));
+        let capture = Arc::clone(&self.capture);
+        Box::pin(async move {
+            gone.await;
+            // The process may exit after the last delta, which also counts the lines that were dropped.
+            let deadline = Instant::now() + LOG_FLUSH_WAIT;
+            while !capture.is_log_flushed() && Instant::now() < deadline {
+                tokio::time::sleep(LOG_GATHER).await;
+            }
+            capture.close();
+        })
     }
 
     pub(super) fn abandon(&self) -> Done {
@@ -98,8 +117,17 @@ impl Load {
         }
     }
 
-    pub(super) fn drain(&self, segment: u32) -> Done<Sealed> {
-        self.users.drain(segment)
+    /// `ends_segment` if the statistics are reset after this interval.
+    pub(super) fn drain(&self, segment: u32, ends_segment: bool) -> Done<Sealed> {
+        if ends_segment {
+            self.capture.announce_reset();
+        }
+        let (drained, capture) = (self.users.drain(segment), Arc::clone(&self.capture));
+        Box::pin(async move {
+            let mut sealed = drained.await;
+            sealed.measurements.samples = capture.take(ends_segment);
+            sealed
+        })
     }
 
     /// Resident memory of the processes that were started for its users, in bytes.

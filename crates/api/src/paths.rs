@@ -63,6 +63,9 @@ pub const RUN_WORKER_SERIES: &str = "/api/v1/runs/{id}/series/worker";
 /// The workers of a run, ranked.
 pub const RUN_WORKERS: &str = "/api/v1/runs/{id}/workers";
 
+/// The samples of failed and slow requests of a run.
+pub const RUN_SAMPLES: &str = "/api/v1/runs/{id}/samples";
+
 /// What has become worse in a run since another one.
 pub const RUN_COMPARE: &str = "/api/v1/runs/{id}/compare";
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,18 @@ pub struct RunParams {
     /// How many request names the statistics keep apart, from 1 to 5000; 1000 without it. Further ones count as `(other)`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_names: Option<u32>,
+    /// Whether no samples of failed and slow requests are kept.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_samples: bool,
+    /// Whether each request carries a W3C `traceparent` header.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trace_context: bool,
+    /// With `trace_context`: the share of traces that are marked as sampled, from 0 to 1; all if `None`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trace_sampled: Option<f64>,
+    /// Where samples link to: an `http` or `https` URL in which `{trace_id}` stands for the trace id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trace_url: Option<String>,
 }
 
 impl Default for RunParams {
@@ -63,11 +76,35 @@ impl Default for RunParams {
             arrival_rate_per_s: None,
             max_users: None,
             max_names: None,
+            no_samples: false,
+            trace_context: false,
+            trace_sampled: None,
+            trace_url: None,
         }
     }
 }
 
 impl RunParams {
+    /// The settings of samples and traces.
+    ///
+    /// # Errors
+    /// The first invalid one, with the reason.
+    pub fn parse_capture(&self) -> Result<CaptureSettings, String> {
+        let share = self.trace_sampled.unwrap_or(1.0);
+        if !(0.0..=1.0).contains(&share) {
+            return Err(format!("trace_sampled: expected a share from 0 to 1, not {share}"));
+        }
+        if self.trace_sampled.is_some() && !self.trace_context {
+            return Err("trace_sampled: needs trace_context".to_owned());
+        }
+        self.trace_url.as_deref().map_or(Ok(()), check_trace_url).map_err(|reason| format!("trace_url: {reason}"))?;
+        Ok(CaptureSettings {
+            no_samples: self.no_samples,
+            trace_sampled_ppm: self.trace_context.then(|| (share * f64::from(PPM)).round() as u32),
+            trace_url: self.trace_url.as_deref().map(Into::into),
+        })
+    }
+
     /// Parses the thresholds.
     ///
     /// # Errors

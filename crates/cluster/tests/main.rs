@@ -11,6 +11,7 @@ mod load_formats;
 mod metric_formats;
 mod queue_formats;
 mod resolution_formats;
+mod sample_formats;
 mod search_formats;
 mod state_formats;
 mod state_variants;

@@ -106,6 +106,10 @@ pub struct Outcome {
     pub exchanges: u32,
     /// The size of all replies as they were sent.
     pub content_bytes: u64,
+    /// How it began.
+    pub head: Rc<RequestHead>,
+    /// The first message that was sent, with its prefix.
+    pub first_message: Option<Bytes>,
 }
 
 impl Outcome {
@@ -128,6 +132,7 @@ pub struct Call {
     /// All messages so far, as long as the call may have to be sent (again).
     retry_buffer: Option<Vec<Bytes>>,
     retry_buffer_bytes: usize,
+    first_message: Option<Bytes>,
     retries: u32,
     is_closed: bool,
     rules: ReplyRules,
@@ -159,6 +164,7 @@ impl Call {
             stream: None,
             retry_buffer: Some(Vec::new()),
             retry_buffer_bytes: 0,
+            first_message: None,
             retries: 0,
             is_closed: false,
             rules: ReplyRules { are_read: rules.are_read || is_watched, ..rules },
@@ -210,6 +216,7 @@ impl Call {
             self.retry_buffer_bytes += message.len() + MESSAGE_OVERHEAD_BYTES;
             buffer.push(message.clone());
         }
+        self.first_message.get_or_insert_with(|| message.clone());
         self.is_closed = is_last;
         if let Some(stream) = &mut self.stream {
             stream.send(message, is_last);
@@ -276,6 +283,8 @@ impl Call {
             phases: self.client.phases(self.began),
             exchanges: meter.exchanges_over(),
             content_bytes: self.content_bytes,
+            head: self.head,
+            first_message: self.first_message,
         };
         if let Some(observer) = self.client.observer() {
             trace::show_end(observer, &outcome);

@@ -70,6 +70,24 @@ impl RequestHead {
         Ok(Self { target: Rc::clone(&request.target), uri, headers, timeout })
     }
 
+    /// Where it goes.
+    #[must_use]
+    pub fn url(&self) -> String {
+        self.uri.to_string()
+    }
+
+    /// Its metadata, as text.
+    #[must_use]
+    pub fn fields(&self) -> Vec<(String, String)> {
+        as_text(&self.headers).collect()
+    }
+
+    /// The first value of a key of its metadata.
+    #[must_use]
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.headers.get(key)?.to_str().ok()
+    }
+
     /// The same for another method.
     pub(crate) fn with_path(&self, path: &'static str) -> Self {
         let mut parts = self.uri.clone().into_parts();
@@ -109,13 +127,23 @@ pub(crate) fn timeout_value(timeout: Duration) -> HeaderValue {
 }
 
 /// The headers and trailers of a response. Checks see both as headers.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Metadata {
     pub(crate) headers: HeaderMap,
     pub(crate) trailers: HeaderMap,
 }
 
+fn as_text(fields: &HeaderMap) -> impl Iterator<Item = (String, String)> {
+    fields.iter().map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned()))
+}
+
 impl Metadata {
+    /// The headers and then the trailers, as text.
+    #[must_use]
+    pub fn fields(&self) -> Vec<(String, String)> {
+        as_text(&self.headers).chain(as_text(&self.trailers)).collect()
+    }
+
     fn values(&self, name: &str) -> impl Iterator<Item = &HeaderValue> {
         self.headers.get_all(name).into_iter().chain(self.trailers.get_all(name))
     }

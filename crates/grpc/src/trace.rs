@@ -29,10 +29,7 @@ pub(crate) fn show_end(observer: &dyn Observer, outcome: &Outcome) {
     let (phases, metadata) = (outcome.phases, &outcome.metadata);
     let (connect, tls, first_byte) = (time(phases.connect_us), time(phases.tls_us), time(phases.first_byte_us));
     let took = Took { connect, tls, first_byte, total: outcome.latency };
-    let fields = metadata.headers.iter().chain(&metadata.trailers);
-    let fields: Vec<_> = fields
-        .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned()))
-        .collect();
+    let fields = metadata.fields();
     match &outcome.result {
         Ok(status) => observer.see(&Event::CallEnds(&status.to_string(), &fields, took)),
         Err(CallError::Transport(error)) => observer.see(&Event::Fails(error, took)),

@@ -77,7 +77,7 @@ impl AwcTransport {
         if !headers.contains_key(HOST) {
             headers.insert(HOST, exchange.target.host_header().clone());
         }
-        if let Some(cookie) = &exchange.cookie {
+        if let Some(cookie) = exchange.cookie {
             let all: Vec<_> = headers.get_all(COOKIE).chain([cookie]).map(HeaderValue::as_bytes).collect();
             let all = HeaderValue::from_bytes(&all.join(&b"; "[..]));
             headers.insert(COOKIE, all.unwrap_or_else(|_| cookie.clone()));
@@ -107,7 +107,7 @@ impl AwcTransport {
         }
         // Without a length the end of the connection is the end of the body (RFC 9112, section 6.3).
         let ends_with_connection = !headers.contains_key(CONTENT_LENGTH) && !headers.contains_key(TRANSFER_ENCODING);
-        let (mut content, mut content_bytes) = (Content::new(exchange.request.keep_body, None), 0);
+        let (mut content, mut content_bytes) = (Content::new(status, exchange.request.keep_body, None), 0);
         let read = loop {
             match response.next().await {
                 Some(Ok(piece)) => {

@@ -14,16 +14,17 @@ use crate::connect::{Network, UserConnector};
 use crate::cookies::Cookies;
 use crate::error::HttpError;
 use crate::http2::duplex::DuplexClient;
+use crate::last_hop::LastHop;
 use crate::meter::Meter;
 use crate::observe::Watch;
-use crate::redirect::{Hop, next_hop};
+use crate::redirect::next_hop;
 use crate::request::{Outgoing, is_idempotent};
 use crate::response::Response;
 use crate::target::Target;
 use crate::transport::{AnyTransport, Exchange, Transport};
 use crate::watchdog::{Elapsed, Watchdog};
 use crate::websocket::{self, WebSocket};
-use crate::{Method, limits, proxy};
+use crate::{HeaderValue, Method, limits, proxy};
 
 /// The HTTP client of one user: its own connections and cookies.
 pub struct Client {
@@ -46,6 +47,8 @@ pub struct Outcome<T = Response> {
     pub phases: Phases,
     /// Exchanges, as counted by the rule of [`super`].
     pub exchanges: u32,
+    /// What was sent last.
+    pub last_hop: LastHop,
 }
 
 impl Client {
@@ -96,25 +99,25 @@ impl Client {
     pub async fn send(&mut self, request: &Outgoing) -> Outcome {
         let Self { session, watchdog, .. } = self;
         let meter = Rc::clone(&session.connector.meter);
-        let began = Began::now(&meter, request);
+        let (began, mut last_hop) = (Began::now(&meter, request), LastHop::default());
         let result = {
             // Dropped before anything is counted: what is still under way then is over.
-            let follow = pin!(session.follow(request));
+            let follow = pin!(session.follow(request, &mut last_hop));
             watchdog.watch(began.deadline(), follow).await
         };
-        began.ended(result)
+        began.ended(result, last_hop)
     }
 
     /// Opens a WebSocket. Follows no redirects.
     pub async fn open_websocket(&mut self, request: &Outgoing) -> Outcome<WebSocket> {
         let Self { session, watchdog, .. } = self;
         let meter = Rc::clone(&session.connector.meter);
-        let began = Began::now(&meter, request);
+        let (began, mut last_hop) = (Began::now(&meter, request), LastHop::default());
         let result = {
-            let open = pin!(session.open_websocket(request));
+            let open = pin!(session.open_websocket(request, &mut last_hop.cookie));
             watchdog.watch(began.deadline(), open).await
         };
-        began.ended(result)
+        began.ended(result, last_hop)
     }
 }
 
@@ -138,7 +141,7 @@ impl<'a> Began<'a> {
         self.at.checked_add(self.timeout).unwrap_or(self.at + FAR).into()
     }
 
-    fn ended<T>(self, result: Result<Result<T, HttpError>, Elapsed>) -> Outcome<T> {
+    fn ended<T>(self, result: Result<Result<T, HttpError>, Elapsed>, last_hop: LastHop) -> Outcome<T> {
         let Self { meter, at, timeout } = self;
         meter.end_exchange();
         let result = result.unwrap_or(Err(HttpError::TimedOut(timeout)));
@@ -150,7 +153,7 @@ impl<'a> Began<'a> {
             tls_us: meter.tls().map(|took| took.as_micros() as u64),
             first_byte_us: meter.first_byte().map(since_start),
         };
-        Outcome { result, latency: ended - at, ended, phases, exchanges: meter.exchanges_over() }
+        Outcome { result, latency: ended - at, ended, phases, exchanges: meter.exchanges_over(), last_hop }
     }
 }
 
@@ -164,15 +167,14 @@ struct Session<T> {
 }
 
 impl<T: Transport> Session<T> {
-    async fn follow(&mut self, request: &Outgoing) -> Result<Response, HttpError> {
-        let mut hop: Option<Hop> = None;
+    async fn follow(&mut self, request: &Outgoing, last: &mut LastHop) -> Result<Response, HttpError> {
         let mut followed = 0;
         loop {
-            let (method, target, with_body) = match &hop {
+            let (method, target, with_body) = match &last.redirect {
                 None => (&request.method, &request.target, true),
                 Some(hop) => (&hop.method, &hop.target, hop.with_body),
             };
-            let response = self.exchange(request, method, target, with_body).await?;
+            let response = self.exchange(request, method, target, with_body, &mut last.cookie).await?;
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
                 // Only that of the last response matters: nobody reads what a redirect says.
@@ -183,7 +185,7 @@ impl<T: Transport> Session<T> {
             }
             followed += 1;
             next.with_body &= with_body;
-            hop = Some(next);
+            *last = LastHop { redirect: Some(Rc::new(next)), cookie: None };
         }
     }
 
@@ -194,12 +196,14 @@ impl<T: Transport> Session<T> {
         method: &Method,
         target: &Target,
         with_body: bool,
+        cookie: &mut Option<HeaderValue>,
     ) -> Result<Response, HttpError> {
         self.connector.network.check_allowed(target)?;
         let with_secrets = request.target.may_share_secrets(target);
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
-        exchange.cookie = self.cookies.header(&exchange);
+        *cookie = self.cookies.header(&exchange);
+        exchange.cookie = cookie.as_ref();
         let mut retries = 0;
         let response = loop {
             let result = self.once(&exchange).await;
@@ -217,12 +221,17 @@ impl<T: Transport> Session<T> {
         Ok(response)
     }
 
-    async fn open_websocket(&mut self, request: &Outgoing) -> Result<WebSocket, HttpError> {
+    async fn open_websocket(
+        &mut self,
+        request: &Outgoing,
+        cookie: &mut Option<HeaderValue>,
+    ) -> Result<WebSocket, HttpError> {
         let target = &request.target;
         self.connector.network.check_allowed(target)?;
         let (method, with_body, with_secrets, proxy) = (&Method::GET, false, true, None);
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
-        exchange.cookie = self.cookies.header(&exchange);
+        *cookie = self.cookies.header(&exchange);
+        exchange.cookie = cookie.as_ref();
         let (socket, headers) = Box::pin(websocket::open(&self.connector, &exchange)).await?;
         self.cookies.keep(&headers, &exchange);
         Ok(socket)

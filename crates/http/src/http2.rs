@@ -173,7 +173,7 @@ async fn converse(
 async fn receive(response: ResponseFuture, keep_body: bool, meter: &Meter) -> Result<Response, HttpError> {
     let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
-    let mut content = Content::new(keep_body, None);
+    let mut content = Content::new(head.status.as_u16(), keep_body, None);
     let content_bytes = read_body(body, &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(head.status.as_u16(), headers_of(&head), content, content_bytes);
@@ -211,7 +211,7 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
             request = request.header(name.as_str(), value.as_bytes());
         }
     }
-    own_cookies.extend(exchange.cookie.as_ref().map(HeaderValue::as_bytes));
+    own_cookies.extend(exchange.cookie.map(HeaderValue::as_bytes));
     if !own_cookies.is_empty() {
         request = request.header("cookie", own_cookies.join(&b"; "[..]));
     }

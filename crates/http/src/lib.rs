@@ -6,6 +6,7 @@
 //! - [`client`]: what every implementation shares: time-out, redirects, cookies, repeats on a dead connection
 //! - [`transport`]: the interface of an implementation, which does one exchange; there are two, held to the same rules:
 //!   [`lean`] and [`awc_client`]
+//! - [`last_hop`]: what was sent in the end, for samples
 //! - [`meter`]: phases of connections and what went over the wire
 //! - [`allowed_hosts`]: where requests may go
 //! - [`connect`], [`stream`], [`connection`]: connections
@@ -53,6 +54,7 @@ mod handshake_error;
 pub mod header_name;
 pub mod http2;
 mod http2_pool;
+pub mod last_hop;
 pub mod lean;
 pub mod limits;
 pub mod meter;

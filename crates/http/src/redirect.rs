@@ -56,7 +56,7 @@ mod tests {
         }
         let headers = ResponseHeaders::new(map);
         let (body, body_cut, is_undecodable, content_bytes) = (Bytes::new(), false, false, 0);
-        let response = Response { status, headers, body, body_cut, is_undecodable, content_bytes };
+        let response = Response { status, headers, body, body_cut, is_undecodable, content_bytes, excerpt: None };
         next_hop(&response, method, &Target::parse("http://a.test/x/y?q").expect("valid"))
     }
 

@@ -9,7 +9,7 @@ use akrida_scenario::response::Headers;
 use bytes::Bytes;
 
 use crate::decompress::decompress;
-use crate::lean::content::Content;
+use crate::lean::content::{Content, EXCERPT_BYTES_MAX};
 use crate::lean::header_block::HeaderBlock;
 
 /// A complete response.
@@ -27,12 +27,16 @@ pub struct Response {
     pub(super) is_undecodable: bool,
     /// Length of the whole body as it was sent, before any decoding.
     pub content_bytes: u64,
+    /// The start of the body of an error status, as it was sent, if `body` was not wanted.
+    pub(super) excerpt: Option<Box<Content>>,
 }
 
 impl Response {
     /// A response with its body as it came.
     #[inline]
     pub(super) fn new(status: u16, headers: ResponseHeaders, content: Content, content_bytes: u64) -> Self {
+        let (content, excerpt) =
+            if content.is_excerpt() { (Content::default(), Some(Box::new(content))) } else { (content, None) };
         Self {
             status,
             headers,
@@ -40,7 +44,27 @@ impl Response {
             body_cut: content.cut,
             is_undecodable: false,
             content_bytes,
+            excerpt,
         }
+    }
+
+    /// A copy with no more of the body than a sample shows.
+    #[must_use]
+    pub fn abridge(&self) -> Self {
+        let body = Bytes::copy_from_slice(&self.body[..self.body.len().min(EXCERPT_BYTES_MAX)]);
+        let body_cut = self.body_cut || body.len() < self.body.len();
+        Self { headers: self.headers.clone(), body, body_cut, excerpt: self.excerpt.clone(), ..*self }
+    }
+
+    /// What is known of the decoded body, and whether it goes on after that.
+    #[must_use]
+    pub fn known_body(&self) -> (Cow<'_, [u8]>, bool) {
+        let Some(excerpt) = &self.excerpt else { return (Cow::Borrowed(&self.body), self.body_cut) };
+        let decoded =
+            codings_of(&self.headers).ok().and_then(|codings| decompress(&codings, &excerpt.bytes, excerpt.cut));
+        decoded.map_or((Cow::Borrowed(&excerpt.bytes), excerpt.cut), |decoded| {
+            (decoded.bytes.into(), decoded.is_truncated)
+        })
     }
 
     /// Removes the codings that the headers declare. A body that nothing reads is not kept, and so not decoded.
@@ -57,10 +81,10 @@ impl Response {
 }
 
 /// The headers of a response.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct ResponseHeaders(Repr);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Repr {
     /// Looked up when asked for.
     Block { block: HeaderBlock, sets_cookies: bool },

@@ -26,7 +26,7 @@ pub(crate) struct Exchange<'a> {
     /// The proxy that the request is sent to, which then needs to know the server.
     pub(crate) proxy: Option<&'a Proxy>,
     /// The value of `Cookie` from the user's jar.
-    pub(crate) cookie: Option<HeaderValue>,
+    pub(crate) cookie: Option<&'a HeaderValue>,
 }
 
 /// A user's connections. It does not follow redirects, keep cookies, send twice or time out; it tells its

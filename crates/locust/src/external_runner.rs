@@ -21,6 +21,7 @@ use akrida_model::ids::UserIndex;
 use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
@@ -39,6 +40,8 @@ use crate::session::class_settings::{ClassSettings, common_host};
 
 const UNHOSTED: &str = "no process runs the master-side code of the locustfile during this run, so its listeners fire only \
     on workers; start the run with 'akrida run', or start all masters with -f";
+
+const UNTRACED: &str = "--trace-context has no effect on Locust workers behind a bridge; use 'akrida --worker -f -'";
 
 /// Tells a process how to connect to the socket of its run. `worker.py` reads it.
 const LINK_VARIABLE: &str = "AKRIDA_RUN_LINK";
@@ -135,6 +138,10 @@ impl ExternalRunner for LocustRunner {
         if has_master_side && !is_hosted && position == 0 {
             warnings.do_send(RunWarning { run: assignment.run, text: UNHOSTED.to_owned() });
         }
+        let capture = Arc::clone(&links.capture);
+        if matches!(processes, Processes::Connected(_)) && capture.trace_sampled_ppm().is_some() {
+            warnings.do_send(RunWarning { run: assignment.run, text: UNTRACED.to_owned() });
+        }
         let stop_timeout_s = Duration::from_millis(assignment.stop_timeout_ms).as_secs_f64();
         Box::pin(async move {
             let extensions = extensions?;
@@ -146,8 +153,12 @@ impl ExternalRunner for LocustRunner {
                     // as many as this one, if they are alike.
                     run.options.insert("expect_workers".to_owned(), Value::from(workers * count));
                     (
-                        started(Launch { first: position * count, is_hosted, stop_timeout_s, ..*launch }, count)
-                            .await?,
+                        started(
+                            Launch { first: position * count, is_hosted, stop_timeout_s, ..*launch },
+                            count,
+                            capture,
+                        )
+                        .await?,
                         count,
                     )
                 }
@@ -177,12 +188,13 @@ fn options_of_run(plan: &Plan, host: Option<&str>) -> [(String, Value); 4] {
 }
 
 /// Starts processes for a run.
-async fn started(launch: Launch, count: usize) -> Result<LocustUsers, Arc<str>> {
+async fn started(launch: Launch, count: usize, capture: Arc<RunCapture>) -> Result<LocustUsers, Arc<str>> {
+    let launch = Launch { capture: crate::samples::settings(&capture), ..launch };
     let users = LocustUsers::behind(Bridge::open(BridgeMode::Owning), true);
     let opened = users.bridge.send(Listen { address: "127.0.0.1:0".to_owned() }).await.map_err(gone)?;
     opened.map_err(|error| format!("no port for Locust processes can be opened: {error}"))?;
     let memory_bytes = Arc::clone(&users.memory_bytes);
-    users.bridge.send(StartProcesses { launch, count, memory_bytes }).await.map_err(gone)?;
+    users.bridge.send(StartProcesses { launch, count, memory_bytes, capture }).await.map_err(gone)?;
     Ok(users)
 }
 

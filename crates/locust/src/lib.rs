@@ -27,6 +27,7 @@ pub mod log_line;
 pub mod message;
 pub mod python;
 pub mod report;
+pub mod samples;
 pub mod session;
 mod stall_detector;
 pub mod zmtp;

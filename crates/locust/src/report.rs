@@ -55,7 +55,7 @@ pub fn exception(exception: &Exception) -> Measurements {
     Measurements { exceptions: [(key, count)].into(), ..Measurements::default() }
 }
 
-fn key(method: &str, name: &str) -> EndpointKey {
+pub(crate) fn key(method: &str, name: &str) -> EndpointKey {
     EndpointKey::request(method, name).bounded()
 }
 
@@ -64,7 +64,7 @@ fn error_key(failure: &Failure) -> ErrorKey {
 }
 
 /// What a locustfile said of a response, without the exception that Locust wraps it in.
-fn unwrapped(error: &str) -> &str {
+pub(crate) fn unwrapped(error: &str) -> &str {
     let said = error.strip_prefix("CatchResponseError(").and_then(|rest| rest.strip_suffix(')'));
     let between = |quote: char| said.and_then(|said| said.strip_prefix(quote)?.strip_suffix(quote));
     between('\'').or_else(|| between('"')).unwrap_or(error)
@@ -161,7 +161,7 @@ fn share(whole: u64, part: u64, of: u64) -> u64 {
 }
 
 /// Milliseconds as whole microseconds; what is no time is 0.
-fn us(ms: f64) -> u64 {
+pub(crate) fn us(ms: f64) -> u64 {
     (ms * 1e3).round() as u64
 }
 

@@ -9,6 +9,7 @@
 //! - [`duration`]: durations as text
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
 //! - [`stats`]: what was measured, from one sample to merged statistics
+//! - [`samples`]: single requests, kept as examples
 //! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
 //! - [`search`]: the search for the highest rate at which the thresholds hold
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
@@ -37,6 +38,7 @@ pub mod plan;
 pub mod positional;
 pub mod receiver;
 pub mod rows;
+pub mod samples;
 pub mod search;
 pub mod secret_names;
 pub mod stats;

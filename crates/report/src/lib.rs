@@ -14,6 +14,7 @@
 //! - [`stats_requests`], [`mod@exceptions`]: the answers of `/stats/requests` and `/exceptions`
 //! - [`junit`]: `--junit`, the thresholds and the verdict as test cases
 //! - [`summary`]: `--summary-json`, described by `docs/summary.schema.json`
+//! - [`samples`]: failed and slow requests, as JSON
 //! - [`mod@latencies`]: heat map and percentiles
 //! - [`live_run`]: what the live feed tells of a run
 //! - [`html`]: the self-contained report page
@@ -44,6 +45,7 @@ mod metrics;
 pub mod milliseconds;
 pub mod numbers;
 pub mod percentiles;
+pub mod samples;
 mod search;
 pub mod stats_requests;
 

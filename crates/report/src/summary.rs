@@ -34,6 +34,7 @@ pub fn to_text(view: &RunView) -> String {
 #[must_use]
 pub fn summary(view: &RunView) -> Value {
     let mut summary = without_series(view);
+    summary.extend((!view.samples.is_empty()).then(|| ("samples".to_owned(), crate::samples::to_json(view))));
     summary.insert("series".to_owned(), series(&view.history));
     Value::Object(summary)
 }

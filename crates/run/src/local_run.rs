@@ -86,6 +86,7 @@ async fn run_scenario(
         seed: fastrand::u64(..),
         compile: None,
         row_origin: RowOrigin::Own,
+        capture: options.open_capture()?,
     };
     let group = Standalone::start(engine).await?;
     let shape = outline.as_ref().and_then(Outline::shape);

@@ -13,7 +13,10 @@ use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
 use akrida_push::otlp::Otlp;
+use akrida_samples::capture::CaptureOptions;
+use akrida_samples::request_log::{LogSelection, RequestLog};
 use akrida_scenario::dns::DnsPolicy;
+use anyhow::Context as _;
 
 use crate::locustfile::loading::Preloaded;
 use crate::option_problem::Problem;
@@ -93,6 +96,21 @@ pub struct RunOptions {
     pub locust_client: LocustClient,
     /// What is logged.
     pub log: Log,
+    /// The file to which this process appends a line for each of these requests.
+    pub request_log: Option<(PathBuf, LogSelection)>,
+}
+
+impl RunOptions {
+    /// Opens the request log, for a process that runs users.
+    ///
+    /// # Errors
+    /// If the file cannot be opened.
+    pub fn open_capture(&self) -> anyhow::Result<CaptureOptions> {
+        let request_log = self.request_log.as_ref().map(|(path, selection)| {
+            RequestLog::open(path, *selection).with_context(|| format!("--request-log: cannot open {}", path.display()))
+        });
+        Ok(CaptureOptions { no_samples: self.params.no_samples, request_log: request_log.transpose()? })
+    }
 }
 
 impl From<&RunOptions> for ExitPolicy {

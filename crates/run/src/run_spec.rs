@@ -69,6 +69,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         metrics: scenario.metrics.clone(),
         hooks: scenario.hooks.plan,
         max_names: params.max_names,
+        capture: params.parse_capture().map_err(anyhow::Error::msg)?,
     })
 }
 

@@ -5,6 +5,8 @@
 //! [`ClusterState::cluster_version`] has got there, and refuses it before. The leader raises that, by a command, when every
 //! master of the group has said that it knows so much. From then on an older build cannot take part any more.
 
+use akrida_model::positional::is_set;
+
 use crate::ClusterState;
 use crate::command::Command;
 
@@ -57,6 +59,12 @@ impl Command {
             Self::MergeDeltas(batch) if batch.intervals.has_worker_counts() => DETAILS,
             Self::StartRun { spec, .. } if spec.max_names.is_some() => DETAILS,
             Self::MergeDeltas(batch) if batch.intervals.has_resolution() => DETAILS,
+            Self::StartRun { spec, .. } if is_set(&spec.capture) => DETAILS,
+            Self::MergeDeltas(batch)
+                if batch.intervals.seconds.values().any(|second| !second.measurements.samples.is_empty()) =>
+            {
+                DETAILS
+            }
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,

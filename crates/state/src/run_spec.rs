@@ -6,6 +6,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::hooks::HookPlan;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
+use akrida_model::samples::CaptureSettings;
 use akrida_model::search::spec::SearchSpec;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::metrics::MetricKinds;
@@ -60,12 +61,15 @@ pub struct RunSpec {
     /// The limit of names in its statistics, if not the default. From version 5 on.
     #[serde(default)]
     pub max_names: Option<u32>,
+    /// Its samples and trace context. From version 5 on.
+    #[serde(default)]
+    pub capture: CaptureSettings,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks, max_names });
+} optional { validity, search, metrics, hooks, max_names, capture });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -96,6 +100,7 @@ impl RunSpec {
             metrics: MetricKinds::new(),
             hooks: HookPlan::default(),
             max_names: None,
+            capture: CaptureSettings::default(),
         }
     }
 }

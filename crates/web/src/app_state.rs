@@ -121,6 +121,8 @@ pub struct Renderers {
     pub series: fn(&[HistoryPoint]) -> Value,
     /// How the latencies of a run were spread, and those of an endpoint, named by method and name.
     pub latencies: fn(&RunView, Option<(&str, &str)>) -> Value,
+    /// The samples of a run; only those of a method, a name and a failure, as far as these are given.
+    pub samples: fn(&RunView, [Option<&str>; 3]) -> Value,
     /// What has become worse in the second run since the first, beyond a tolerance.
     pub comparison: fn(&RunView, &RunView, f64) -> Value,
     /// What Locust's own page is told.

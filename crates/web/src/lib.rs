@@ -39,6 +39,7 @@ mod queue;
 mod relayed;
 mod routes;
 mod runs;
+mod samples;
 mod scenario;
 mod security;
 mod series;

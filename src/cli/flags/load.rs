@@ -77,6 +77,7 @@ impl LoadFlags {
             arrival_rate_per_s: self.arrival_rate,
             max_users: self.arrival_rate.and(self.users),
             max_names: self.max_names,
+            ..defaults
         }
     }
 }

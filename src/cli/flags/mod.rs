@@ -1,6 +1,7 @@
 //! The flags, as close to what was typed as the types allow: nothing is defaulted and nothing is judged against
 //! anything else. The fields bear the names of the options.
 
+pub mod capture;
 pub mod cluster;
 pub mod connection;
 pub mod load;
@@ -37,6 +38,9 @@ pub struct Flags {
     /// What is printed and written.
     #[command(flatten)]
     pub output: output::OutputFlags,
+    /// What is captured of single requests.
+    #[command(flatten)]
+    pub capture: capture::CaptureFlags,
     /// What is logged.
     #[command(flatten)]
     pub logging: logging::LoggingFlags,

@@ -32,6 +32,9 @@ fn sample(option: &OptionSpec) -> &'static str {
         "allow-host" => "[a.test, b.test:8080]",
         "csv" | "json-file" | "profile" => "name",
         "html" | "summary-json" | "junit" | "logfile" => "file.out",
+        "request-log" => "requests.jsonl",
+        "request-log-lines" | "trace-sampled" => "2.5%",
+        "trace-url" => "http://traces.test/{trace_id}",
         "loglevel" => "warning",
         "log-format" => "json",
         "node" | "node-id" => "name",
@@ -56,6 +59,8 @@ fn companions(key: &str) -> &'static [&'static str] {
     match key {
         "csv-full-history" => &["--csv=name"],
         "debug-secrets" | "debug-body" => &["--debug-user"],
+        "request-log-lines" => &["--request-log=requests.jsonl"],
+        "trace-sampled" => &["--trace-context"],
         "autoquit" => &["--autostart"],
         "headful" => &["--headless", "--autostart"],
         "node"

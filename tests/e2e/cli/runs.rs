@@ -33,6 +33,7 @@ fn defaults_are_those_of_locust() {
             thresholds: Vec::new(),
             arrival_rate_per_s: None,
             max_users: None,
+            ..RunParams::default()
         },
         load_flags: Vec::new(),
         mode: StartMode::Headless,
@@ -57,6 +58,7 @@ fn defaults_are_those_of_locust() {
         unix_socket: None,
         locust_client: akrida_run::options::LocustClient::Native,
         log: Log::default(),
+        request_log: None,
     };
     assert_eq!(Surroundings::with_scenario().run(&["--headless"]), expected);
 }

@@ -412,6 +412,7 @@ impl Master {
                 live_run: |view| json!({"run": {"id": view.run.id.to_string()}}),
                 series: |points| points.iter().map(|point| point.second).collect(),
                 latencies: |_, endpoint| json!({"endpoint": endpoint.map(|(method, name)| [method, name])}),
+                samples: |_, filter| json!(filter),
                 comparison: |base, new, tolerance| json!([base.run.id.to_string(), new.run.id.to_string(), tolerance]),
                 locust_page: |page| json!({"show_userclass_picker": page.has_class_picker}),
             },

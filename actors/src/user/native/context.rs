@@ -158,7 +158,7 @@ impl UserContext {
     fn record_at(&mut self, sample: &Sample<'_>, ended: Instant) {
         let endpoint = self.endpoint_named(sample.method, sample.name);
         let lag_us = self.take_lag_us();
-        self.record_sample(&recorder::Sample {
+        let sample = recorder::Sample {
             endpoint,
             latency_us: sample.latency.as_micros() as u64,
             failure: sample.failure.as_deref(),
@@ -166,7 +166,8 @@ impl UserContext {
             phases: Phases::default(),
             lag_us,
             ended_us: self.context.clock.at_us(ended),
-        });
+        };
+        self.record_sample(&sample, None);
     }
 
     /// Records the error of a client, or counts it if it is this machine's.

@@ -26,6 +26,7 @@ use serde::de::DeserializeOwned;
 
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
+use crate::user::exchanges::{CallExchange, add_traceparent};
 use crate::user::recording::InFlight;
 use crate::user::request_program::{completed, header_value};
 use crate::user::runner::Flow;
@@ -155,7 +156,10 @@ impl<'a> GrpcRequest<'a> {
         let target = self.user.target(url)?;
         let headers = completed(std::mem::replace(&mut self.metadata, Ok(Vec::new()))?, &target, None, &[]);
         let (method, timeout) = (Method::POST, self.timeout);
-        let request = Outgoing { method, target, headers, body: None, timeout, redirects_max: 0, keep_body: true };
+        let mut request = Outgoing { method, target, headers, body: None, timeout, redirects_max: 0, keep_body: true };
+        if self.user.context.capture.trace_sampled_ppm().is_some() {
+            add_traceparent(&mut request, &self.user.context.capture);
+        }
         RequestHead::new(&request, name.path())
     }
 }
@@ -275,12 +279,13 @@ impl GrpcStream<'_> {
         if let Some(fault) = outcome.result.as_ref().err().and_then(CallError::generator_fault) {
             return Err(at_limit(self.user.back_off(fault).await).await);
         }
-        let result = outcome.failure(&self.expected).map_or(Ok(()), Err).and_then(|()| {
-            let reply = self.reply(&mut outcome);
-            self.checks.drain(..).try_for_each(|check| check(&reply)).map(|()| reply)
-        });
-        self.user.record_call(self.endpoint, &outcome, result.as_ref().err().map(String::as_str));
-        result.map_err(TaskError::recorded)
+        let reply = self.reply(&mut outcome);
+        let failure =
+            outcome.failure(&self.expected).or_else(|| self.checks.drain(..).find_map(|check| check(&reply).err()));
+        let first_reply = reply.messages.first().map(GrpcMessage::bytes);
+        let call = CallExchange { method: &self.method, outcome: &outcome, metadata: &reply.metadata, first_reply };
+        self.user.record_call(self.endpoint, &call, failure.as_deref());
+        failure.map_or(Ok(reply), |failure| Err(TaskError::recorded(failure)))
     }
 
     fn reply(&mut self, outcome: &mut Outcome) -> GrpcReply {
@@ -297,7 +302,9 @@ impl Drop for GrpcStream<'_> {
         // That of a user who is cut off counts as interrupted.
         if let Some((call, in_flight)) = self.call.take().filter(|_| !self.user.is_cut() && !std::thread::panicking()) {
             let outcome = self.user.finish_call(call, in_flight);
-            self.user.record_call(self.endpoint, &outcome, outcome.failure(&self.expected).as_deref());
+            let (method, metadata) = (&self.method, &outcome.metadata);
+            let call = CallExchange { method, outcome: &outcome, metadata, first_reply: self.inbox.front() };
+            self.user.record_call(self.endpoint, &call, outcome.failure(&self.expected).as_deref());
         }
     }
 }

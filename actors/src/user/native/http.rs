@@ -23,6 +23,7 @@ use url::form_urlencoded;
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
 use super::response::Response;
+use crate::user::exchanges::{HttpExchange, add_traceparent};
 use crate::user::recording::Exchanged;
 use crate::user::request_program::{completed, header_value, with_query};
 use crate::user::runner::Flow;
@@ -294,7 +295,7 @@ impl HttpRequest<'_, &mut UserContext> {
             // It may have failed at once, as to a host that is not allowed.
             self.user.give_way().await;
         }
-        self.judge(endpoint, outcome)
+        self.judge(endpoint, &outgoing, outcome)
     }
 
     /// The line of the statistics.
@@ -313,7 +314,7 @@ impl HttpRequest<'_, &mut UserContext> {
         }
         let method = Method::from_bytes(self.method.as_bytes()).map_err(|_| "invalid method".to_owned())?;
         let target = self.user.target(&with_query(&self.url, &self.query))?;
-        Ok(Outgoing {
+        let mut outgoing = Outgoing {
             method,
             headers: completed(std::mem::take(&mut self.headers), &target, self.content_type, &self.omitted_headers),
             target,
@@ -321,12 +322,16 @@ impl HttpRequest<'_, &mut UserContext> {
             timeout: self.timeout,
             redirects_max: self.redirects_max,
             keep_body: self.keep_body || self.user.context.observer.is_some(),
-        })
+        };
+        if self.user.context.capture.trace_sampled_ppm().is_some() {
+            add_traceparent(&mut outgoing, &self.user.context.capture);
+        }
+        Ok(outgoing)
     }
 
-    pub(super) fn judge(self, endpoint: EndpointId, outcome: Outcome) -> TaskResult<Response> {
+    pub(super) fn judge(self, endpoint: EndpointId, request: &Outgoing, outcome: Outcome) -> TaskResult<Response> {
         let Self { user, statuses, checks, keep_body, .. } = self;
-        let Outcome { result, latency, ended, phases, .. } = outcome;
+        let Outcome { result, latency, ended, phases, last_hop, .. } = outcome;
         let judged = result.map_err(|error| error.to_string()).map(|received| {
             let response = Response { received, elapsed: latency, is_body_read: false.into() };
             let failure = failure_of(&response, &statuses, checks, !keep_body && response.received.content_bytes > 0);
@@ -336,7 +341,9 @@ impl HttpRequest<'_, &mut UserContext> {
             Ok((response, failure)) => (response.received.content_bytes, failure.as_deref()),
             Err(failure) => (0, Some(failure.as_str())),
         };
-        user.record_exchanged(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes });
+        let response = judged.as_ref().ok().map(|(response, _)| &response.received);
+        let exchange = HttpExchange { request, last_hop: &last_hop, response };
+        user.record_exchange(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes }, Some(&exchange));
         match judged {
             Ok((response, None)) => Ok(response),
             Ok((_, Some(failure))) | Err(failure) => Err(TaskError::recorded(failure)),

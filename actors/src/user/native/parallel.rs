@@ -57,8 +57,9 @@ impl Batch for NativeBatch<'_> {
         }
     }
 
-    fn finish(&mut self, user: &mut UserContext, index: usize, Answer { endpoint, outcome }: Answer) {
+    fn finish(&mut self, user: &mut UserContext, index: usize, answer: Answer<'static>) {
+        let Answer { endpoint, request: sent, outcome } = answer;
         self.results[index] =
-            self.requests[index].take().map(|request| request.with_user(user).judge(endpoint, outcome));
+            self.requests[index].take().map(|request| request.with_user(user).judge(endpoint, &sent, outcome));
     }
 }

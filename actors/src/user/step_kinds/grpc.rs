@@ -23,6 +23,7 @@ use bytes::Bytes;
 use minijinja::Value;
 
 use super::StepKind;
+use crate::user::exchanges::CallExchange;
 use crate::user::program::Compiler;
 use crate::user::recording::{Exchanged, InFlight};
 use crate::user::request::first_failure;
@@ -252,7 +253,8 @@ impl GrpcProgram {
                 Err(reason) => failure = failure.or_else(|| Some(reason.clone())),
             }
         }
-        user.record_call(*endpoint, outcome, failure.as_deref());
+        let call = CallExchange { method, outcome, metadata: &outcome.metadata, first_reply: replies.first() };
+        user.record_call(*endpoint, &call, failure.as_deref());
         if has_variables { Flow::Continue } else { Flow::EndTask }
     }
 }
@@ -305,8 +307,13 @@ impl Runner {
         outcome
     }
 
-    pub(in crate::user) fn record_call(&mut self, endpoint: EndpointId, outcome: &Outcome, failure: Option<&str>) {
-        let Outcome { latency, ended, phases, content_bytes, .. } = *outcome;
-        self.record_exchanged(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes });
+    pub(in crate::user) fn record_call(
+        &mut self,
+        endpoint: EndpointId,
+        call: &CallExchange<'_>,
+        failure: Option<&str>,
+    ) {
+        let Outcome { latency, ended, phases, content_bytes, .. } = *call.outcome;
+        self.record_exchange(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes }, Some(call));
     }
 }

@@ -55,6 +55,12 @@ fn runs(api: &mut Writer) {
         .asked::<String>("name", "Its name.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
+    api.get("getRunSamples", paths::RUN_SAMPLES, "Samples of the failed and the slowest requests of a run.")
+        .asked::<String>("method", "Only those of this method.")
+        .asked::<String>("name", "Only those of this name.")
+        .asked::<String>("error", "Only the failures with this text.")
+        .fails(&[400])
+        .gives_as(200, JSON, Ref::from_schema_name("Samples"));
     api.get("compareRuns", paths::RUN_COMPARE, "What has become worse in a run since another one, beyond a tolerance.")
         .asked::<String>("base", "The run that it is held against.")
         .asked::<f64>("tolerance", "How much worse figures may be, as a share: 0.1 unless it is said.")

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use akrida_model::ids::WorkerId;
 use akrida_model::limits::ENDPOINTS_DEFAULT;
+use akrida_model::samples::Samples;
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::resolution::{NameQuota, Resolution};
@@ -81,5 +82,6 @@ fn downgrade(second: &mut MergedInterval, cluster_version: u32) {
     }
     if cluster_version < DETAILS {
         second.measurements.resolution = Resolution::default();
+        second.measurements.samples = Samples::default();
     }
 }

@@ -1,6 +1,7 @@
 //! Tells a worker where it stands. All of it is derived from the state, so that it can be repeated at any time.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::samples::CaptureSettings;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
@@ -190,5 +191,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         is_hosted: run.master_side().is_some(),
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,
+        capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },
     }
 }

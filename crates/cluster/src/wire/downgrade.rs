@@ -6,11 +6,13 @@
 //!   [`FrameKind::MasterSide`]
 //! - protocol 3: load reports and client paths in deltas
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
-//! - protocol 5: the limit of names; wider intervals
+//! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
 
 use std::sync::Arc;
 
 use akrida_model::bundle::BundleKind;
+use akrida_model::positional::is_set;
+use akrida_model::samples::{CaptureSettings, Samples};
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::resolution::Resolution;
 
@@ -30,6 +32,10 @@ impl ToWorker {
             // Such a worker keeps 500 names apart.
             Self::Begin(mut assignment) if protocol < 5 && assignment.max_names.is_some() => {
                 assignment.max_names = None;
+                Self::Begin(assignment).for_protocol(protocol)
+            }
+            Self::Begin(mut assignment) if protocol < 5 && is_set(&assignment.capture) => {
+                assignment.capture = CaptureSettings::default();
                 Self::Begin(assignment).for_protocol(protocol)
             }
             Self::Hook(_) if protocol < 4 => None,
@@ -74,6 +80,10 @@ impl FromWorker {
                 Self::Delta(delta).for_protocol(protocol)
             }
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
+            Self::Delta(mut delta) if protocol < 5 && !delta.interval.measurements.samples.is_empty() => {
+                delta.interval.measurements.samples = Samples::default();
+                Self::Delta(delta).for_protocol(protocol)
+            }
             Self::Delta(mut delta) if protocol < 4 && !delta.interval.measurements.metrics.is_empty() => {
                 delta.interval.measurements.metrics.0.clear();
                 Self::Delta(delta).for_protocol(protocol)

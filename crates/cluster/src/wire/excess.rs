@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use akrida_model::hooks::VALUES_BYTES_MAX;
-use akrida_model::limits;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
+use akrida_model::{limits, samples};
 use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
 
@@ -59,6 +59,7 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     holds(endpoints.keys().all(is_short_name), "the name of a request")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     holds(interval.measurements.metrics.0.keys().all(is_short_metric), "the name of a metric")?;
+    holds(interval.measurements.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());

@@ -30,6 +30,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::samples::CaptureSettings;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
@@ -215,11 +216,14 @@ pub struct Assignment {
     /// The limit of names in the statistics, if not the default.
     #[serde(default)]
     pub max_names: Option<u32>,
+    /// Its samples and trace context. From protocol 5 on.
+    #[serde(default)]
+    pub capture: CaptureSettings,
 }
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks, max_names });
+} optional { is_hosted, has_hooks, max_names, capture });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

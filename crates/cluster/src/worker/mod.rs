@@ -158,6 +158,12 @@ impl WorkerCore {
         self.run.as_ref().map_or(0, ActiveRun::segment)
     }
 
+    /// Whether the statistics are reset after the interval that [`Output::Seal`] ends.
+    #[must_use]
+    pub fn ends_segment(&self) -> bool {
+        self.run.as_ref().is_some_and(ActiveRun::ends_segment)
+    }
+
     /// Sealed deltas that are not known to be safe.
     #[must_use]
     pub fn unsafe_deltas(&self) -> usize {

@@ -119,6 +119,10 @@ impl ActiveRun {
         self.sealing.segment()
     }
 
+    pub(super) fn ends_segment(&self) -> bool {
+        self.sealing.ends_segment()
+    }
+
     /// A leader says something about the run.
     pub(super) fn hear(&mut self, message: ToWorker, now_us: u64) -> Vec<Output> {
         match message {

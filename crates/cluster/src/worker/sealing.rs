@@ -111,6 +111,11 @@ impl Sealing {
         self.segment
     }
 
+    /// Whether the statistics are reset after the seal that was asked for.
+    pub(super) fn ends_segment(&self) -> bool {
+        self.asked.as_ref().is_some_and(|seal| seal.opens_segment.is_some())
+    }
+
     /// Whether the last delta is sealed.
     pub(super) fn is_over(&self) -> bool {
         self.is_over

@@ -9,6 +9,7 @@ use super::{Began, Client, Outcome, Session};
 use crate::connect::UserConnector;
 use crate::error::HttpError;
 use crate::events::{EventReader, OpenBody};
+use crate::last_hop::LastHop;
 use crate::lean::LeanTransport;
 use crate::request::Outgoing;
 use crate::response::Response;
@@ -41,12 +42,12 @@ impl Client {
         let Self { session: Session { transport, connector, cookies }, watchdog, .. } = self;
         let opening = Opening { transport, connector, body: Cell::new(None) };
         let mut session = Session { transport: opening, connector: connector.clone(), cookies: cookies.share() };
-        let began = Began::now(&connector.meter, request);
+        let (began, mut last_hop) = (Began::now(&connector.meter, request), LastHop::default());
         let result = {
-            let follow = pin!(session.follow(request));
+            let follow = pin!(session.follow(request, &mut last_hop));
             watchdog.watch(began.deadline(), follow).await
         };
-        let outcome = began.ended(result);
+        let outcome = began.ended(result, last_hop);
         let (Ok(response), Some(body)) = (&outcome.result, session.transport.body.take()) else {
             return (outcome, None);
         };

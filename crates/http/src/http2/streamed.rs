@@ -79,7 +79,7 @@ async fn receive_head(
     if is_streamed(status) {
         return Ok((Response::new(status, headers, Content::default(), 0), Some(stream)));
     }
-    let mut content = Content::new(keep_body, None);
+    let mut content = Content::new(status, keep_body, None);
     let content_bytes = read_body(stream, &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(status, headers, content, content_bytes);

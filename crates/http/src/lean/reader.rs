@@ -213,7 +213,7 @@ impl Body {
             Framing::Chunked => (End::Chunked(Chunked::new()), None),
             Framing::UntilClose => (End::WithConnection, None),
         };
-        Self { head, block, end, content: Content::new(keep, expected), bytes: 0 }
+        Self { head, block, end, content: Content::new(head.status, keep, expected), bytes: 0 }
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
         None => write_header(out, "Host", host),
     }
     let mut close = false;
-    let mut jar = exchange.cookie.as_ref();
+    let mut jar = exchange.cookie;
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {

@@ -41,6 +41,9 @@ class LocalController(Controller):
         with suppress(ConnectionRefusedError):
             self.pool = RunLink(options, self.recorder, self.report_exception).pool
 
+    def command_capture(self, settings: dict[str, Any]) -> None:
+        self.recorder.sampler.configure(settings)
+
     def command_start(self, _: None) -> None:
         if not self.is_open:
             self.command_launched(None)
@@ -102,6 +105,7 @@ class LocalController(Controller):
     def report(self) -> None:
         memory_bytes = self.process.memory_info().rss
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
+        self.recorder.sampler.flush(self.send)
         self.send("stats", {**self.recorder.take_report(), "user_classes_count": self.runner.user_classes_count})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:

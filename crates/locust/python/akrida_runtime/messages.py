@@ -13,6 +13,9 @@ JOB = "akrida_job"
 USERS_STOPPED = "akrida_users_stopped"
 MASTER_STOPPED = "akrida_master_stopped"
 WARNING = "akrida_warning"
+# `samples.rs` describes this one.
+SAMPLES = "akrida_samples"
+RESET_SAMPLES = "akrida_reset_samples"
 
 # `limits::RELAYED_MESSAGE_BYTES_MAX` in Rust is the same.
 MESSAGE_BYTES_MAX = 8 * 1024 * 1024

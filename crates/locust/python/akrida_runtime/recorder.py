@@ -15,6 +15,7 @@ from locust import stats
 from .client.link import link
 from .client.tally import tally
 from .patching import module_of
+from .samples import Sampler
 
 NO_ATTRIBUTES: dict[str, Any] = {}
 STATS_MODULE = vars(stats)
@@ -56,6 +57,7 @@ class Samples:
         "failed_times",
         "failures",
         "first_byte_us",
+        "floor_ms",
         "may_fail",
         "times",
         "tls_us",
@@ -74,6 +76,8 @@ class Samples:
         self.content_length: Any = 0
         # Locust logs a failure right after its request.
         self.may_fail = False
+        # A success of the fast path is offered to the sampler above this time.
+        self.floor_ms = -1.0
 
 
 class Recorder:
@@ -83,6 +87,7 @@ class Recorder:
         self.on_reset = on_reset
         self.samples: dict[Any, Samples] = {}
         self.errors: dict[Any, Any] = {}
+        self.sampler = Sampler()
         self.reported_at = time.monotonic()
         self.is_open_model = False
         self.stock_log = stats.StatsEntry.log
@@ -133,13 +138,13 @@ class Recorder:
         position = next((at for at, handler in enumerate(handlers) if module_of(handler) == "locust.runners"), None)
         if position is None:
             return
-        stock, entry_type = handlers[position], stats.StatsEntry
+        stock, entry_type, offer = handlers[position], stats.StatsEntry, self.sampler.offer
         methods_of = operator.attrgetter("log", "_log_response_time", "_log_time_of_request")
         methods, log_request = methods_of(entry_type), stats.RequestStats.log_request
         # What the file has patched by now runs for each request.
         is_stock = all(module_of(one) == "locust.stats" for one in (self.stock_log, *methods[1:], log_request))
 
-        def record(method: Any, name: Any, response_time: Any, length: Any, phases: Any) -> None:
+        def record(method: Any, name: Any, response_time: Any, length: Any, phases: Any, exchange: Any = None) -> None:
             statistics = environment.stats
             entry = statistics.entries.get((name, method))
             pending = samples.get(entry)
@@ -165,6 +170,8 @@ class Recorder:
                     pending.connect_us.append(connect_us)
                 if tls_us:
                     pending.tls_us.append(tls_us)
+                if exchange is not None and response_time > pending.floor_ms:
+                    pending.floor_ms = offer(method, name, response_time, length, None, exchange, None)
 
         @functools.wraps(stock)
         def on_request(
@@ -174,17 +181,19 @@ class Recorder:
             response_length: Any,
             exception: Any = None,
             response: Any = None,
+            url: Any = None,
             **_: Any,
         ) -> None:
             attributes = getattr(response, "__dict__", NO_ATTRIBUTES)
             if "akrida_phases" not in attributes:
                 stock(request_type, name, response_time, response_length, exception)
-                return
-            if type(response_time) is int:
-                response_time = untruncated(response_time, attributes)
-            record(request_type, name, response_time, response_length, attributes["akrida_phases"])
-            if exception:
-                environment.stats.log_error(request_type, name, exception)
+            else:
+                if type(response_time) is int:
+                    response_time = untruncated(response_time, attributes)
+                record(request_type, name, response_time, response_length, attributes["akrida_phases"])
+                if exception:
+                    environment.stats.log_error(request_type, name, exception)
+            offer(request_type, name, response_time, response_length, exception, response, url)
 
         handlers[position] = on_request
         tally.listeners, tally.record = [on_request], record
@@ -207,6 +216,7 @@ class Recorder:
                 if statistics is self.environment.stats:
                     self.samples.clear()
                     self.errors.clear()
+                    self.sampler.reset()
                     tally.clear()
                     if had_requests:
                         self.on_reset()

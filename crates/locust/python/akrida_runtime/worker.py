@@ -92,6 +92,8 @@ class Worker:
         environment.events.quitting._handlers.insert(0, lambda **_: runner.stats.errors.clear())
         # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
         self.recorder = Recorder(environment, on_reset=lambda: None)
+        if self.configuration["capture"]:
+            self.recorder.sampler.configure(self.configuration["capture"])
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
@@ -112,6 +114,7 @@ class Worker:
         report_forever(runner)
 
     def fill_report(self, data: dict[str, Any], **_: Any) -> None:
+        self.recorder.sampler.flush(self.notify)
         data.update(self.recorder.take_report())
         statistics = self.runner.stats
         keep_last(ERRORS_KEPT, statistics.errors)
@@ -145,6 +148,9 @@ class Worker:
                 message.data = {"index": self.configuration["index"]}
             if kind == "quit":
                 self.stopper = self.stopper or gevent.spawn(self.end_run)
+            elif kind == messages.RESET_SAMPLES:
+                if not is_early:
+                    self.recorder.sampler.reset()
             elif kind == messages.MASTER_STOPPED:
                 self.has_master_stopped.set()
             elif kind in STOCK_KINDS or (self.runner and kind in self.runner.custom_messages):

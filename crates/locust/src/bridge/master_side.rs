@@ -69,6 +69,7 @@ impl Bridge {
             | FromWorker::Locustfile
             | FromWorker::Index(_)
             | FromWorker::Warning(_)
+            | FromWorker::Captured(_)
             | FromWorker::Other(_) => {}
         }
     }

@@ -16,6 +16,7 @@ use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
+use akrida_samples::capture::RunCapture;
 use tokio::sync::oneshot;
 
 use super::master_side::MasterSide;
@@ -43,6 +44,8 @@ pub struct StartProcesses {
     pub count: usize,
     /// Is kept at their resident memory, in bytes.
     pub memory_bytes: Arc<AtomicU64>,
+    /// Takes their samples and log lines.
+    pub capture: Arc<RunCapture>,
 }
 
 /// A run is to come; answered when so many processes are ready for it, or with the reason why they never will be.
@@ -142,7 +145,8 @@ impl Handler<StartProcesses> for Bridge {
     type Result = ();
 
     fn handle(&mut self, order: StartProcesses, context: &mut Context<Self>) {
-        let StartProcesses { launch, count, memory_bytes } = order;
+        let StartProcesses { launch, count, memory_bytes, capture } = order;
+        self.capture = capture;
         self.processes.memory_bytes = memory_bytes;
         if let Some(router) = &self.router {
             self.processes.start(launch, router.address(), count, &context.address());
@@ -243,6 +247,7 @@ impl Handler<Drain> for Bridge {
     type Result = actix::MessageResult<Drain>;
 
     fn handle(&mut self, _: Drain, _: &mut Context<Self>) -> Self::Result {
+        self.pass_on_reset();
         actix::MessageResult(Sealed {
             users: self.session.users(),
             cpu_permille: self.session.cpu_permille(),

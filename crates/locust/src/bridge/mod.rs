@@ -22,13 +22,14 @@ use akrida_actors::user::exhausted::ExhaustedNotice;
 use akrida_actors::worker::RunWarning;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
+use akrida_samples::capture::RunCapture;
 use akrida_state::command::StopReason;
 use futures_util::FutureExt;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::limits;
 use crate::message::from_worker::{self, FromWorker};
-use crate::message::to_worker::File;
+use crate::message::to_worker::{File, ToWorker};
 use crate::session::assignment::Counts;
 use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
@@ -52,6 +53,10 @@ pub struct Bridge {
     classes: Vec<Arc<str>>,
     master_side: Option<MasterSide>,
     warnings: Option<(RunId, Recipient<RunWarning>)>,
+    /// Of the run, if the processes are our own.
+    capture: Arc<RunCapture>,
+    /// The resets of the statistics that they were told of.
+    resets: u32,
     spawned: Spawned,
     /// Who is to be told once the code of the locustfile has ended the run.
     exhausted: Option<ExhaustedNotice>,
@@ -127,6 +132,8 @@ impl Bridge {
             classes: Vec::new(),
             master_side: None,
             warnings: None,
+            capture: Arc::default(),
+            resets: 0,
             spawned: Spawned::default(),
             exhausted: None,
             waiting: Vec::new(),
@@ -188,6 +195,18 @@ impl Bridge {
         if self.senders.get(&to).is_some_and(|sender| sender.try_send(frames).is_err()) {
             tracing::warn!(%node, "a Locust process takes no messages; its connection is closed");
             self.senders.remove(&to);
+        }
+    }
+
+    /// Has the processes select their samples afresh after a reset of the statistics.
+    fn pass_on_reset(&mut self) {
+        let resets = self.capture.resets();
+        if std::mem::replace(&mut self.resets, resets) != resets {
+            let send = |to: &ConnectionId| {
+                Some(Send { to: *to, node: Arc::clone(self.session.node_at(*to)?), message: ToWorker::ResetSamples })
+            };
+            let sends: Vec<_> = self.senders.keys().filter_map(send).collect();
+            self.deliver(sends);
         }
     }
 
@@ -284,6 +303,9 @@ impl Handler<Event> for Bridge {
             }
             Event::Says { connection, body } => match from_worker::read(&body) {
                 Ok(FromWorker::Warning(text)) => self.warn(text),
+                Ok(FromWorker::Captured(captured)) => {
+                    self.capture.submit(&captured.log_and_convert(&self.capture, self.clock.now_us()));
+                }
                 Ok(FromWorker::Other(kind)) => {
                     // These may come by the thousand, and change nothing that `go_on` looks at.
                     self.relay_custom_message(&kind, body.to_vec());

@@ -142,7 +142,7 @@ mod tests {
         listening.expect("a free port");
         let console = Console { log_level: "INFO", shares_stdout: false };
         let launch = Launch::new(missing.join("python"), "l.py".into(), console);
-        let start = StartProcesses { launch, count: 1, memory_bytes: Arc::default() };
+        let start = StartProcesses { launch, count: 1, memory_bytes: Arc::default(), capture: Arc::default() };
         bridge.send(start).await.expect("it lives");
 
         symlink(&there, &missing).expect("a link");

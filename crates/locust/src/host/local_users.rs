@@ -13,7 +13,9 @@ use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::samples::Samples;
 use akrida_model::stats::measurements::Measurements;
+use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::watch;
@@ -24,7 +26,7 @@ use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
 use crate::session::LOST;
 use crate::stall_detector::StallDetector;
-use crate::{limits, report};
+use crate::{limits, report, samples};
 
 /// What the process has reported of the current run. The host writes it, and the worker drains it.
 #[derive(Debug, Default)]
@@ -36,6 +38,9 @@ pub(super) struct LocalReports {
     vitals: Vitals,
     stalls: StallDetector,
     measured: Measurements,
+    /// Held back like `measured`.
+    samples: Samples,
+    capture: Arc<RunCapture>,
     /// Resets by the code that the run has not applied yet.
     pending_resets: u32,
     /// The statistics segment that `measured` belongs to, at least.
@@ -54,13 +59,17 @@ impl LocalReports {
                 self.measured.merge(&measured);
                 self.users = report::in_order(&self.classes, &report.user_classes_count.unwrap_or_default());
             }
+            FromWorker::Captured(captured) => {
+                self.samples
+                    .merge(&captured.log_and_convert(&self.capture, self.clock.map_or(0, |clock| clock.now_us())));
+            }
             _ => {}
         }
     }
 
     /// The code has reset its statistics. What follows is held back until the run has done so, too, and would not drop it.
     pub(super) fn begin_reset(&mut self) {
-        self.measured = Measurements::default();
+        (self.measured, self.samples) = Default::default();
         self.pending_resets += 1;
     }
 
@@ -83,6 +92,9 @@ impl LocalReports {
 
     fn drain(&mut self, segment: u32) -> Sealed {
         let is_held = self.pending_resets > 0 || segment < self.segment;
+        if !is_held {
+            self.capture.submit(&std::mem::take(&mut self.samples));
+        }
         Sealed {
             users: self.users.clone(),
             cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
@@ -103,15 +115,22 @@ impl ExternalRunner for Host {
         &self,
         scenario: &Scenario,
         assignment: &Assignment,
-        _: &RunLinks,
+        links: &RunLinks,
         services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
-        self.reports.send_replace(LocalReports { users: vec![0; classes.len()], classes, ..LocalReports::default() });
+        let (capture, settings) = (Arc::clone(&links.capture), samples::settings(&links.capture));
+        self.reports.send_replace(LocalReports {
+            users: vec![0; classes.len()],
+            classes,
+            capture,
+            ..LocalReports::default()
+        });
         let users = LocalUsers { host: self.clone(), stop_timeout: Duration::from_millis(assignment.stop_timeout_ms) };
         let extensions = Extensions::open(scenario, assignment, services);
         Box::pin(async move {
             let extensions = extensions?;
+            users.host.send(Request::Capture(settings)).await;
             if let Some(extensions) = &extensions {
                 users.host.send(Request::Connect(extensions.link.clone())).await;
             }

@@ -86,6 +86,7 @@ enum Request {
     Init,
     Quit(oneshot::Sender<Option<u8>>),
     Connect(LinkOptions),
+    Capture(serde_json::Value),
     StartUsers,
     StopUsers,
     Route(RouteRequest, oneshot::Sender<RouteResponse>),

@@ -24,6 +24,8 @@ pub(crate) enum Command {
     Begin { settings: Settings, is_open: bool },
     /// Connect to the socket of the run, for its rows and arrivals.
     Connect(LinkOptions),
+    /// Capture this of single requests.
+    Capture(Value),
     /// The workers of the run have changed.
     Workers(Vec<Worker>),
     /// Start the test, which fires `test_start`.

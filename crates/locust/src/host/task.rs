@@ -182,6 +182,7 @@ impl Task {
             Request::Quit(answer) => self.wait_for_quit(answer),
             Request::Init => self.ensure_initialized(),
             Request::Connect(link) => self.command(&Command::Connect(link)),
+            Request::Capture(settings) => self.command(&Command::Capture(settings)),
             Request::StartUsers if self.owned_run().is_some_and(|run| run.starts_before_launch()) => {
                 self.command(&Command::Launched);
             }

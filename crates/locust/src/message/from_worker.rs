@@ -8,6 +8,8 @@ use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
+use crate::samples::Captured;
+
 /// What a worker says.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FromWorker {
@@ -35,6 +37,8 @@ pub enum FromWorker {
     Index(u32),
     /// A warning for the run: told by workers that we start.
     Warning(String),
+    /// Samples and lines of the request log: told by workers that we start.
+    Captured(Box<Captured>),
     /// Something else, which the code of a locustfile says.
     Other(String),
 }
@@ -253,6 +257,7 @@ impl<'de> Visitor<'de> for Parts {
             }),
             "akrida_index" => FromWorker::Index(part(&mut parts)?),
             "akrida_warning" => FromWorker::Warning(part(&mut parts)?),
+            "akrida_samples" => FromWorker::Captured(part(&mut parts)?),
             "logs" => FromWorker::Logs(part::<Logs, _>(&mut parts)?.logs),
             _ => {
                 let _: IgnoredAny = part(&mut parts)?;

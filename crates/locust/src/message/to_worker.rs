@@ -29,6 +29,8 @@ pub enum ToWorker {
     Stop,
     /// All users are to stop, and the worker ends.
     Quit,
+    /// The statistics of the run were reset, so samples are selected afresh. Only for workers that we start.
+    ResetSamples,
     /// The locustfile that was asked for.
     Locustfile(Locustfile),
 }
@@ -96,6 +98,7 @@ impl ToWorker {
             Self::UpdateUserClass(change) => message("update_user_class", change, node),
             Self::SpawningComplete { user_count } => message("spawning_complete", one("user_count", *user_count), node),
             Self::Stop => message("stop", (), node),
+            Self::ResetSamples => message("akrida_reset_samples", (), node),
             Self::Quit => message("quit", (), node),
             Self::Locustfile(locustfile) => message("locustfile", locustfile, node),
         }

@@ -165,9 +165,12 @@ impl Process {
             "routes",
             "rows",
             "run_link",
+            "samples",
             "server",
             "settings",
             "shapes",
+            "snapshots",
+            "trace_context",
             "users",
             "worker"
         );

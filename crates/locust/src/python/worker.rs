@@ -42,6 +42,8 @@ pub struct Launch {
     pub is_hosted: bool,
     /// The stop timeout of the run.
     pub stop_timeout_s: f64,
+    /// What they capture of single requests; nothing if null.
+    pub capture: Value,
     /// The folder of the locustfile, if it is deleted when nobody needs it any more.
     pub folder: Option<Arc<TempDir>>,
     /// The working directory of the processes; ours if `None`.
@@ -67,6 +69,7 @@ impl Launch {
             first: 0,
             is_hosted: false,
             stop_timeout_s: 0.0,
+            capture: Value::Null,
             folder: None,
             directory: None,
             variables: Vec::new(),
@@ -100,6 +103,7 @@ impl Launch {
             "stock_arguments": self.stock_arguments.iter().map(String::as_str).chain(ours).collect::<Vec<_>>(),
             "index": self.first + number,
             "is_hosted": self.is_hosted,
+            "capture": self.capture,
             "stop_timeout_s": self.stop_timeout_s,
         });
         let process = Process::start(python, &number.to_string(), self.console, &self.client, &configuration, on_exit)?;

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::WorkerId;
 use crate::limits::WATERMARK_WAIT_MAX;
 use crate::plan::arrivals::{ArrivalPlan, ArrivalRate};
+use crate::samples::Samples;
 use crate::stats::measurements::Measurements;
 use crate::stats::run::MergedIntervals;
 use crate::threshold::Threshold;
@@ -175,6 +176,8 @@ impl Search {
         for (&(_, second), interval) in &intervals.seconds {
             let known = self.pending.entry(second.max(self.next_s)).or_default();
             known.measurements.merge_batch(&interval.measurements);
+            // The run keeps them.
+            known.measurements.samples = Samples::default();
             for (worker, figures) in &interval.workers {
                 known.workers.insert(worker.clone());
                 known.cpu_permille = known.cpu_permille.max(figures.cpu_permille);

@@ -14,6 +14,7 @@ use super::sum::EndpointSum;
 use super::text::{error_text, traceback_text};
 use crate::ids::WorkerId;
 use crate::limits;
+use crate::samples::Samples;
 
 /// The kind of generator error that tells of users which did not start because a worker had no memory for them.
 pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
@@ -54,11 +55,14 @@ pub struct Measurements {
     /// The level of detail. Written only from cluster version and protocol 5 on.
     #[serde(default)]
     pub resolution: Resolution,
+    /// Examples of failures and of slow requests. Written only from cluster version and protocol 5 on.
+    #[serde(default)]
+    pub samples: Samples,
 }
 
 crate::serialize_by_position!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
-} optional { rounded_latencies, client_paths, unfinished_tasks, metrics, resolution });
+} optional { rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
@@ -274,6 +278,7 @@ impl Measurements {
         self.client_paths.merge(&other.client_paths);
         self.unfinished_tasks = self.unfinished_tasks.saturating_add(other.unfinished_tasks);
         self.metrics.merge(&other.metrics);
+        self.samples.merge(&other.samples);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

@@ -18,6 +18,15 @@ use crate::limits;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct EndpointId(u32);
 
+impl EndpointId {
+    /// Its position among the endpoints of its recorder, which count from 0.
+    #[must_use]
+    #[inline]
+    pub fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
 /// One request or transaction.
 #[derive(Clone, Copy, Debug)]
 pub struct Sample<'a> {
@@ -101,6 +110,12 @@ impl Recorder {
         self.endpoints.push(Slot::new(key.clone()));
         self.ids.insert(key.clone(), id);
         id
+    }
+
+    /// The endpoint of a handle.
+    #[must_use]
+    pub fn key(&self, endpoint: EndpointId) -> Option<&EndpointKey> {
+        self.endpoints.get(endpoint.index()).map(|slot| &slot.key)
     }
 
     /// The handles of the trends of a streamed request, in the order of [`StreamMetric::ALL`].

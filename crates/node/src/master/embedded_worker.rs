@@ -53,7 +53,7 @@ impl EmbeddedWorker {
         let name = NAMES.into_iter().find(is_free).unwrap_or(NAMES[0]);
         let (id, incarnation) = (WorkerId(name.into()), Incarnation(fastrand::u64(1..)));
         let read_large = large_files(control);
-        let worker = within_master::start(id.clone(), incarnation, origin, options, local, read_large);
+        let worker = within_master::start(id.clone(), incarnation, origin, options, local, read_large)?;
         let Attachments { attach, uplink, .. } = &master.attachments;
         let attached = Attach { worker: id.clone(), incarnation, downlink: worker.clone().recipient() };
         attach.send(attached).await.context("the coordinator has ended")?;

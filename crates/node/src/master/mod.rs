@@ -353,7 +353,14 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
 }
 
 fn build_spec(config: &MasterConfig, control: &Arc<Control>, part: &RunMode) -> BuildSpec {
-    web_parts::build_spec_of(distribution(config), large_files(control), part.own_file())
+    let build = web_parts::build_spec_of(distribution(config), large_files(control), part.own_file());
+    // Pages know nothing of this master's flags for samples and traces, which were checked when they were read.
+    let defaults = part.load().parse_capture().unwrap_or_default();
+    Arc::new(move |start| {
+        let mut spec = build(start)?;
+        spec.capture = spec.capture.or(&defaults);
+        Ok(spec)
+    })
 }
 
 /// Reads large files of scenarios from this master's disk.

@@ -66,6 +66,7 @@ pub fn renderers() -> Renderers {
         live_run: live_run_with_verdict,
         series: summary::series,
         latencies: latencies::latencies,
+        samples: akrida_report::samples::select_json,
         comparison: |base, new, tolerance| Comparison::of(base, new, tolerance).to_json(),
         locust_page: locust_page::template_args,
     }

@@ -51,7 +51,7 @@ pub fn run(origin: &Origin, role: &WorkerRole) -> anyhow::Result<Exit> {
             None => None,
         };
         let profile = profile(origin, role);
-        let worker = start_worker(engine(origin, role, incarnation, files, bridge), role, profile, incarnation);
+        let worker = start_worker(engine(origin, role, incarnation, files, bridge)?, role, profile, incarnation);
         // Before the links: to look masters up may take long.
         let _monitoring = watched::start(&role.config, worker.clone())?;
         let links = MasterLinks::start(links_options, worker.clone().recipient()).await;
@@ -134,13 +134,16 @@ fn engine(
     incarnation: Incarnation,
     files: WorkerFiles,
     bridge: Option<Addr<Bridge>>,
-) -> EngineOptions {
+) -> anyhow::Result<EngineOptions> {
     let (mut compile_options, kept) = (role.options.clone(), kept(role.config.performance));
     if bridge.is_some() && !std::mem::take(&mut compile_options.allowed_hosts).is_empty() {
         tracing::warn!("--allow-host has no effect on a bridge: its Locust workers make their own connections");
     }
     if bridge.is_some() && !compile_options.pinned_addresses.is_empty() {
         tracing::warn!("--resolve has no effect on a bridge: its Locust workers make their own connections");
+    }
+    if bridge.is_some() && compile_options.request_log.is_some() {
+        tracing::warn!("--request-log has no effect on a bridge: its Locust workers report no single requests");
     }
     // Users cannot take more processors than there are threads for them.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
@@ -152,7 +155,7 @@ fn engine(
     // A bridge serves the files that it read at its start; our own processes load them for each run.
     let served = (has_own_copy && bridge.is_some()).then(|| OwnCopy::read(&role.options.scenario));
     let (origin, files) = (origin.clone(), Arc::new(files));
-    EngineOptions {
+    Ok(EngineOptions {
         scenario: None,
         external_runner: None,
         natives,
@@ -176,7 +179,8 @@ fn engine(
             prepared.map_err(|error| format!("{error:#}"))
         }))),
         row_origin: RowOrigin::Leader,
-    }
+        capture: role.options.open_capture()?,
+    })
 }
 
 fn kept(performance: Performance) -> KeptMax {

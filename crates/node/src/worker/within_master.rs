@@ -27,7 +27,7 @@ pub(crate) fn start(
     options: &RunOptions,
     local: Option<Host>,
     read_large: ReadLarge,
-) -> Addr<WorkerActor> {
+) -> anyhow::Result<Addr<WorkerActor>> {
     let (natives, origin, compile_options) = (origin.natives(), origin.clone(), options.clone());
     let compile = move |bundle: &Bundle| {
         let external_runner = match local.clone().filter(|_| locustfile::is_in(bundle)) {
@@ -49,6 +49,7 @@ pub(crate) fn start(
         seed: incarnation.0,
         compile: Some(Compile(Arc::new(compile))),
         row_origin: RowOrigin::Leader,
+        capture: options.open_capture()?,
     };
     let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
     let profile = WorkerProfile {
@@ -56,8 +57,8 @@ pub(crate) fn start(
         version: env!("CARGO_PKG_VERSION").into(),
         ..WorkerProfile::default()
     };
-    WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
+    Ok(WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
         let worker = WorkerActor::new(id, incarnation, engine).with_profile(profile);
         worker.with_memory_limit(container::usable_memory_bytes())
-    })
+    }))
 }

@@ -42,6 +42,8 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &locust_client(view);
     text += &generator_errors(view);
     text.extend(crate::hooks::lines(&view.hooks).iter().map(|(label, hook)| line(label, &printable(hook))));
+    let dropped = Some(view.samples.kept.dropped_log_lines).filter(|lines| *lines > 0);
+    text.extend(dropped.map(|lines| line("Request log", &format!("{lines} lines dropped"))));
     text += &left_out(view);
     text += &drills(view);
     let verdict = view.validity.verdict;

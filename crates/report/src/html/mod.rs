@@ -50,7 +50,11 @@ impl Theme {
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut templates = Environment::new();
     // The names decide what is escaped: everything in .html, nothing in .css.
-    for (name, source) in [("report.html", include_str!("report.html")), ("report.css", include_str!("report.css"))] {
+    for (name, source) in [
+        ("report.html", include_str!("report.html")),
+        ("samples.html", include_str!("samples.html")),
+        ("report.css", include_str!("report.css")),
+    ] {
         templates.add_template(name, source).expect("the built-in templates are well-formed");
     }
     templates.add_template("series.html", include_str!("series.html")).expect("it is well-formed");
@@ -65,8 +69,10 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
 pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<String, RenderError> {
     let charts: Vec<_> = charts::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
     let (page, ratios) = (Serde(page::content(view)), Serde(ratios));
+    let samples = Serde(crate::samples::to_json(view));
+    let sampled_rows: Vec<usize> = crate::samples::failures(view).into_keys().collect();
     let template = TEMPLATES.get_template("report.html")?;
     let (search, thresholds_title) = (view.search.as_ref().map(search::section), load_text::thresholds_title(view));
     let series = series::section(view);
-    Ok(template.render(context! { page, charts, series, search, thresholds_title, ratios, theme => theme.as_str() })?)
+    Ok(template.render(context! { page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() })?)
 }

@@ -66,6 +66,7 @@ pub(in crate::live) fn view() -> RunView {
         client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
         search: None,
         metrics: akrida_model::stats::metrics::Metrics::default(),
+        samples: Default::default(),
     }
 }
 

@@ -64,6 +64,7 @@ impl RunView {
             loads: Vec::new(),
             search: None,
             metrics: Metrics::default(),
+            samples: super::samples::SamplesView::default(),
         }
     }
 }

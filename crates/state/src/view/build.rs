@@ -11,6 +11,7 @@ use akrida_model::stats::run::{RunStats, latencies_of_all};
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
+use super::samples::SamplesView;
 use super::search::SearchView;
 use super::shortfall::{self, Shortfall};
 use super::silence::Silence;
@@ -68,6 +69,7 @@ impl RunView {
             loads: loads::of(run),
             search: SearchView::of(run),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
+            samples: SamplesView::of(run),
         }
     }
 }

@@ -14,6 +14,7 @@ pub mod master_side;
 mod no_requests;
 mod request_errors;
 mod resolution;
+pub mod samples;
 pub mod search;
 pub mod series_changes;
 pub mod shortfall;
@@ -110,6 +111,9 @@ pub struct RunView {
     /// The time series of each endpoint and each worker.
     #[serde(default, skip_serializing_if = "breakdown::BreakdownView::is_omitted")]
     pub breakdown: breakdown::BreakdownView,
+    /// Examples of failures and of slow requests.
+    #[serde(default, skip_serializing_if = "samples::SamplesView::is_empty")]
+    pub samples: samples::SamplesView,
 }
 
 /// What happened in mid-run to the cluster that generated the load.

@@ -24,7 +24,7 @@ impl<'a> HttpRequest<'a> {
         self.user.may_begin().await;
         let endpoint = self.endpoint();
         let outgoing = self.outgoing();
-        let Self { user, statuses, checks, timeout, .. } = self;
+        let Self { user, statuses, checks, .. } = self;
         // Code that retries what fails at once would let nobody else run.
         user.give_way().await;
         let outgoing =
@@ -35,7 +35,7 @@ impl<'a> HttpRequest<'a> {
             Err(Flow::Cut) => return pending().await,
             Err(_) => return Err(TaskError::recorded("this machine is at its limit")),
         };
-        let mut stream = OpenStream::new(user, endpoint, (&outcome, reader), format, timeout);
+        let mut stream = OpenStream::new(user, endpoint, (&outgoing, &outcome, reader), format);
         let response = outcome.result.map_err(|error| error.to_string()).and_then(|received| {
             let response = Response { received, elapsed: outcome.latency, is_body_read: false.into() };
             failure_of(&response, &statuses, checks, false).map_or(Ok(response), Err)

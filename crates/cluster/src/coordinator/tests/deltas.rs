@@ -56,6 +56,23 @@ fn client_paths_count_once_and_only_when_every_master_knows_them() {
 }
 
 #[test]
+fn samples_count_once_and_only_when_every_master_knows_them() {
+    for (version, lines) in [(4, 0), (5, 3)] {
+        let mut leader = Leader::running(&["a"], endless());
+        leader.proposals.push_back(Command::RaiseVersion(version));
+        leader.commit_all();
+        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+        delta.interval.measurements.samples.dropped_log_lines = 3;
+        for _ in 0..2 {
+            leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
+            assert!(leader.proposals.iter().all(|command| (command.since() == 5) == (version == 5)));
+            leader.commit_all();
+        }
+        assert_eq!(RunView::of(leader.run()).samples.kept.dropped_log_lines, lines);
+    }
+}
+
+#[test]
 fn deltas_that_come_while_a_batch_is_under_way_go_into_the_next() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.say("a", delta("a", 1, false));

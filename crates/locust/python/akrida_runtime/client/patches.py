@@ -37,6 +37,12 @@ class Watch:
         found = zip(self.names, self.read(self.modules))
         self.expected = tuple(dict(value) if name.endswith("*") else value for name, value in found)
 
+    def accept(self, stock: object, wrapper: object) -> None:
+        """Our own wrapper of a method is no patch."""
+        for attributes in self.expected:
+            if isinstance(attributes, dict):
+                attributes.update({key: wrapper for key, value in attributes.items() if value is stock})
+
     def reason(self) -> str | None:
         found = self.read(self.modules)
         if found != self.expected:

@@ -56,7 +56,7 @@ def is_open(session: Any) -> bool:
 
 
 def record(method: Any, name: Any, exchange: Exchange) -> None:
-    tally.record(method, name, exchange.total.took_us / 1000, len(exchange.content), exchange.phases())
+    tally.record(method, name, exchange.total.took_us / 1000, len(exchange.content), exchange.phases(), exchange)
 
 
 def extend(context_manager: Any) -> None:

@@ -1,0 +1,70 @@
+//! Samples and their settings keep their bytes, and builds that do not know them get none.
+
+use std::sync::Arc;
+
+use akrida_cluster::wire::FromWorker;
+use akrida_cluster::wire::body::{pack, unpack};
+use akrida_model::ids::RunId;
+use akrida_model::plan::Plan;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::samples::{
+    CaptureSettings, DELTA_BYTES_MAX, Message, ReceivedResponse, RequestSample, Samples, SentRequest, TraceContext,
+};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::{ErrorKey, Measurements};
+use akrida_state::cluster_version::DETAILS;
+use akrida_state::command::{Command, RunSpec};
+
+use crate::fixtures::{first_delta, first_second};
+use crate::golden::variants::sample_of;
+use crate::golden::{assert_same, compare};
+
+fn samples(body: &str) -> Samples {
+    let message = Message { head: "A: b\n".into(), body: body.into(), body_bytes: 9, is_truncated: true };
+    let trace = Some(TraceContext { id: [1, 2], is_sampled: true });
+    let sample = Arc::new(RequestSample {
+        ended_us: 3,
+        latency_us: 4,
+        phases_us: [Some(5), None, Some(6)],
+        worker: "w1".into(),
+        user: Some(7),
+        user_class: Some("Buyer".into()),
+        error: Some("boom".into()),
+        request: Some(SentRequest { method: "GET".into(), url: "http://a/".into(), trace, message: message.clone() }),
+        response: Some(ReceivedResponse { status: 500, message }),
+    });
+    let (mut samples, key) = (Samples { dropped_log_lines: 8, ..Samples::default() }, EndpointKey::request("GET", "/"));
+    samples.add_failure(ErrorKey::bounded(key.clone(), "boom"), Arc::clone(&sample));
+    samples.add_slow(key, sample);
+    samples
+}
+
+fn settings() -> CaptureSettings {
+    CaptureSettings { no_samples: true, trace_sampled_ppm: Some(1), trace_url: Some("http://a/{trace_id}".into()) }
+}
+
+fn message(samples: Samples) -> FromWorker {
+    FromWorker::Delta(Box::new(first_delta(first_second(Measurements { samples, ..Measurements::default() }))))
+}
+
+#[test]
+fn samples_and_their_settings_keep_their_bytes() {
+    let known = compare("samples", &[sample_of("samples", &samples("c")), sample_of("settings", &settings())]);
+    assert_same("samples", &unpack::<Samples>(&known[0].1).unwrap(), &samples("c"));
+}
+
+#[test]
+fn earlier_builds_get_neither() {
+    let sent = |protocol| message(samples("c")).for_protocol(protocol).map(|message| pack(&message));
+    let (plain, full) = (pack(&message(Samples::default())), pack(&message(samples("c"))));
+    assert_eq!([1, 4, 5].map(sent), [Some(plain.clone()), Some(plain), Some(full)]);
+    let spec = RunSpec::of_one_class("a", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
+    let spec = Box::new(RunSpec { capture: settings(), ..spec });
+    assert_eq!(Command::StartRun { run: RunId(1), spec }.since(), DETAILS);
+}
+
+#[test]
+fn a_delta_with_too_many_samples_is_rejected() {
+    assert!(message(samples("c")).check_bounds().is_ok());
+    assert!(message(samples(&"c".repeat(DELTA_BYTES_MAX / 4))).check_bounds().is_err());
+}

@@ -1,0 +1,59 @@
+//! What a request had become when it ended: samples show the hop that was answered, as it was sent.
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+
+use crate::lean::request_bytes;
+use crate::redirect::Hop;
+use crate::request::Outgoing;
+use crate::transport::Exchange;
+use crate::{HeaderValue, Method};
+
+/// What the client added to a request. It owns what the client had made anyway, so a request copies nothing for it.
+#[derive(Clone, Debug, Default)]
+pub struct LastHop {
+    pub(crate) redirect: Option<Rc<Hop>>,
+    /// From the user's jar.
+    pub(crate) cookie: Option<HeaderValue>,
+}
+
+impl LastHop {
+    /// Its method.
+    #[must_use]
+    pub fn method<'a>(&'a self, request: &'a Outgoing) -> &'a Method {
+        self.exchange(request).method
+    }
+
+    /// Its URL, without credentials.
+    #[must_use]
+    pub fn url(&self, request: &Outgoing) -> String {
+        let target = self.exchange(request).target;
+        let scheme = if target.https() { "https://" } else { "http://" };
+        let path = target.uri().path_and_query().map_or("/", |path| path.as_str());
+        [scheme, &String::from_utf8_lossy(target.host_header().as_bytes()), path].concat()
+    }
+
+    /// Its request line and headers, as HTTP/1.1 has them.
+    #[must_use]
+    pub fn head(&self, request: &Outgoing) -> Vec<u8> {
+        let mut head = Vec::new();
+        request_bytes::write_head(&mut head, &self.exchange(request));
+        head
+    }
+
+    /// Its body, unless a redirect has dropped it.
+    #[must_use]
+    pub fn body<'a>(&self, request: &'a Outgoing) -> Option<&'a Bytes> {
+        request.body.as_ref().filter(|_| self.exchange(request).with_body)
+    }
+
+    fn exchange<'a>(&'a self, request: &'a Outgoing) -> Exchange<'a> {
+        let (method, target, with_body) = match &self.redirect {
+            None => (&request.method, &request.target, true),
+            Some(hop) => (&hop.method, &hop.target, hop.with_body),
+        };
+        let with_secrets = request.target.may_share_secrets(target);
+        Exchange { method, target, request, with_body, with_secrets, proxy: None, cookie: self.cookie.as_ref() }
+    }
+}

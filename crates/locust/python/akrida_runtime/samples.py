@@ -1,0 +1,168 @@
+"""Selects samples and lines of the request log, as `sampler.rs` does. The parent masks them and writes the log."""
+
+from __future__ import annotations
+
+import itertools
+import logging
+import math
+import random
+import time
+from typing import Any, Callable, NamedTuple
+
+from gevent import getcurrent
+from locust import User
+from locust.stats import StatsError
+
+from . import messages, trace_context
+from .snapshots import Snapshot, take_snapshot, to_text
+
+# The same in Rust.
+FIRST_FAILURES_MAX = SLOWEST_MAX = 3
+KINDS_MAX = 1000
+# Names whose slowest requests are kept; the same as the most that a run may have.
+NAMES_MAX = 5000
+# Lines that wait for the next report.
+LINES_MAX = 100_000
+# So many of the largest fit into one message.
+SAMPLES_PER_MESSAGE, LINES_PER_MESSAGE = 50, 100
+
+user_numbers = itertools.count()
+logger = logging.getLogger("akrida")
+
+
+class Request(NamedTuple):
+    method: str
+    name: str
+    ended_unix_s: float
+    latency_ms: float | None
+    content_bytes: int
+    error: str | None
+    user: int | None
+    user_class: str | None
+
+
+class Candidate(NamedTuple):
+    request: Request
+    snapshot: Snapshot | None
+
+
+class Sampler:
+    def __init__(self) -> None:
+        self.keeps_samples = self.logs_failures = False
+        self.log_share = 0.0
+        # Its own, so that a locustfile that seeds `random` draws the same numbers with and without a log.
+        self.random = random.Random()
+        self.lines: list[tuple[object, ...]] = []
+        self.dropped_lines = 0
+        self.reset()
+
+    def configure(self, settings: dict[str, Any]) -> None:
+        self.keeps_samples, self.logs_failures = settings["keeps_samples"], settings["logs_failures"]
+        self.log_share = settings["log_share"]
+        trace_context.configure(settings["trace_share"])
+        self.reset()
+
+    def reset(self) -> None:
+        # By name and method: the response time above which a success is of interest.
+        self.floors_ms: dict[tuple[Any, Any], float] = {}
+        # The same key. Slowest first; those that were sent keep only their time.
+        self.slowest: dict[tuple[Any, Any], list[tuple[float, Candidate | None]]] = {}
+        self.unsent_names: set[tuple[Any, Any]] = set()
+        # By kind of failure. None stands for all kinds beyond the limit.
+        self.failures: dict[object, int] = {}
+        self.latest: dict[object, Candidate] = {}
+        self.first: list[Candidate] = []
+
+    def offer(self, method: Any, name: Any, time_ms: Any, length: Any, error: Any, source: Any, url: Any) -> float:
+        """Logs a request and holds it, as far as either is wanted. Returns the floor of its name."""
+        key = (name, method)
+        try:
+            floor_ms = self.floors_ms.get(key, -1.0)
+            if error or self.log_share or (time_ms is not None and time_ms > floor_ms):
+                floor_ms = self.observe(key, None if time_ms is None else float(time_ms), length, error, source, url)
+        except Exception:
+            # A `request` event may hold anything, and the locustfile must not notice samples.
+            logger.debug("no sample of a request", exc_info=True)
+            self.dropped_lines += bool(self.log_share or (error and self.logs_failures))
+            return -1.0
+        return floor_ms
+
+    def observe(self, key: Any, time_ms: float | None, length: Any, error: Any, source: Any, url: Any) -> float:
+        is_logged = (error and self.logs_failures) or (self.log_share and self.random.random() < self.log_share)
+        slowest = self.slowest.get(key)
+        if slowest is None and self.keeps_samples and len(self.slowest) < NAMES_MAX:
+            slowest = self.slowest[key] = []
+        is_slow = slowest is not None and time_ms is not None and time_ms > floor_of(slowest)
+        if is_logged or is_slow or (error and self.keeps_samples):
+            text = to_text(StatsError.parse_error(error)) if error else None
+            size = min(max(int(length or 0), 0), 2**63)
+            request = Request(to_text(key[1]), to_text(key[0]), time.time(), time_ms, size, text, *current_user())
+            candidate = Candidate(request, take_snapshot(source, url, size))
+            if is_logged:
+                self.log(candidate)
+            if error and self.keeps_samples:
+                self.hold_failure((key, text), candidate)
+            if is_slow and slowest is not None and time_ms is not None:
+                slowest.insert(sum(known_ms >= time_ms for known_ms, _ in slowest), (time_ms, candidate))
+                del slowest[SLOWEST_MAX:]
+                self.unsent_names.add(key)
+        floor_ms = -1.0 if self.log_share else math.inf if slowest is None else floor_of(slowest)
+        if slowest is not None or len(self.floors_ms) < NAMES_MAX:
+            self.floors_ms[key] = floor_ms
+        return floor_ms
+
+    def hold_failure(self, kind: object, candidate: Candidate) -> None:
+        kind = kind if kind in self.failures or len(self.failures) < KINDS_MAX else None
+        self.failures[kind] = count = self.failures.get(kind, 0) + 1
+        if count <= FIRST_FAILURES_MAX:
+            self.first.append(candidate)
+        else:
+            self.latest[kind] = candidate
+
+    def log(self, candidate: Candidate) -> None:
+        request, snapshot = candidate
+        if len(self.lines) < LINES_MAX:
+            self.lines.append((request, *(snapshot.outline() if snapshot else (None, None, None))))
+        else:
+            self.dropped_lines += 1
+
+    def flush(self, send: Callable[[str, dict[str, Any]], None]) -> None:
+        """Sends everything since the last call. Users may run during `send`, so all of it is taken first."""
+        slow: list[Candidate] = []
+        for key in self.unsent_names:
+            slow.extend(candidate for _, candidate in self.slowest[key] if candidate)
+            self.slowest[key] = [(time_ms, None) for time_ms, _ in self.slowest[key]]
+        parts: list[tuple[str, list[Any], int]] = [
+            ("failures", [render(one) for one in (*self.first, *self.latest.values())], SAMPLES_PER_MESSAGE),
+            ("slowest", [render(one) for one in slow], SAMPLES_PER_MESSAGE),
+            ("lines", self.lines, LINES_PER_MESSAGE),
+        ]
+        dropped, self.dropped_lines = self.dropped_lines, 0
+        self.first, self.latest, self.lines, self.unsent_names = [], {}, [], set()
+        for name, items, count in parts:
+            for start in range(0, len(items), count):
+                send(messages.SAMPLES, {name: items[start : start + count]})
+        if dropped:
+            send(messages.SAMPLES, {"dropped_lines": dropped})
+
+
+def floor_of(slowest: list[tuple[float, Candidate | None]]) -> float:
+    return slowest[-1][0] if len(slowest) == SLOWEST_MAX else -1.0
+
+
+def render(candidate: Candidate) -> tuple[object, object]:
+    try:
+        return candidate.request, candidate.snapshot and candidate.snapshot.render()
+    except Exception:
+        # The locustfile has replaced the headers by something else.
+        return candidate.request, None
+
+
+def current_user() -> tuple[int | None, str | None]:
+    """The number and the class of the user whose greenlet this is. Users are numbered as they first appear here."""
+    greenlet = getcurrent()
+    known: tuple[int | None, str | None] | None = getattr(greenlet, "akrida_user", None)
+    if known is None:
+        user = next((one for one in getattr(greenlet, "args", ()) if isinstance(one, User)), None)
+        known = greenlet.akrida_user = (None, None) if user is None else (next(user_numbers), type(user).__name__)
+    return known

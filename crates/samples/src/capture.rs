@@ -1,0 +1,169 @@
+//! What one worker captures in one run. Samples come in as they were on the wire, and leave masked.
+
+use std::fmt;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use akrida_model::hooks::HookValues;
+use akrida_model::ids::RunId;
+use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
+
+use crate::exchange::cut;
+use crate::limits::NAME_BYTES_MAX;
+use crate::mask::Masker;
+use crate::outbox::Outbox;
+use crate::request_log::{LogEntry, LogSelection, RequestLog, RunLog};
+
+/// What the operator of a worker has chosen. No run can change it.
+#[derive(Clone, Debug, Default)]
+pub struct CaptureOptions {
+    /// Whether this worker keeps no samples.
+    pub no_samples: bool,
+    /// Where it logs requests.
+    pub request_log: Option<RequestLog>,
+}
+
+/// Shared by the arbiters or Locust processes of a worker, and by its actor. The default captures nothing.
+pub struct RunCapture {
+    keeps_samples: bool,
+    trace_sampled_ppm: Option<u32>,
+    run: Arc<RunLog>,
+    log: Option<RequestLog>,
+    outbox: Mutex<Outbox>,
+    /// Samples since the last delta. Apart from the outbox, so that arbiters never wait for masking.
+    inbox: Mutex<Samples>,
+    resets: AtomicU32,
+}
+
+impl Default for RunCapture {
+    fn default() -> Self {
+        let options = CaptureOptions { no_samples: true, request_log: None };
+        Self::new(&options, &CaptureSettings::default(), (RunId(0), "", 1), Masker::default())
+    }
+}
+
+impl RunCapture {
+    /// The capture of a worker, which is one of so many in a run.
+    #[must_use]
+    pub fn new(
+        options: &CaptureOptions,
+        settings: &CaptureSettings,
+        (run, worker, workers): (RunId, &str, usize),
+        masker: Masker,
+    ) -> Self {
+        Self {
+            keeps_samples: !options.no_samples && !settings.no_samples,
+            trace_sampled_ppm: settings.trace_sampled_ppm,
+            run: Arc::new(RunLog::new(run, cut(worker, NAME_BYTES_MAX).into(), masker)),
+            log: options.request_log.clone(),
+            outbox: Mutex::new(Outbox::new(workers)),
+            inbox: Mutex::default(),
+            resets: AtomicU32::new(0),
+        }
+    }
+
+    /// Whether samples are kept.
+    #[must_use]
+    pub fn keeps_samples(&self) -> bool {
+        self.keeps_samples
+    }
+
+    /// If requests carry a `traceparent`: the share that is marked as sampled.
+    #[must_use]
+    #[inline]
+    pub fn trace_sampled_ppm(&self) -> Option<u32> {
+        self.trace_sampled_ppm
+    }
+
+    /// The `traceparent` of a new trace. It draws from no user's random numbers, which stay as they are without it.
+    #[must_use]
+    pub fn new_traceparent(&self) -> String {
+        let is_sampled = fastrand::u32(..PPM) < self.trace_sampled_ppm.unwrap_or(0);
+        TraceContext { id: [fastrand::u64(..), fastrand::u64(1..)], is_sampled }.to_header(fastrand::u64(1..))
+    }
+
+    /// Which requests are logged; `None` without a log.
+    #[must_use]
+    pub fn log_selection(&self) -> Option<LogSelection> {
+        self.log.as_ref().map(RequestLog::selection)
+    }
+
+    /// Queues a line of the request log, or counts it as dropped. Never waits.
+    pub fn log(&self, entry: LogEntry) {
+        if let Some(log) = &self.log {
+            log.push(&self.run, entry);
+        }
+    }
+
+    /// Counts lines that were dropped before they came here.
+    pub fn count_dropped_lines(&self, lines: u64) {
+        self.run.count_dropped(lines);
+    }
+
+    /// Whether every line so far is written or dropped.
+    #[must_use]
+    pub fn is_log_flushed(&self) -> bool {
+        self.run.is_flushed()
+    }
+
+    /// Takes unmasked samples.
+    pub fn submit(&self, samples: &Samples) {
+        if self.keeps_samples {
+            lock(&self.inbox).merge(samples);
+        }
+    }
+
+    /// Masks the values of a setup from now on.
+    pub fn add_setup_values(&self, values: &HookValues) {
+        // The masker forgets old values, which samples may still hold that wait for the budget.
+        let (mut outbox, mut masker) = (lock(&self.outbox), self.run.masker());
+        let Samples { failures, slowest, .. } = &mut outbox.pending;
+        for sample in failures.values_mut().chain(slowest.values_mut()).flatten() {
+            *sample = Arc::new(masker.mask_sample(sample));
+        }
+        masker.add_setup_values(values);
+    }
+
+    /// The statistics are reset after the next delta. Call it before the samplers are drained for that.
+    pub fn announce_reset(&self) {
+        self.resets.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// How often the statistics were reset. A sampler starts afresh when this changes.
+    #[must_use]
+    pub fn resets(&self) -> u32 {
+        self.resets.load(Ordering::Relaxed)
+    }
+
+    /// No user is left. Lines that are still queued count as dropped.
+    pub fn close(&self) {
+        self.run.abandon();
+        lock(&self.outbox).cancel_debts();
+    }
+
+    /// The masked samples of the next delta. `ends_segment` if the statistics are reset after it.
+    #[must_use]
+    pub fn take(&self, ends_segment: bool) -> Samples {
+        let (new, mut outbox) = (std::mem::take(&mut *lock(&self.inbox)), lock(&self.outbox));
+        outbox.pending.merge(&new);
+        let worker = self.run.worker();
+        let taken =
+            outbox.take(|sample| RequestSample { worker: Arc::clone(worker), ..self.run.masker().mask_sample(sample) });
+        if ends_segment {
+            outbox.clear();
+        }
+        Samples { dropped_log_lines: self.run.take_dropped(), ..taken }
+    }
+}
+
+/// What is behind these locks is valid after any panic.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Without the samples, which are not masked yet.
+impl fmt::Debug for RunCapture {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RunCapture").field("keeps_samples", &self.keeps_samples).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,271 @@
+//! Replaces credentials, cookies and the run's secret values by `***`.
+
+use std::sync::Arc;
+
+use akrida_model::hooks::HookValues;
+use akrida_model::masking::Secrets;
+use akrida_model::samples::{Message, RequestSample};
+use akrida_model::secret_names::is_secret_header;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use url::form_urlencoded;
+
+use crate::exchange::cut;
+use crate::fields::{find_secrets, is_secret_name};
+use crate::limits::{HEADER_BYTES_MAX, NAME_BYTES_MAX, TEXT_BYTES_MAX};
+
+const MASK: &str = "***";
+
+/// Knows the secret values of a run.
+#[derive(Debug, Default)]
+pub struct Masker {
+    of_setup: Secrets,
+    of_environment: Secrets,
+}
+
+impl Masker {
+    /// Masks the values of those environment variables whose names are secret, such as `API_TOKEN`.
+    #[must_use]
+    pub fn new(variables: impl IntoIterator<Item = (String, String)>) -> Self {
+        // `PWD` is a directory, and `SECRET_URL` would hide every URL of its server.
+        let is_location = |name: &str, value: &str| {
+            name == "PWD" || name.ends_with("_FILE") || ["http://", "https://"].iter().any(|url| value.starts_with(url))
+        };
+        let secret = variables.into_iter().filter(|(name, value)| is_secret_name(name) && !is_location(name, value));
+        Self { of_environment: secrets_of(secret.map(|(_, value)| value).collect()), of_setup: Secrets::default() }
+    }
+
+    /// Masks the values of a setup from now on.
+    pub fn add_setup_values(&mut self, values: &HookValues) {
+        self.of_setup.add(values);
+    }
+
+    /// Masks a URL or a message.
+    #[must_use]
+    pub fn mask_text(&self, text: &str) -> String {
+        self.mask_values(&mask_fields(text, &mut Vec::new()))
+    }
+
+    /// Masks a sample, and cuts its texts to their limits. What one part holds as a credential is masked in all others,
+    /// since servers quote what they reject. The text of the failure stays as in the statistics.
+    #[must_use]
+    pub fn mask_sample(&self, sample: &RequestSample) -> RequestSample {
+        let (mut sample, mut found) = (sample.clone(), Vec::new());
+        if let Some(request) = &mut sample.request {
+            request.url = mask_fields(&request.url, &mut found);
+        }
+        messages_of(&mut sample).for_each(|message| mask_by_names(message, &mut found));
+        let found = secrets_of(found);
+        let mask = |text: &str| self.mask_values(&found.mask(text));
+        if let Some(request) = &mut sample.request {
+            request.url = cut(&mask(&request.url), TEXT_BYTES_MAX);
+        }
+        messages_of(&mut sample).for_each(|message| mask_and_cut(message, mask));
+        sample.user_class = sample.user_class.map(|class| Arc::from(cut(&class, NAME_BYTES_MAX)));
+        sample
+    }
+
+    fn mask_values(&self, text: &str) -> String {
+        self.of_environment.mask(&self.of_setup.mask(text)).into_owned()
+    }
+}
+
+fn secrets_of(values: Vec<String>) -> Secrets {
+    let mut secrets = Secrets::default();
+    if !values.is_empty() {
+        secrets.add(&HookValues(serde_json::Value::from(values).to_string().into()));
+    }
+    secrets
+}
+
+fn messages_of(sample: &mut RequestSample) -> impl Iterator<Item = &mut Message> {
+    let request = sample.request.as_mut().map(|request| &mut request.message);
+    request.into_iter().chain(sample.response.as_mut().map(|response| &mut response.message))
+}
+
+fn mask_by_names(message: &mut Message, found: &mut Vec<String>) {
+    let line = |(name, value): (&str, &str)| {
+        let masked = mask_secret_header(name, value, found).unwrap_or_else(|| {
+            if is_secret_name(name) { hide(value, found).to_owned() } else { mask_fields(value, found) }
+        });
+        format!("{name}: {masked}\n")
+    };
+    message.head = message.headers().map(line).collect();
+    message.body = mask_fields(&message.body, found);
+}
+
+fn mask_and_cut(message: &mut Message, mask: impl Fn(&str) -> String) {
+    let mut head = String::new();
+    for (name, value) in message.headers() {
+        let line = cut(&format!("{name}: {}", mask(value)), HEADER_BYTES_MAX);
+        if head.len() + line.len() > TEXT_BYTES_MAX {
+            head.push_str("…: further headers are left out\n");
+            break;
+        }
+        head.extend([&*line, "\n"]);
+    }
+    // The ellipsis marks the start of a secret that the cut has split.
+    let body = if message.is_truncated { mask(&format!("{}…", message.body)) } else { mask(&message.body) };
+    let body = body.strip_suffix('…').filter(|_| message.is_truncated).unwrap_or(&body);
+    message.is_truncated |= body.len() > TEXT_BYTES_MAX;
+    (message.head, message.body) = (head, body[..body.floor_char_boundary(TEXT_BYTES_MAX)].to_owned());
+}
+
+/// The value of a header as it may be shown. Of a cookie the name stays, of credentials the scheme.
+#[must_use]
+pub fn mask_header(name: &str, value: &str) -> String {
+    mask_secret_header(name, value, &mut Vec::new()).unwrap_or_else(|| value.to_owned())
+}
+
+/// `None` if the header is not a secret one.
+fn mask_secret_header(name: &str, value: &str, found: &mut Vec<String>) -> Option<String> {
+    let mut mask_pair = |pair: &str| match pair.split_once('=') {
+        Some((name, value)) => format!("{name}={}", hide(value, found)),
+        None => hide(pair, found).to_owned(),
+    };
+    Some(match name.to_ascii_lowercase().as_str() {
+        "cookie" => value.split(';').map(|pair| mask_pair(pair.trim())).collect::<Vec<_>>().join("; "),
+        "set-cookie" => match value.split_once(';') {
+            Some((pair, attributes)) => format!("{};{attributes}", mask_pair(pair)),
+            None => mask_pair(value),
+        },
+        "authorization" | "proxy-authorization" => match value.split_once(' ') {
+            Some((scheme, credentials)) => {
+                let basic = BASE64.decode(credentials).ok().and_then(|pair| String::from_utf8(pair).ok());
+                found.extend(basic.and_then(|pair| Some(pair.split_once(':')?.1.to_owned())));
+                format!("{scheme} {}", hide(credentials, found))
+            }
+            None => hide(value, found).to_owned(),
+        },
+        other if is_secret_header(other) => hide(value, found).to_owned(),
+        _ => return None,
+    })
+}
+
+fn mask_fields(text: &str, found: &mut Vec<String>) -> String {
+    let (mut masked, mut copied) = (String::new(), 0);
+    for secret in find_secrets(text) {
+        masked.extend([&text[copied..secret.start], hide(&text[secret.clone()], found)]);
+        copied = secret.end;
+    }
+    masked + &text[copied..]
+}
+
+/// Notes a secret, also as a server would decode it, and returns what stands for it.
+fn hide(secret: &str, found: &mut Vec<String>) -> &'static str {
+    if secret.contains(['%', '+']) {
+        found.extend(
+            form_urlencoded::parse(format!("={secret}").as_bytes()).next().map(|(_, value)| value.into_owned()),
+        );
+    }
+    found.push(secret.to_owned());
+    MASK
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::exchange::{BodyStart, parse_head, received_response, sent_request};
+    use crate::limits::UNMASKED_BYTES_MAX;
+
+    #[test]
+    fn secret_fields_are_masked_in_any_format() {
+        for (text, masked) in [
+            ("http://ann:p@w@a.test/b@c?key=1&q=2&token=3#4", "http://***@a.test/b@c?key=***&q=2&token=***#4"),
+            ("user%5Bpin%5D=12&password=a%26b&pw=&user=ann", "user%5Bpin%5D=***&password=***&pw=&user=ann"),
+            (
+                r#"{"Password" : "a\"b\\", "max_tokens": 5, "key": 1}"#,
+                r#"{"Password" : "***", "max_tokens": 5, "key": 1}"#,
+            ),
+            (r#"{"pin":1234,"secret":{"a":["}"]},"token":null}"#, r#"{"pin":***,"secret":***,"token":null}"#),
+            ("{\"token\":\n  \"cut of", "{\"token\":\n  \"***"),
+            (r#"{"data":"{\"otp\":\"a\\\"b\",\"n\":1}"}"#, r#"{"data":"{\"otp\":\"***\",\"n\":1}"}"#),
+            (r#"{"next":"/a?b=1\u0026sig=abc"}"#, r#"{"next":"/a?b=1\u0026sig=***"}"#),
+            ("{'api_key': 'é', 'a': 'b'}", "{'api_key': '***', 'a': 'b'}"),
+            (
+                "<w:Password Type=\"x\">a</w:Password><pin/><b>c</b>",
+                "<w:Password Type=\"x\">***</w:Password><pin/><b>c</b>",
+            ),
+            ("; name=\"passwd\"\r\n\r\na\r\nb\r\n--x", "; name=\"passwd\"\r\n\r\n***\r\n--x"),
+            ("<input name=\"token\" value=\"a\">", "<input name=\"token\" value=\"***\">"),
+            ("Cookie: a=1; b=2\nAccept: */*", "Cookie: ***\nAccept: */*"),
+            ("the token has expired", "the token has expired"),
+        ] {
+            assert_eq!(Masker::default().mask_text(text), masked);
+        }
+    }
+
+    #[test]
+    fn names_and_schemes_stay_and_values_go() {
+        for (name, value, shown) in [
+            ("Authorization", "Bearer abc.def", "Bearer ***"),
+            ("authorization", "token", "***"),
+            ("Proxy-Authorization", "Basic dTpw", "Basic ***"),
+            ("cookie", "sid=1; other=2", "sid=***; other=***"),
+            ("set-cookie", "sid=1; Path=/; HttpOnly", "sid=***; Path=/; HttpOnly"),
+            ("set-cookie", "sid=1", "sid=***"),
+            ("X-Api-Key", "abc def", "***"),
+            ("PRIVATE-TOKEN", "abc", "***"),
+            ("X-CSRF-Token", "abc", "abc"),
+            ("X-Other", "Bearer abc", "Bearer abc"),
+        ] {
+            assert_eq!(mask_header(name, value), shown, "{name}: {value}");
+        }
+    }
+
+    fn masked(masker: &Masker, head: &str, sent: &str, received: &str) -> RequestSample {
+        let headers = parse_head(head.as_bytes());
+        let request = Some(sent_request("POST", "http://a.test/", &headers, &BodyStart::of_whole(sent.as_bytes())));
+        let response = Some(received_response(401, &[], &BodyStart::of_whole(received.as_bytes())));
+        masker.mask_sample(&RequestSample { request, response, ..RequestSample::default() })
+    }
+
+    #[test]
+    fn what_a_server_quotes_of_credentials_is_masked() {
+        let variables = [("SHOP_TOKEN", "of-environment"), ("PWD", "/home/ann"), ("SHOP", "plain-value")];
+        let mut masker = Masker::new(variables.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        masker.add_setup_values(&HookValues(r#"{"id":"of-setup"}"#.into()));
+        let head = "POST /\nAuthorization: Basic YW5uOmh1bnRlcjI=\nCookie: a=cookie-1\nX-Id: of-setup\nReferer: /?pw=1";
+        let quoted = "hunter2 cookie-1 p@ssword of-environment /home/ann plain-value";
+        let sample = masked(&masker, head, "pw=p%40ssword", quoted);
+        let request = sample.request.unwrap().message;
+        assert_eq!(request.head, "Authorization: Basic ***\nCookie: a=***\nX-Id: ***\nReferer: /?pw=***\n");
+        assert_eq!(request.body, "pw=***");
+        assert_eq!(sample.response.unwrap().message.body, "*** *** *** *** /home/ann plain-value");
+    }
+
+    #[test]
+    fn a_secret_that_the_cut_has_split_is_masked() {
+        let secret = "0123456789abcdefghij";
+        let body = format!("pw={}&{secret}", "x".repeat(UNMASKED_BYTES_MAX - 14));
+        let sample = masked(&Masker::default(), &format!("POST /\nX-Api-Key: {secret}"), "", &body);
+        let response = sample.response.unwrap().message;
+        assert_eq!((&*response.body, response.is_truncated), ("pw=***&***", true));
+    }
+
+    #[test]
+    fn a_sample_of_any_exchange_is_small() {
+        let (head, body) = (format!("A: {}\n", "é".repeat(5_000)).repeat(100), "é".repeat(100_000));
+        assert!(masked(&Masker::default(), &head, &body, &body).bytes() < 4 * TEXT_BYTES_MAX);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 500, failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_text_causes_a_panic(text in r#"(pw|name="|://|value="|\r\n|[é"'\\:=<>/{}\[\]@&; ]){0,24}"#) {
+            prop_assert!(Masker::default().mask_text(&text).len() <= 3 * text.len());
+        }
+
+        #[test]
+        fn no_password_in_json_survives(password in r#"[Z"\\,:{} ]{1,8}"#) {
+            let inner = serde_json::json!({"password": password, "after": 1});
+            for text in [inner.to_string(), serde_json::json!({"body": inner.to_string()}).to_string()] {
+                let masked = Masker::default().mask_text(&text);
+                prop_assert!(!masked.contains('Z') && masked.contains("after"), "{}", masked);
+            }
+        }
+    }
+}

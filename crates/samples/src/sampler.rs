@@ -1,0 +1,248 @@
+//! Selects the samples of one arbiter. A request that succeeds and is not among the slowest costs one comparison.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use akrida_model::samples::{FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, Samples};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::ErrorKey;
+use akrida_model::stats::recorder::Sample;
+
+use crate::capture::RunCapture;
+use crate::exchange::{Exchange, HeldExchange, cut};
+use crate::limits::{KINDS_MAX, UNMASKED_BYTES_MAX};
+use crate::request_log::{LogEntry, LogSelection};
+
+/// A request that is over.
+pub struct Observation<'a> {
+    /// What the statistics have recorded.
+    pub sample: &'a Sample<'a>,
+    /// Its row there.
+    pub endpoint: &'a EndpointKey,
+    /// The number of its user.
+    pub user: u64,
+    /// The class of its user.
+    pub user_class: &'a Arc<str>,
+    /// `None` if nothing was sent, or by a client that is not ours.
+    pub exchange: Option<&'a dyn Exchange>,
+}
+
+/// Holds the candidates of one interval, and remembers what earlier intervals have kept.
+#[derive(Default)]
+pub struct Sampler {
+    capture: Arc<RunCapture>,
+    /// By endpoint: the least latency at which a success is of interest.
+    floors_us: Vec<u64>,
+    endpoints: BTreeMap<usize, Endpoint>,
+    kinds: usize,
+    /// Stands for all kinds beyond `KINDS_MAX`.
+    further_kinds: Kind,
+    resets: u32,
+}
+
+#[derive(Default)]
+struct Endpoint {
+    /// Slowest first. Those that were drained keep only their latency.
+    slowest: Vec<(u64, Option<Held>)>,
+    kinds: BTreeMap<Arc<str>, Kind>,
+}
+
+#[derive(Default)]
+struct Kind {
+    failures: usize,
+    first: Vec<Held>,
+    latest: Option<Held>,
+}
+
+struct Held {
+    endpoint: EndpointKey,
+    sample: RequestSample,
+    exchange: Option<HeldExchange>,
+}
+
+impl Sampler {
+    /// A sampler that has seen nothing.
+    #[must_use]
+    pub fn new(capture: Arc<RunCapture>) -> Self {
+        Self { resets: capture.resets(), capture, ..Self::default() }
+    }
+
+    /// Whether [`Self::observe`] may do anything with this request.
+    #[must_use]
+    #[inline]
+    pub fn is_interested(&self, sample: &Sample<'_>) -> bool {
+        let floor_us = self.floors_us.get(sample.endpoint.index());
+        sample.failure.is_some() || floor_us.is_none_or(|floor_us| sample.latency_us >= *floor_us)
+    }
+
+    /// Logs a request and holds it, as far as either is wanted.
+    pub fn observe(&mut self, seen: &Observation<'_>) {
+        let (index, selection) = (seen.sample.endpoint.index(), self.capture.log_selection());
+        let is_logged = selection.is_some_and(|selection| selection.includes(seen.sample.failure.is_some()));
+        let is_kept = self.capture.keeps_samples();
+        let failure = seen.sample.failure.filter(|_| is_logged || is_kept);
+        let error = failure.map(|text| ErrorKey::bounded(seen.endpoint.clone(), text).text);
+        let floor_us = if is_kept { self.hold(seen, error.as_ref()) } else { u64::MAX };
+        if is_logged {
+            self.capture.log(log_entry(seen, error));
+        }
+        self.floors_us.resize(self.floors_us.len().max(index + 1), 0);
+        self.floors_us[index] = if matches!(selection, Some(LogSelection::Share(_))) { 0 } else { floor_us };
+    }
+
+    /// Returns the least latency that is among the slowest from now on.
+    fn hold(&mut self, seen: &Observation<'_>, error: Option<&Arc<str>>) -> u64 {
+        let Endpoint { slowest, kinds } = self.endpoints.entry(seen.sample.endpoint.index()).or_default();
+        let place = slowest.partition_point(|(latency_us, _)| *latency_us >= seen.sample.latency_us);
+        if place < SLOWEST_MAX {
+            slowest.insert(place, (seen.sample.latency_us, Some(Held::new(seen, error))));
+            slowest.truncate(SLOWEST_MAX);
+        }
+        if let Some(text) = error {
+            if self.kinds < KINDS_MAX && !kinds.contains_key(text) {
+                self.kinds += 1;
+                kinds.insert(Arc::clone(text), Kind::default());
+            }
+            let kind = kinds.get_mut(text).unwrap_or(&mut self.further_kinds);
+            kind.failures = kind.failures.saturating_add(1);
+            if kind.failures <= FIRST_FAILURES_MAX {
+                kind.first.push(Held::new(seen, error));
+            } else {
+                kind.latest = Some(Held::new(seen, error));
+            }
+        }
+        slowest.get(SLOWEST_MAX - 1).map_or(0, |(latency_us, _)| latency_us.saturating_add(1))
+    }
+
+    /// Hands the candidates of this interval to the run's capture. `mask` does to the text of a failure what the statistics
+    /// do to it, so that both have the same key.
+    pub fn drain(&mut self, mask: impl Fn(&str) -> Cow<'_, str>) {
+        let mut samples = Samples::default();
+        for (_, held) in self.endpoints.values_mut().flat_map(|endpoint| &mut endpoint.slowest) {
+            if let Some((endpoint, sample)) = held.take().map(|held| held.render(&mask)) {
+                samples.add_slow(endpoint, sample);
+            }
+        }
+        let kinds = self.endpoints.values_mut().flat_map(|endpoint| endpoint.kinds.values_mut());
+        for kind in kinds.chain([&mut self.further_kinds]) {
+            for (endpoint, sample) in kind.first.drain(..).chain(kind.latest.take()).map(|held| held.render(&mask)) {
+                samples.add_failure(ErrorKey { endpoint, text: sample.error.clone().unwrap_or_default() }, sample);
+            }
+        }
+        self.capture.submit(&samples);
+        if self.resets != self.capture.resets() {
+            *self = Self::new(Arc::clone(&self.capture));
+        }
+    }
+}
+
+impl Held {
+    fn new(seen: &Observation<'_>, error: Option<&Arc<str>>) -> Self {
+        let Sample { latency_us, ended_us, phases, .. } = *seen.sample;
+        let sample = RequestSample {
+            ended_us,
+            latency_us,
+            phases_us: [phases.connect_us, phases.tls_us, phases.first_byte_us],
+            user: Some(seen.user),
+            user_class: Some(Arc::clone(seen.user_class)),
+            error: error.cloned(),
+            ..RequestSample::default()
+        };
+        Self { endpoint: seen.endpoint.clone(), sample, exchange: seen.exchange.map(Exchange::hold) }
+    }
+
+    fn render(self, mask: impl Fn(&str) -> Cow<'_, str>) -> (EndpointKey, Arc<RequestSample>) {
+        let (request, response) = self.exchange.map(|render| render()).unzip();
+        let error = self.sample.error.as_deref().map(|text| mask(text).into());
+        (self.endpoint, Arc::new(RequestSample { error, request, response: response.flatten(), ..self.sample }))
+    }
+}
+
+fn log_entry(seen: &Observation<'_>, error: Option<Arc<str>>) -> LogEntry {
+    let mut exchange = seen.exchange.map(Exchange::outline).unwrap_or_default();
+    if let Some(url) = exchange.url.as_mut().filter(|url| url.len() > UNMASKED_BYTES_MAX) {
+        *url = cut(url, UNMASKED_BYTES_MAX);
+    }
+    LogEntry {
+        ended: SystemTime::now(),
+        endpoint: seen.endpoint.clone(),
+        latency_us: Some(seen.sample.latency_us),
+        content_bytes: seen.sample.content_bytes,
+        error,
+        user: Some(seen.user),
+        user_class: Some(Arc::clone(seen.user_class)),
+        exchange,
+    }
+}
+
+impl fmt::Debug for Sampler {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Sampler").field("kinds", &self.kinds).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::ids::RunId;
+    use akrida_model::samples::{CaptureSettings, SampleList};
+    use akrida_model::stats::recorder::{Phases, Recorder};
+
+    use super::*;
+    use crate::capture::CaptureOptions;
+    use crate::mask::Masker;
+
+    fn sampler(no_samples: bool) -> Sampler {
+        let settings = CaptureSettings { no_samples, ..CaptureSettings::default() };
+        let capture = RunCapture::new(&CaptureOptions::default(), &settings, (RunId(1), "w", 1), Masker::default());
+        Sampler::new(Arc::new(capture))
+    }
+
+    /// Whether the request took more than the comparison.
+    fn offer(sampler: &mut Sampler, ended_us: u64, latency_us: u64, failure: Option<&str>) -> bool {
+        let key = EndpointKey::request("GET", "/");
+        let (endpoint, phases) = (Recorder::default().endpoint(&key), Phases::default());
+        let sample = Sample { endpoint, latency_us, failure, content_bytes: 0, phases, lag_us: None, ended_us };
+        let seen = Observation { sample: &sample, endpoint: &key, user: 0, user_class: &"A".into(), exchange: None };
+        sampler.is_interested(&sample).then(|| sampler.observe(&seen)).is_some()
+    }
+
+    /// The times of the failures and of the slowest requests in the next delta.
+    fn delta(sampler: &mut Sampler) -> (Vec<u64>, Vec<u64>) {
+        sampler.drain(|text| text.into());
+        let Samples { failures, slowest, .. } = sampler.capture.take(false);
+        let times = |lists: Vec<SampleList>| lists.concat().iter().map(|sample| sample.ended_us).collect();
+        (times(failures.into_values().collect()), times(slowest.into_values().collect()))
+    }
+
+    #[test]
+    fn only_what_the_run_will_keep_is_sent_until_a_reset() {
+        let mut sampler = sampler(false);
+        (1..=9).for_each(|time| _ = offer(&mut sampler, time, 100 - time, Some("boom")));
+        assert_eq!(delta(&mut sampler), (vec![1, 2, 3, 9], vec![1, 2, 3]));
+        assert!(!offer(&mut sampler, 10, 97, None) && offer(&mut sampler, 11, 98, None));
+        (12..=13).for_each(|time| _ = offer(&mut sampler, time, 1, Some("boom")));
+        sampler.capture.announce_reset();
+        assert_eq!(delta(&mut sampler), (vec![13], vec![11]));
+        (14..=15).for_each(|time| _ = offer(&mut sampler, time, 1, Some("boom")));
+        assert_eq!(delta(&mut sampler), (vec![14, 15], vec![14, 15]));
+    }
+
+    #[test]
+    fn failures_whose_texts_all_differ_are_bounded() {
+        let mut sampler = sampler(false);
+        (0..3 * KINDS_MAX as u64).for_each(|time| _ = offer(&mut sampler, time, 1, Some(&time.to_string())));
+        let kinds = &sampler.endpoints[&0].kinds;
+        assert_eq!((kinds.len(), sampler.further_kinds.first.len()), (KINDS_MAX, FIRST_FAILURES_MAX));
+    }
+
+    #[test]
+    fn without_samples_nothing_is_held() {
+        let mut sampler = sampler(true);
+        offer(&mut sampler, 1, 1, Some("boom"));
+        assert!(!offer(&mut sampler, 2, 1_000_000, None));
+        assert_eq!(delta(&mut sampler), (vec![], vec![]));
+    }
+}
