@@ -137,7 +137,8 @@ function useStableSelection({ run, active, queued }: FeedState) {
   const isOneOfMany = id !== undefined && active.includes(id) && active.length + queued.length > 1;
   const mustSelect = isOneOfMany && selectedRun() === null;
   useEffect(() => {
-    if (mustSelect) {
+    // The user may have selected a run since this was rendered.
+    if (mustSelect && selectedRun() === null) {
       location.replace(linkWithRun(id));
     }
   }, [mustSelect, id]);

@@ -12,7 +12,8 @@ export interface QueueEntry extends RunLabel {
   workers: number | null;
   select_tags: string[];
   queued_unix_ms: number;
-  reason: string;
+  /** What it waits for; null if it is about to start. */
+  reason: string | null;
 }
 
 export interface QueueStatus {

@@ -50,7 +50,7 @@ export function QueuePage({ cluster: looked }: { cluster: Looked<Cluster> }) {
     { key: "position", title: "#", show: (entry) => count(entry.position), isTight: true, isPrimary: true },
     ...IDENTITY,
     { key: "workers", title: "Workers", show: requestedWorkers, isText: true },
-    { key: "reason", title: "Reason", show: (entry) => entry.reason, isText: true, isWide: true },
+    { key: "reason", title: "Reason", show: (entry) => entry.reason ?? NONE, isText: true, isWide: true },
     { key: "waiting", title: "Waiting", show: (entry) => since(entry.queued_unix_ms) },
     actionColumn("Cancel", cancelPath),
   ];

@@ -31,7 +31,7 @@ const LATENCIES: Curve<TrendRun>[] = [
 
 /** Each chart, and the curve whose baseline it marks. */
 const CHARTS = [
-  { title: "Response times (ms)", curves: LATENCIES, marked: P95 },
+  { title: "Latency (ms)", curves: LATENCIES, marked: P95 },
   { title: "Requests per second", curves: [RPS], marked: RPS },
   { title: "Failures (%)", curves: [FAILURES], marked: FAILURES },
 ];
@@ -85,10 +85,6 @@ export function TrendPage({ scenario, runsKey, theme }: Props) {
   }
   const { runs } = looked.value;
   const baseline = runs.find((run) => run.id === looked.value?.baseline);
-  const limitsOf = ({ label, of, show }: Curve<TrendRun>) => {
-    const value = baseline === undefined ? null : of(baseline);
-    return value === null ? [] : [{ text: `baseline ${label}: ${show(value)}`, value }];
-  };
   const actions: Column<TrendRun> = {
     key: "baseline",
     title: "Baseline",
@@ -106,7 +102,15 @@ export function TrendPage({ scenario, runsKey, theme }: Props) {
       {runs.length > 0 && (
         <div class="side-by-side">
           {CHARTS.map(({ title, curves, marked }) => (
-            <TrendChart key={title} title={title} runs={runs} curves={curves} limits={limitsOf(marked)} theme={theme} />
+            <TrendChart
+              key={title}
+              title={title}
+              runs={runs}
+              curves={curves}
+              baseline={baseline && marked.of(baseline)}
+              marked={marked}
+              theme={theme}
+            />
           ))}
         </div>
       )}

@@ -34,13 +34,14 @@ export function SampleList({ title, run, query, opensFirst = false }: Props) {
         <p class="muted">
           {samples.isEnabled
             ? "No samples. Transactions have none, and neither have runs of version 0.1.0."
-            : "Samples are not recorded for this run: it was started with --no-samples, or by version 0.1.0."}
+            : "Samples are not recorded for this run: it was started with --no-samples."}
         </p>
       )}
       {samples?.list.map((sample, index) => (
         <SampleView
           key={`${sample.unix_ms} ${sample.worker} ${sample.user} ${sample.latency_us}`}
           sample={sample}
+          showsError={sample.error !== query.error}
           startsOpen={opensFirst && index === 0}
         />
       ))}
@@ -48,7 +49,7 @@ export function SampleList({ title, run, query, opensFirst = false }: Props) {
   );
 }
 
-function SampleView({ sample, startsOpen }: { sample: Sample; startsOpen: boolean }) {
+function SampleView({ sample, showsError, startsOpen }: { sample: Sample; showsError: boolean; startsOpen: boolean }) {
   const [isOpen, setIsOpen] = useState(startsOpen);
   const { request, response, error, user, user_class } = sample;
   const outcome = response === null ? (error === null ? "ok" : "failed") : String(response.status);
@@ -62,7 +63,7 @@ function SampleView({ sample, startsOpen }: { sample: Sample; startsOpen: boolea
           {user_class !== null && ` (${user_class})`}
         </span>
       </summary>
-      {error !== null && <p class="bad">{error}</p>}
+      {showsError && error !== null && <p class="bad">{error}</p>}
       <Trace trace={sample.trace} />
       <Facts of={phasesOf(sample)} />
       {request === null && response === null ? (

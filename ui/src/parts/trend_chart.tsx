@@ -10,13 +10,16 @@ interface Props {
   title: string;
   runs: TrendRun[];
   curves: Curve<TrendRun>[];
-  /** The baseline's value, as a horizontal line. */
-  limits: Limit[];
+  /** The baseline's value of the curve `marked`, drawn as a horizontal line. */
+  baseline: number | null | undefined;
+  marked: Curve<TrendRun>;
   theme: string;
 }
 
 /** One point per run, evenly spaced: on a time axis, the runs of one afternoon would overlap. */
-export function TrendChart({ title, runs, curves, limits, theme }: Props) {
+export function TrendChart({ title, runs, curves, baseline, marked, theme }: Props) {
+  // A text on the line would hide the newest runs.
+  const limits: Limit[] = typeof baseline === "number" ? [{ text: "", value: baseline }] : [];
   const drawn = useRef({ runs, limits });
   drawn.current = { runs, limits };
   const data = useMemo(
@@ -60,6 +63,12 @@ export function TrendChart({ title, runs, curves, limits, theme }: Props) {
       options={options}
       remade={[theme]}
       height={220}
-    />
+    >
+      {typeof baseline === "number" && (
+        <span class="baseline">
+          baseline {curves.length > 1 && marked.label} {marked.show(baseline)}
+        </span>
+      )}
+    </Plot>
   );
 }
