@@ -92,8 +92,8 @@ class Browser:
 
 
 def run(label, users, seconds, meanwhile=lambda: None):
-    order = {"users": users, "spawn_rate_per_s": 8, "run_time_ms": seconds * 1000, "profile": label, "name": "shop"}
-    ask(f"{WEB}/api/v1/scenarios/start", order)
+    order = {"users": users, "spawn_rate_per_s": 8, "run_time_ms": seconds * 1000, "profile": label, "text": SCENARIO}
+    ask(f"{WEB}/api/v1/runs", order)
     meanwhile()
     wait_for("end of the run", lambda: ask(f"{WEB}/stats/requests")["state"] == "stopped")
 
@@ -119,7 +119,7 @@ def main():
             wait_for("workers", lambda: len(ask(f"{WEB}/api/v1/cluster")["workers"]) == 2)
             # It has the highest priority, but perhaps came last.
             wait_for("lead of master-1", lambda: ask(f"{WEB}/api/v1/cluster")["leader"]["name"] == "master-1")
-            ask(f"{WEB}/api/v1/scenarios", {"name": "shop", "text": SCENARIO})
+            ask(f"{WEB}/api/v1/scenario", {"text": SCENARIO})
 
             def lose_the_leader():
                 time.sleep(10)
@@ -130,23 +130,12 @@ def main():
             browser.picture("charts", "charts", 1560, 912, "return document.querySelectorAll('canvas').length >= 4")
             run("release 8", 36, 12)
             browser.picture("overview", "overview", 1400, 860, "return document.querySelectorAll('canvas').length == 2")
-            sample = "document.querySelector('[aria-label=Failures] a')?.click(); return !!document.querySelector('.exchange')"
-            browser.picture("samples", "failures", 1300, 760, sample)
             browser.picture("statistics", "statistics", 1300, 640, "return document.querySelectorAll('tr').length > 3")
             browser.picture("cluster", "cluster", 1300, 700, "return document.body.innerText.includes('master-3')")
-            browser.picture("scenario", "scenario?name=shop", 1300, 760, "return document.querySelector('textarea') !== null")
+            browser.picture("scenario", "scenario", 1300, 700, "return document.querySelector('textarea') !== null")
             tick = "const boxes = document.querySelectorAll('input[type=checkbox]'); if (boxes.length < 2) return false;"
             tick += "for (const box of [boxes[0], boxes[1]]) if (!box.checked) box.click(); return true"
             browser.picture("runs", "runs", 1300, 1120, tick)
-            for release, users in ((9, 30), (10, 42)):
-                run(f"release {release}", users, 8)
-            ask(f"{WEB}/api/v1/runs/{ask(f'{WEB}/api/v1/runs')[-1]['id']}/pin", {})
-            browser.picture("trend", "trend?scenario=shop", 1400, 740, "return !!document.querySelector('canvas')")
-            for label in ("smoke", "soak", "nightly"):
-                order = {"name": "shop", "profile": label, "workers": 1, "wait_for_turn_ms": 60_000, "detach": True}
-                ask(f"{WEB}/api/v1/scenarios/start", order)
-            time.sleep(5)  # The runs get some requests.
-            browser.picture("queue", "queue", 1300, 480, "return document.querySelectorAll('td button').length == 3")
             ask(browser.session, method="DELETE")
         finally:
             for process in processes:
