@@ -76,7 +76,7 @@ async fn detach(
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
     if options.outputs != akrida_run::options::Outputs::default() {
-        tracing::warn!("no effect of the options for reports with --detach: 'akrida runs export' writes them");
+        tracing::warn!("report options and --otlp have no effect with --detach: 'akrida runs export' writes reports");
     }
     let mut signals = Signals::listen()?;
     if let Some(exit) = without_workers(client, start, options, &mut signals).await {

@@ -33,6 +33,7 @@ fn defaults_are_those_of_locust() {
             thresholds: Vec::new(),
             arrival_rate_per_s: None,
             max_users: None,
+            max_names: None,
             ..RunParams::default()
         },
         load_flags: Vec::new(),
