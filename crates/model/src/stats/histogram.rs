@@ -269,7 +269,7 @@ fn put_in_place(all: &mut Vec<(u32, u64)>, new: &[(u32, u64)]) {
 
 /// log2 of half the number of buckets of the first, exact range: of `2 × 10^digits`, rounded up to a power of two.
 #[inline]
-fn half_bits(digits: u8) -> u32 {
+pub(super) fn half_bits(digits: u8) -> u32 {
     [0, 4, 7, 10, 14, 17][usize::from(digits)]
 }
 

@@ -2,6 +2,7 @@
 
 use super::counts::latencies;
 use super::timeline::Cell;
+use crate::stats::histogram::half_bits;
 use crate::stats::measurements::EndpointMeasurements;
 use crate::stats::varint;
 
@@ -29,9 +30,11 @@ impl Default for Bands {
     }
 }
 
-fn band_of(us: u64) -> usize {
-    let shift = (u64::BITS - us.leading_zeros()).saturating_sub(BAND_BITS + 1);
-    ((shift << BAND_BITS) as usize + (us >> shift) as usize).min(BANDS - 1)
+/// The band of a bucket of a `Histogram` that has `2^half_bits` buckets for each doubling.
+fn band_of(bucket: u32, half_bits: u32) -> usize {
+    // The index of a bucket is its value up to `2^half_bits`, and logarithmic from there on.
+    let shift = (u32::BITS - bucket.leading_zeros()).saturating_sub(BAND_BITS + 1).min(half_bits - BAND_BITS);
+    (((shift << BAND_BITS) + (bucket >> shift)) as usize).min(BANDS - 1)
 }
 
 fn middle_us(band: usize) -> u64 {
@@ -42,14 +45,20 @@ fn middle_us(band: usize) -> u64 {
 impl Bands {
     pub(super) fn add(&mut self, measured: &EndpointMeasurements) {
         for latency in latencies(measured) {
+            let (Some(lowest), Some(highest)) = (latency.buckets.first(), latency.buckets.last()) else { continue };
+            let half_bits = half_bits(latency.digits());
             self.max_us = self.max_us.max(latency.max_us().unwrap_or(0));
-            latency.buckets().for_each(|(lowest_us, _, count)| self.count(band_of(lowest_us), count));
+            self.cover(band_of(lowest.0, half_bits), band_of(highest.0, half_bits) + 1);
+            latency.buckets.iter().for_each(|&(bucket, count)| self.count(band_of(bucket, half_bits), count));
         }
     }
 
     fn count(&mut self, band: usize, count: u64) {
         self.counts[band] = self.counts[band].saturating_add(count);
-        (self.first, self.end) = (self.first.min(band), self.end.max(band + 1));
+    }
+
+    fn cover(&mut self, first: usize, end: usize) {
+        (self.first, self.end) = (self.first.min(first), self.end.max(end));
     }
 
     /// The [`PERCENTILES`]; `None` when empty.
@@ -78,6 +87,7 @@ impl Bands {
         for (band, seen) in PERCENTILES.into_iter().chain([100]).map(|percent| self.band_at(percent)) {
             if seen > before {
                 kept.count(band, seen - before);
+                kept.cover(band, band + 1);
                 before = seen;
             }
         }
@@ -89,15 +99,27 @@ impl Bands {
 impl Cell for Bands {
     fn merge_packed(&mut self, mut bytes: &[u8]) {
         self.max_us = self.max_us.max(varint::read(&mut bytes).unwrap_or(0));
-        let mut band = 0;
-        while let Some(count) = varint::read(&mut bytes).filter(|_| band < BANDS) {
+        let (mut band, mut first, mut end) = (0, BANDS, 0);
+        while band < BANDS {
+            // Nearly all counts have one or two bytes, and each batch reads every band of every endpoint.
+            let count;
+            (count, bytes) = match bytes {
+                [low @ ..0x80, rest @ ..] => (u64::from(*low), rest),
+                [low, high @ ..0x80, rest @ ..] => (u64::from(low & 0x7f) | u64::from(*high) << 7, rest),
+                mut rest => match varint::read(&mut rest) {
+                    Some(count) => (count, rest),
+                    None => break,
+                },
+            };
             if count == 0 {
                 band = band.saturating_add(varint::read(&mut bytes).unwrap_or(0) as usize);
             } else {
                 self.count(band, count);
+                (first, end) = (first.min(band), band + 1);
                 band += 1;
             }
         }
+        self.cover(first, end);
     }
 
     fn pack(&self, bytes: &mut Vec<u8>) {
@@ -105,14 +127,21 @@ impl Cell for Bands {
             return;
         }
         varint::write(bytes, self.max_us);
-        let mut next = 0;
-        for band in (self.first..self.end).filter(|band| self.counts[*band] > 0) {
-            if band > next {
-                bytes.push(0);
-                varint::write(bytes, (band - next) as u64);
+        let mut empty = self.first as u64;
+        for &count in &self.counts[self.first..self.end] {
+            if count == 0 {
+                empty += 1;
+                continue;
             }
-            varint::write(bytes, self.counts[band]);
-            next = band + 1;
+            if empty > 0 {
+                bytes.push(0);
+                varint::write(bytes, std::mem::take(&mut empty));
+            }
+            match count {
+                ..0x80 => bytes.push(count as u8),
+                0x80..0x4000 => bytes.extend_from_slice(&[count as u8 | 0x80, (count >> 7) as u8]),
+                _ => varint::write(bytes, count),
+            }
         }
     }
 }

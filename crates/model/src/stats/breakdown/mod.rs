@@ -6,6 +6,7 @@ mod counts;
 mod tests;
 mod timeline;
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -103,32 +104,35 @@ impl Breakdown {
 
     fn add_endpoints(&mut self, slot: Slot, interval: &MergedInterval, total: &Measurements) {
         let is_warm_up = slot.span.segment != self.segment;
-        let endpoints = interval.measurements.endpoints.iter();
-        let mut rows: Vec<_> =
-            endpoints.map(|(key, measured)| (self.endpoint_row(key, total, is_warm_up), measured)).collect();
+        let endpoints = &interval.measurements.endpoints;
+        let in_total = look_up(&total.endpoints, endpoints.keys());
+        let known: Vec<_> = look_up(&self.endpoints, endpoints.keys()).map(Option::<&u32>::copied).collect();
+        let mut rows = Vec::with_capacity(endpoints.len());
+        for (((key, measured), in_total), known) in endpoints.iter().zip(in_total).zip(known) {
+            // The totals that bounded the names of a warm-up are gone.
+            let has_room = known.is_some() || self.endpoints.len() < limits::ENDPOINTS_MAX;
+            let has_own_row = if is_warm_up { has_room } else { in_total.is_some() };
+            let row = if has_own_row {
+                known.unwrap_or_else(|| self.row_of(key))
+            } else {
+                self.row_of(&EndpointKey::other(key.kind))
+            };
+            rows.push((row, measured));
+        }
         self.endpoint_counts.add(slot, &mut rows, |counts, measured| counts.merge(Counts::of_endpoint(measured)));
         self.endpoint_counts.fit(ENDPOINT_COUNTS_BYTES_MAX, 1);
         self.latencies.add(slot, &mut rows, |bands, measured| bands.add(measured));
         self.latencies.fit(LATENCIES_BYTES_MAX, self.endpoint_counts.width_s());
     }
 
-    fn endpoint_row(&mut self, key: &EndpointKey, total: &Measurements, is_warm_up: bool) -> u32 {
-        let has_own_row = if is_warm_up {
-            // The totals that bounded its names are gone.
-            self.endpoints.len() < limits::ENDPOINTS_MAX || self.endpoints.contains_key(key)
-        } else {
-            total.endpoints.contains_key(key)
-        };
-        let other = (!has_own_row).then(|| EndpointKey::other(key.kind));
-        let (key, next) = (other.as_ref().unwrap_or(key), self.endpoints.len() as u32);
-        let known = self.endpoints.get(key).copied();
+    fn row_of(&mut self, key: &EndpointKey) -> u32 {
+        let (known, next) = (self.endpoints.get(key).copied(), self.endpoints.len() as u32);
         known.unwrap_or_else(|| *Arc::make_mut(&mut self.endpoints).entry(key.clone()).or_insert(next))
     }
 
     fn add_workers(&mut self, slot: Slot, interval: &MergedInterval) {
-        let workers = interval.workers.iter();
-        let mut rows: Vec<_> =
-            workers.filter_map(|(name, figures)| Some((self.workers.get(name)?.row, figures.counts?))).collect();
+        let workers = look_up(&self.workers, interval.workers.keys()).zip(interval.workers.values());
+        let mut rows: Vec<_> = workers.filter_map(|(known, figures)| Some((known?.row, figures.counts?))).collect();
         self.worker_counts.add(slot, &mut rows, |counts, added| counts.merge(*added));
         self.worker_counts.fit(WORKER_COUNTS_BYTES_MAX, 1);
     }
@@ -233,4 +237,21 @@ fn outputs_by_row(pairs: impl Iterator<Item = (u32, usize)>) -> Vec<Option<usize
         outputs[row as usize] = Some(output);
     }
     outputs
+}
+
+/// The value of each key, which come in ascending order. A batch has most keys of the map, so one pass beats a search for each.
+fn look_up<'a, K: Ord, V>(
+    map: &'a BTreeMap<K, V>,
+    keys: impl Iterator<Item = &'a K>,
+) -> impl Iterator<Item = Option<&'a V>> {
+    let mut entries = map.iter().peekable();
+    keys.map(move |key| {
+        loop {
+            match entries.peek()?.0.cmp(key) {
+                Ordering::Less => _ = entries.next(),
+                Ordering::Equal => return entries.next().map(|(_, value)| value),
+                Ordering::Greater => return None,
+            }
+        }
+    })
 }

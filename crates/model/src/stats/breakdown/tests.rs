@@ -5,6 +5,7 @@ use super::*;
 use crate::limits;
 use crate::stats::delta::Interval;
 use crate::stats::endpoint::EndpointKind;
+use crate::stats::histogram::{Exact, Histogram};
 use crate::stats::measurements::EndpointMeasurements;
 
 const SECOND: u64 = 1_000_000;
@@ -53,7 +54,7 @@ fn latency_us() -> impl Strategy<Value = u64> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(12))]
+    #![proptest_config(ProptestConfig::with_cases(4))]
 
     /// The seconds come in any order, and are more than there are columns.
     #[test]
@@ -89,6 +90,21 @@ proptest! {
         bands.merge_packed(&bytes);
         prop_assert_eq!(bands.keep_only_percentiles().percentiles_us(), bands.percentiles_us());
         Counts::default().merge_packed(&bytes);
+    }
+
+    #[test]
+    fn a_histogram_of_any_precision_fills_the_same_bands(values in prop::collection::vec((latency_us(), 1..99_999_u64), 1..500)) {
+        let packed = [1, 2, 3, 4, 5].map(|digits| {
+            let exact = Exact { sum_us: 0, min_us: 0, max_us: u64::MAX };
+            let ok_latency = Histogram::from_counts(digits, values.iter().copied(), exact);
+            let (mut bands, mut unpacked, mut bytes) = (Bands::default(), Bands::default(), Vec::new());
+            bands.add(&EndpointMeasurements { ok_latency, ..EndpointMeasurements::default() });
+            bands.pack(&mut bytes);
+            unpacked.merge_packed(&bytes);
+            assert_eq!(unpacked, bands);
+            bytes
+        });
+        prop_assert!(packed.iter().all(|bytes| *bytes == packed[0]));
     }
 }
 

@@ -197,7 +197,7 @@ fn cells(mut bytes: &[u8]) -> impl Iterator<Item = (u32, &[u8])> {
 
 /// A column with values added to it, which come by ascending row. Other cells are copied without being unpacked.
 fn merge_cells<C: Cell, T>(column: &[u8], rows: &[(u32, T)], add: impl Fn(&mut C, &T)) -> Arc<ByteBuf> {
-    let (mut merged, mut packed) = (Vec::with_capacity(column.len() + rows.len()), Vec::new());
+    let (mut merged, mut packed) = (Vec::with_capacity(column.len() * 9 / 8), Vec::new());
     let mut known = cells(column).peekable();
     for values in rows.chunk_by(|one, next| one.0 == next.0) {
         let row = values[0].0;
