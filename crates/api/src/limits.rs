@@ -8,8 +8,9 @@ pub const CLIENT_MASTERS_MAX: usize = 16;
 /// How long a client waits for a connection to one master.
 pub const CLIENT_CONNECT_WAIT: Duration = Duration::from_secs(2);
 
-/// Size of an answer that a master passes on from the leader, or that a client reads.
-pub const WEB_ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Size of an answer that a master passes on from the leader, or that a client reads. The view of a run takes up to 50 kB
+/// for each of 5000 names.
+pub const WEB_ANSWER_BYTES_MAX: usize = 320 * 1024 * 1024;
 
 /// How long the leader may take to start a run: it reads a scenario and its data.
 pub const WEB_START_WAIT: Duration = Duration::from_secs(30);
