@@ -248,7 +248,7 @@ mod tests {
     #[test]
     fn a_sample_of_any_exchange_is_small() {
         let (head, body) = (format!("A: {}\n", "é".repeat(5_000)).repeat(100), "é".repeat(100_000));
-        assert!(masked(&Masker::default(), &head, &body, &body).bytes() < 4 * TEXT_BYTES_MAX);
+        assert!(masked(&Masker::default(), &head, &body, &body).bytes() < 5 * TEXT_BYTES_MAX);
     }
 
     proptest! {

@@ -132,7 +132,7 @@ mod tests {
     #[test]
     fn a_thousand_failing_names_take_turns() {
         let mut run = Samples::default();
-        for delta in deltas(1, 1_000, 9) {
+        for delta in deltas(1, 1_000, 12) {
             assert!(delta.bytes() <= DELTA_BYTES_MAX);
             delta.failures.into_iter().for_each(|(key, list)| run.failures.entry(key).or_default().extend(list));
         }

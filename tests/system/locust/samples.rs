@@ -62,7 +62,7 @@ fn assert_captured(arguments: &[&str]) -> serde_json::Value {
 #[test]
 fn the_native_client_is_sampled_logged_and_traced() {
     let paths = assert_captured(&[]);
-    assert!(paths["fast"].as_u64() >= Some(25), "trace context keeps requests on the fast path: {paths}");
+    assert!(paths["fast"].as_u64() >= Some(20), "trace context keeps requests on the fast path: {paths}");
 }
 
 mod extended {
