@@ -1,8 +1,8 @@
 //! Makes views of the run, on a thread of its own: with many endpoints that takes longer than anybody should wait for the
 //! coordinator.
 
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Weak};
 use std::thread;
 
 use akrida_model::ids::LogIndex;
@@ -58,11 +58,17 @@ fn make_all(
     views: &watch::Sender<Option<Arc<RunView>>>,
     placed_views: &watch::Sender<PlacedView>,
 ) {
+    // A change moves a run away from its weak references, and these cause no copy.
+    let (mut shown, mut view) = (Weak::<Run>::new(), None);
     while let Ok(oldest) = asked.recv() {
         let ViewRequest { index, run } = asked.try_iter().last().unwrap_or(oldest);
-        let view = run.map(|run| Arc::new(RunView::of(&run)));
+        let wanted = run.as_ref().map_or_else(Weak::new, Arc::downgrade);
+        // Most entries of a shared cluster are about other runs.
+        if !wanted.ptr_eq(&shown) {
+            (shown, view) = (wanted, run.map(|run| Arc::new(RunView::of(&run))));
+        }
         views.send_replace(view.clone());
         // Whoever waits for an entry looks at either.
-        placed_views.send_replace(PlacedView { index, view });
+        placed_views.send_replace(PlacedView { index, view: view.clone() });
     }
 }
