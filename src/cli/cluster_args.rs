@@ -181,7 +181,7 @@ pub enum RunsCommand {
     },
     /// Compare two runs; exit with 1 if the second is worse
     Compare {
-        /// Id of the run to compare with, latest or previous
+        /// Id of the run to compare with, latest, previous, or baseline for that of B's scenario
         #[arg(value_name = "A")]
         base: String,
         /// Id of the run that must not be worse, latest or previous
@@ -193,6 +193,36 @@ pub enum RunsCommand {
         /// As JSON
         #[arg(long)]
         json: bool,
+    },
+    /// Show the ended runs of one scenario, the oldest first
+    Trend {
+        /// The scenario, as 'list' shows it
+        #[arg(value_name = "SCENARIO")]
+        scenario: String,
+        /// As JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Make a run the baseline of its scenario, which retention keeps
+    Pin {
+        /// Id of the run, latest or previous
+        #[arg(value_name = "RUN", default_value = "latest")]
+        run: String,
+    },
+    /// Make a baseline an ordinary run
+    Unpin {
+        /// Id of the run, latest or previous
+        #[arg(value_name = "RUN")]
+        run: String,
+    },
+    /// Repeat a run with the same version of its scenario and the same parameters
+    Again {
+        /// Id of the run, latest or previous
+        #[arg(value_name = "RUN", default_value = "latest")]
+        run: String,
+        /// When it starts, and whether it is followed
+        #[command(flatten)]
+        turn: super::TurnArgs,
     },
     /// Write the reports of a run
     Export {

@@ -29,6 +29,8 @@ const CONTESTED: [&str; 2] = ["--workers", "--detach"];
 pub struct ClusterRun {
     /// The masters; at least one.
     pub masters: Vec<MasterUrl>,
+    /// The name under which the scenario is kept; it is the masters' own if `None`.
+    pub save_as: Option<String>,
     /// Only workers with all these tags take part; all if there are none.
     pub select_workers: Vec<String>,
     /// What happens when a worker is lost; as the masters are configured if `None`.
@@ -142,6 +144,7 @@ fn cluster_run(own: Vec<OsString>, environment: &Environment) -> Result<ClusterR
     }
     Ok(ClusterRun {
         masters,
+        save_as: None,
         select_workers: tags,
         on_loss: line.args.on_worker_loss.map(LossPolicy::from),
         workers: line.args.workers,

@@ -24,6 +24,7 @@ pub mod option_table;
 mod otlp;
 mod role_help;
 pub mod roles;
+mod scenario_args;
 pub mod scenario_source;
 mod start_mode;
 mod subcommand;
@@ -53,6 +54,7 @@ pub use import_args::{ImportArgs, ImportFrom};
 use layers::{Effective, Reading};
 use locustfile_options::{Claims, OfLocustfile};
 use roles::Role;
+pub use scenario_args::{ScenariosCommand, StartChanges, TurnArgs};
 use scenario_source::Source;
 pub use target_args::TargetArgs;
 
@@ -96,6 +98,13 @@ pub enum Invocation {
         masters: Vec<MasterUrl>,
         /// What.
         command: RunsCommand,
+    },
+    /// Do something about the named scenarios of a cluster.
+    Scenarios {
+        /// The masters; at least one.
+        masters: Vec<MasterUrl>,
+        /// What.
+        command: ScenariosCommand,
     },
     /// Do something about a cluster.
     Cluster {
@@ -188,6 +197,9 @@ fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims
     if cluster_run::is_named_by(&arguments) {
         return cluster_run::parse(arguments, environment, &Source::FileForCluster, claims);
     }
+    if let Some(save) = scenario_args::parse_save(&arguments, environment, &Source::FileForCluster, claims) {
+        return save;
+    }
     if let Some(help) = role_help::asked_for(&arguments) {
         return Err(CliError::of_answer(help));
     }
@@ -214,6 +226,10 @@ pub fn parse_for_program(
     let name = name.map_or_else(|| PathBuf::from("program"), PathBuf::from);
     if cluster_run::is_named_by(&arguments) {
         return cluster_run::parse(arguments, environment, &Source::ProgramForCluster(name), Claims::Unknown);
+    }
+    let for_cluster = Source::ProgramForCluster(name.clone());
+    if let Some(save) = scenario_args::parse_save(&arguments, environment, &for_cluster, Claims::Unknown) {
+        return save;
     }
     if subcommand::is_named_by(&arguments) && arguments.get(1).is_some_and(|first| first != "help") {
         let word = arguments[1].to_string_lossy();

@@ -4,15 +4,9 @@ use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};
 use akrida_cluster::verdict::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_state::ClusterState;
-use akrida_storage::store::backup;
 
-use super::{ask, restore, status_text};
+use super::{ask, backup, restore, status_text};
 use crate::cli::ClusterCommand;
-
-/// What is said of a state that names large data files.
-pub(super) const WITHOUT_FILES: &str =
-    "a backup does not hold large data files: they have to be sent again after it is restored";
 
 /// Does what was asked of a cluster.
 pub(super) fn carry_out(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
@@ -53,16 +47,7 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
             client.readmit(&name).await?;
             say(&format!("{name} may come back; start it if it does not run"))
         }
-        ClusterCommand::Snapshot { file } => {
-            let bytes = client.snapshot().await?;
-            let (snapshot, origin) = backup::of_bytes(&file, bytes.clone())?;
-            backup::write(&file, &snapshot, &origin)?;
-            let (index, master) = (snapshot.index, origin.master);
-            say(&format!("{} holds {} bytes: entry {index}, as {master} has it", file.display(), bytes.len()));
-            if ClusterState::from_bytes(&snapshot.data).is_ok_and(|state| !state.chunks().is_empty()) {
-                say(WITHOUT_FILES);
-            }
-        }
+        ClusterCommand::Snapshot { file } => backup::write(client, &file).await?,
         ClusterCommand::Restore(arguments) => restore::restore(&arguments)?,
     }
     Ok(Exit::Passed)

@@ -1,5 +1,6 @@
 //! Carries out what the command line asks for, with a file for each subcommand.
 
+mod backup;
 mod check;
 mod cluster;
 mod config;
@@ -16,8 +17,10 @@ mod restore;
 mod run;
 mod runs;
 mod runs_text;
+mod scenarios;
 mod status_text;
 mod target;
+mod trend_text;
 
 use std::rc::Rc;
 
@@ -51,6 +54,7 @@ pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Resu
         }
         Invocation::RunOnCluster { cluster, options } => return run::run(origin, &cluster, &options),
         Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),
+        Invocation::Scenarios { masters, command } => return scenarios::carry_out(masters, &command),
         Invocation::Cluster { masters, command } => return cluster::carry_out(masters, command),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),
@@ -69,6 +73,11 @@ pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Resu
         Invocation::Man => print_all(cli::generate::man_page()?)?,
     }
     Ok(Exit::Passed)
+}
+
+/// The name that a cluster without authentication records as the owner of what this process starts or saves.
+fn local_user() -> Option<String> {
+    ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|user| !user.is_empty()))
 }
 
 /// Asks something of a cluster. A refusal is printed to standard error and decides the exit code.

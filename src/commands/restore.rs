@@ -1,15 +1,20 @@
 //! `akrida cluster restore`: makes the first master of a new cluster from the backup of a lost one.
 
+use std::collections::BTreeSet;
+use std::path::Path;
+
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides};
-use akrida_node::master::member_of;
+use akrida_model::chunks::ChunkHash;
+use akrida_node::master::{FILES, member_of};
 use akrida_os::stdio::print_to_stderr;
 use akrida_replica::stored::Stored;
 use akrida_state::ClusterState;
 use akrida_storage::restore::Anew;
-use akrida_storage::store::{RedbStore, backup};
+use akrida_storage::store::{LogStore, RedbStore, backup, backup_chunks};
+use akrida_transport::chunks::store::ChunkStore;
 use anyhow::{Context, anyhow, bail};
 
-use super::cluster::WITHOUT_FILES;
+use super::backup::warn_of_missing_files;
 use crate::cli::{Environment, RestoreArgs, roles};
 
 /// Fills the empty data folder of a master.
@@ -22,6 +27,9 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     state.begin_anew(member_of(&config.node, anew.founder.id));
     let stored = Stored::begun_anew(&anew.founder, snapshot.index, snapshot.term, &state.to_bytes());
     let mut store = RedbStore::open(&config.data_dir)?;
+    // The files go first: the directory counts as empty until its log is written.
+    let is_empty = store.identity().is_none_or(|identity| identity.cluster_id.is_none());
+    let restored = if is_empty { restore_files(&arguments.file, &state, &config.data_dir)? } else { BTreeSet::new() };
     anew.write(&mut store, &stored).with_context(|| config.data_dir.display().to_string())?;
     print_to_stderr(&format!(
         "{} holds the state that {} of cluster {} had at entry {}, with {} runs\n",
@@ -31,11 +39,18 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
         snapshot.index,
         state.runs().count(),
     ));
-    if !state.chunks().is_empty() {
-        print_to_stderr(&format!("{WITHOUT_FILES}; start the masters with -f\n"));
-    }
+    warn_of_missing_files(&state, &restored);
     print_to_stderr(&next_steps(&config, &anew));
     Ok(())
+}
+
+/// Copies the chunks of a backup into a data directory, and returns them.
+fn restore_files(file: &Path, state: &ClusterState, data_dir: &Path) -> anyhow::Result<BTreeSet<ChunkHash>> {
+    let (folder, expected) = (data_dir.join(FILES), state.backup_chunks());
+    let chunks = ChunkStore::open(&folder).with_context(|| folder.display().to_string())?;
+    let missing =
+        backup_chunks::read(file, expected.clone(), |chunk, content| anyhow::Ok(chunks.keep(chunk, content)?))?;
+    Ok(&expected - &missing)
 }
 
 fn next_steps(config: &MasterConfig, anew: &Anew) -> String {

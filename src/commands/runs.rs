@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
+use akrida_api::scenarios::{BASELINE, RepeatRun};
 use akrida_api::{MasterUrl, RunListed, run_id};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::verdict::{Exit, reason_of_others};
@@ -15,10 +16,10 @@ use akrida_report::html::{self, Theme};
 use akrida_report::{json, junit, summary};
 use akrida_run::outputs;
 use akrida_state::view::{RunView, Status};
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 
 use super::follow::follow;
-use super::{ask, runs_text};
+use super::{ask, runs_text, trend_text};
 use crate::cli::{ExportTo, RunsCommand};
 
 /// Does what was asked of the runs of a cluster.
@@ -48,12 +49,30 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
             print_all(outputs::summary_text(&view(client, run).await?))?;
         }
         RunsCommand::Compare { base, new, tolerance, json } => {
-            let comparison = Comparison::of(&view(client, base).await?, &view(client, new).await?, *tolerance);
+            let new = view(client, new).await?;
+            let base = if base == BASELINE { baseline(client, &new).await? } else { view(client, base).await? };
+            let comparison = Comparison::of(&base, &new, *tolerance);
             print_all(if *json { format!("{:#}\n", comparison.to_json()) } else { comparison.to_text() })?;
             if comparison.has_regressed() || comparison.has_no_base() {
                 return Ok(Exit::Failed { code: 1 });
             }
         }
+        RunsCommand::Trend { scenario, json } => {
+            let trend = client.trend(scenario).await?;
+            ensure!(!trend.runs.is_empty(), "no run of {scenario:?} has ended; 'akrida runs list' shows the scenarios");
+            print_all(if *json {
+                format!("{:#}\n", serde_json::to_value(&trend)?)
+            } else {
+                trend_text::table(&trend)
+            })?;
+        }
+        RunsCommand::Again { run, turn } => {
+            let wait_for_turn_ms = turn.wait_for_turn.map(|time| time.as_millis() as u64);
+            let repeat = RepeatRun { wait_for_turn_ms, detach: turn.detach, user: super::local_user() };
+            print_all(format!("{}\n", client.repeat(named(client, run).await?, &repeat).await?.run))?;
+        }
+        RunsCommand::Pin { run } => client.set_baseline(named(client, run).await?, true).await?,
+        RunsCommand::Unpin { run } => client.set_baseline(named(client, run).await?, false).await?,
         RunsCommand::Export { run, to } => export(&client.view_with_series(named(client, run).await?).await?, to)?,
         RunsCommand::Stop { run } => client.stop(to_be_stopped(client, run.as_deref()).await?).await?,
     }
@@ -80,6 +99,14 @@ async fn to_be_stopped(client: &ClusterClient, name: Option<&str>) -> anyhow::Re
         return find_back(&runs, name.unwrap_or("latest"));
     }
     named(client, name.unwrap_or_default()).await
+}
+
+/// The baseline of a run's scenario.
+async fn baseline(client: &ClusterClient, run: &RunView) -> anyhow::Result<RunView> {
+    let scenario = &run.run.scenario;
+    let pinned = client.runs().await?.into_iter().find(|listed| listed.is_baseline && *listed.scenario == **scenario);
+    view(client, &pinned.with_context(|| format!("{scenario} has no baseline; 'akrida runs pin RUN' sets one"))?.id)
+        .await
 }
 
 /// The run of this id, or the newest or the one before it.

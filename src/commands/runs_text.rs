@@ -6,8 +6,9 @@ use jiff::Timestamp;
 
 /// A table of runs.
 pub(super) fn list(runs: &[RunListed]) -> String {
-    let heads =
-        ["ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "PROFILE"];
+    let heads = [
+        "ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "PROFILE", "OWNER",
+    ];
     render_with_headers(&heads, &runs.iter().map(row).collect::<Vec<_>>())
 }
 
@@ -24,6 +25,7 @@ fn row(run: &RunListed) -> Vec<String> {
         run.thresholds_missed.to_string(),
         run.validity.clone(),
         run.profile.clone().unwrap_or_default(),
+        run.owner.clone().unwrap_or_default(),
     ]
 }
 
@@ -52,7 +54,7 @@ pub(super) fn queue_section(entries: &[QueueEntry]) -> String {
 }
 
 /// A point in time in whole seconds of UTC.
-fn utc(unix_ms: u64) -> String {
+pub(super) fn utc(unix_ms: u64) -> String {
     let at = i64::try_from(unix_ms / 1_000).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
     at.map_or_else(|| "?".to_owned(), |at| at.to_string())
 }

@@ -29,13 +29,16 @@ pub struct Identity {
     /// Present for a session that was opened without a quorum: it is a viewer's, and ends with the outage.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_read_only: bool,
+    /// The caller's address, present if nobody has to sign in: the `owner` of their runs ends with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
 }
 
 impl Identity {
     /// Somebody who has signed in.
     #[must_use]
     pub fn of(name: &str, role: Role) -> Self {
-        Self { name: name.to_owned(), role, may_sign_out: true, is_read_only: false }
+        Self { name: name.to_owned(), role, may_sign_out: true, is_read_only: false, address: None }
     }
 
     /// A user who has signed in without a quorum.
@@ -95,15 +98,21 @@ pub struct TokenListed {
     pub made_unix_ms: u64,
     /// When it ends; never if `None`.
     pub expires_unix_ms: Option<u64>,
+    /// `tester` for a token of that role, whose `role` is `operator` for clients that know only two roles.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub restricted_to: Option<Role>,
 }
 
 impl TokenListed {
     /// A token as it is listed.
     #[must_use]
     pub fn of(name: &str, token: &ApiToken) -> Self {
+        let restricted_to = Some(token.role).filter(|role| *role == Role::Tester);
         Self {
             name: name.to_owned(),
-            role: token.role,
+            role: restricted_to.map_or(token.role, |_| Role::Operator),
+            restricted_to,
             made_by: token.made_by.to_string(),
             made_unix_ms: token.made_ms,
             expires_unix_ms: token.expires_ms,

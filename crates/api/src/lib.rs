@@ -19,6 +19,7 @@ pub mod queue;
 mod requested_bundle;
 mod run_params;
 pub mod runs;
+pub mod scenarios;
 pub mod series;
 mod start_run;
 mod worker_policy;

@@ -23,3 +23,6 @@ pub const CLUSTER_VERSION_WAIT: Duration = Duration::from_secs(3);
 
 /// How often it checks meanwhile.
 pub const CLUSTER_VERSION_POLL: Duration = Duration::from_millis(100);
+
+/// Length of the name of a named scenario.
+pub const SCENARIO_NAME_CHARS_MAX: usize = 64;

@@ -42,7 +42,7 @@ pub const QUEUE_CANCEL: &str = "/api/v1/queue/{id}/cancel";
 /// Has a master or worker do something to itself, for a drill.
 pub const FAULTS: &str = "/api/v1/faults";
 
-/// Takes in a chunk of a data file (PUT), by its hash.
+/// Takes in a chunk of a data file (PUT) or returns it (GET), by its hash.
 pub const CHUNK: &str = "/api/v1/chunks/{hash}";
 
 /// Tells which of some chunks no master has.
@@ -77,6 +77,30 @@ pub const SCENARIO: &str = "/api/v1/scenario";
 
 /// What is wrong with the text of a scenario.
 pub const SCENARIO_CHECK: &str = "/api/v1/scenario/check";
+
+/// Lists the named scenarios (GET), saves one (POST). Names are not in paths: balancers block those that end in `/health`.
+pub const SCENARIOS: &str = "/api/v1/scenarios";
+
+/// A named scenario with its outline.
+pub const SCENARIOS_SHOW: &str = "/api/v1/scenarios/show";
+
+/// Starts a named scenario. It is no key of [`RUNS`], which an older leader would ignore, and start another scenario.
+pub const SCENARIOS_START: &str = "/api/v1/scenarios/start";
+
+/// Deletes a named scenario.
+pub const SCENARIOS_DELETE: &str = "/api/v1/scenarios/delete";
+
+/// Repeats a run.
+pub const RUN_AGAIN: &str = "/api/v1/runs/{id}/again";
+
+/// Makes a run the baseline of its scenario.
+pub const RUN_PIN: &str = "/api/v1/runs/{id}/pin";
+
+/// Makes a baseline an ordinary run.
+pub const RUN_UNPIN: &str = "/api/v1/runs/{id}/unpin";
+
+/// The ended runs of one scenario.
+pub const TREND: &str = "/api/v1/trend";
 
 /// What all of them are, as an OpenAPI document.
 pub const OPENAPI: &str = "/api/v1/openapi.json";

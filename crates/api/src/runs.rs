@@ -47,6 +47,9 @@ pub struct DescribeRun {
 pub struct ScenarioText {
     /// The text, in the format of the masters' scenario, or else YAML.
     pub text: String,
+    /// The named scenario whose format and data files it has, in place of the masters'; none if that does not exist yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
 }
 
 /// A scenario for the masters to keep, for runs that bring none.
@@ -100,7 +103,7 @@ pub struct Done {
 pub struct RunListed {
     /// Its id.
     pub id: String,
-    /// The name of the scenario file.
+    /// The name of the scenario file, or of the named scenario.
     pub scenario: String,
     /// Its label.
     #[serde(default)]
@@ -130,6 +133,18 @@ pub struct RunListed {
     /// Whether the generator spoiled the measurement.
     #[serde(default)]
     pub validity: String,
+    /// Who started it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<String>,
+    /// The version of its scenario: the SHA-256 of its text and files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// Whether `scenario` is a named scenario.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_named: bool,
+    /// Whether it is the baseline of its scenario.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_baseline: bool,
 }
 
 impl RunListed {
@@ -149,6 +164,10 @@ impl RunListed {
             failures: line.failures,
             thresholds_missed: line.thresholds_missed,
             validity: line.validity.as_str().to_owned(),
+            owner: line.run.origin.owner.as_deref().map(str::to_owned),
+            version: line.run.origin.version.as_deref().map(str::to_owned),
+            is_named: line.run.origin.is_named,
+            is_baseline: line.run.origin.is_baseline,
         }
     }
 }

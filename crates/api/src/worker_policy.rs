@@ -48,6 +48,16 @@ impl From<LossPolicy> for OnLoss {
     }
 }
 
+impl From<command::Strategy> for Strategy {
+    fn from(strategy: command::Strategy) -> Self {
+        match strategy {
+            command::Strategy::RoundRobin => Self::RoundRobin,
+            command::Strategy::LeastLoaded => Self::LeastLoaded,
+            command::Strategy::Weighted => Self::Weighted,
+        }
+    }
+}
+
 impl From<Strategy> for command::Strategy {
     fn from(strategy: Strategy) -> Self {
         match strategy {

@@ -16,6 +16,7 @@ pub mod limits;
 mod locate;
 mod queue;
 mod retry;
+mod scenarios;
 
 pub use cluster_client::ClusterClient;
 pub use error::ClientError;

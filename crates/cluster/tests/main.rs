@@ -7,6 +7,7 @@ mod client_path_formats;
 mod fixtures;
 mod golden;
 mod hook_formats;
+mod library_formats;
 mod load_formats;
 mod metric_formats;
 mod queue_formats;

@@ -182,7 +182,7 @@ fn drill() -> Box<DrillNote> {
 }
 
 fn author() -> Author {
-    Author { who: "ann".into(), from: "10.0.1.20".into(), what: "POST /api/v1/tokens".into() }
+    Author { who: "ann".into(), from: "10.0.1.20".into(), what: "POST /api/v1/tokens".into(), is_restricted: false }
 }
 
 /// Every command, in an order in which they can be carried out. New ones go to the end, so that what is before them keeps
@@ -313,6 +313,7 @@ fn an_earlier_log_gives_the_same_state() {
             commands_of_version_2(),
             vec![crate::hook_formats::command()],
             crate::class_load_formats::new_commands(),
+            vec![Command::Library(crate::library_formats::save())],
             crate::queue_formats::commands(),
             vec![crate::webhook_formats::command()],
         ]

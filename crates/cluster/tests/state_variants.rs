@@ -148,7 +148,7 @@ fn of_access() -> Vec<Sample> {
         AccessChange::Expire,
         AccessChange::Refuse,
     ];
-    [samples_of("role", &[Role::Viewer, Role::Operator]), samples_of("access-change", &changes)].concat()
+    [samples_of("role", &[Role::Viewer, Role::Tester, Role::Operator]), samples_of("access-change", &changes)].concat()
 }
 
 /// Snapshots keep the outcomes of requests, for their retries.
@@ -169,6 +169,12 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::NoSuchFeeder,
         Refusal::NotLeased(NotLeased { worker: worker(), range: RowRange { low: 1, high: 5 } }),
         Refusal::MembersHaveChanged,
+        Refusal::NotOwner { subject: "scenario shop".to_owned(), owner: "ann".to_owned() },
+        Refusal::NoSuchScenario { name: "shop".to_owned() },
+        Refusal::ScenarioIsQueued { name: "shop".to_owned(), run: RunId(7) },
+        Refusal::TooManyScenarios,
+        Refusal::BaselineIsActive,
+        Refusal::TooManyBaselines,
         Refusal::TokenExists,
         Refusal::TooManyTokens,
         Refusal::NoSuchToken,

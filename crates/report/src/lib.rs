@@ -44,6 +44,7 @@ mod loads;
 mod metrics;
 pub mod milliseconds;
 pub mod numbers;
+mod origin;
 pub mod percentiles;
 pub mod samples;
 mod search;

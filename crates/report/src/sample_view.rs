@@ -197,6 +197,7 @@ pub(crate) fn empty() -> RunView {
             classes: vec!["Visitor".into(), "Buyer".into()],
             stages_ahead: 0,
             is_warming_up: false,
+            origin: Default::default(),
         },
         status: Status::Stopped,
         users_per_class: vec![("Visitor".into(), 0), ("Buyer".into(), 0)],

@@ -70,6 +70,7 @@ pub(super) fn without_series(view: &RunView) -> Map<String, Value> {
     if !view.hooks.is_empty() {
         summary["hooks"] = json!(view.hooks);
     }
+    crate::origin::add_to_json(&mut summary["run"], &view.run.origin);
     if !view.loads.is_empty() {
         summary["run"]["loads"] = view.loads.iter().map(crate::loads::to_json).collect();
     }

@@ -25,6 +25,7 @@ pub mod outcome;
 pub mod outputs;
 pub mod program_users;
 mod progress;
+pub mod recipe;
 pub mod run_group;
 pub mod run_spec;
 pub mod runnable;

@@ -27,6 +27,7 @@ use crate::locustfile::own_file::OwnFile;
 use crate::locustfile::{self, custom_options, shapes};
 use crate::open_model;
 use crate::options::{RunOptions, SPAN_MAX};
+use crate::recipe;
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
 
@@ -70,6 +71,7 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         hooks: scenario.hooks.plan,
         max_names: params.max_names,
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
+        provenance: None,
     })
 }
 
@@ -93,7 +95,8 @@ pub fn for_cluster(
     locustfile::check_load(locustfile::known_outline(&bundle).as_ref(), scenario, params)?;
     let spec = of(scenario, params)?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
-    Ok(RunSpec { bundle: Some(bundle), distribution, ..spec })
+    let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
+    Ok(RunSpec { bundle: Some(bundle), distribution, provenance, ..spec })
 }
 
 /// What of the options has no effect on a run of this scenario, or not the one that may be expected.
@@ -163,6 +166,11 @@ pub fn of_start(
     ensure!(params.profile.iter().chain(&start.select_tags).all(is_short), "a label or a tag is too long");
     params.parse_thresholds().map_err(anyhow::Error::msg)?;
     let master_side = own_file.host_of(&bundle, start);
+    ensure!(
+        master_side.is_some() || !start.basis.needs_host,
+        "no master can host its master-side code; use 'akrida run', or start the masters with -f {}",
+        bundle.name
+    );
     ensure!(start.workers != Some(0), "a run needs at least 1 worker");
     let has_master_side = || locustfile::known_outline(&bundle).is_some_and(|outline| outline.has_master_side);
     ensure!(
@@ -183,7 +191,9 @@ pub fn of_start(
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = runnable::bundled(&bundle, read_large)?;
-    for_cluster(&scenario, params, bundle, distribution)
+    let mut spec = for_cluster(&scenario, params, bundle, distribution)?;
+    recipe::record_basis(&mut spec, start);
+    Ok(spec)
 }
 
 /// Checks what the parsers of the flags check for the command line.

@@ -18,6 +18,8 @@ use crate::{ClusterState, limits};
 pub enum Role {
     /// Look on.
     Viewer,
+    /// Start runs, and change and stop their own. From cluster version 5 on.
+    Tester,
     /// Start, change and stop runs, and change the cluster.
     Operator,
 }

@@ -54,7 +54,7 @@ impl ClusterState {
     /// Forgets the runs that were archived first, so that every master has memory for the others. The last ones stay however
     /// large they are: the result of a long run must not be gone because another one starts.
     fn forget_old_runs(&mut self) {
-        let is_protected = |run: &Run| !run.is_archived();
+        let is_protected = |run: &Run| !run.is_archived() || run.is_baseline();
         let mut candidates: Vec<_> = self.history.iter().enumerate().filter(|(_, run)| !is_protected(run)).collect();
         candidates.sort_by_key(|(_, run)| Reverse(run.extension.archive_number));
         let room = (limits::RUNS_KEPT_MAX - 1).saturating_sub(self.history.len() - candidates.len());

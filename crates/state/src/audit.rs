@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::AccessChange;
 use crate::command::{Command, Refusal};
+use crate::library::LibraryChange;
+use crate::ownership::Owner;
 use crate::{ClusterState, Entry, limits};
 
 /// Who asks for something.
@@ -19,6 +21,9 @@ pub struct Author {
     pub from: Arc<str>,
     /// What the request was, in a word or two and without secrets; "" for what masters do by themselves.
     pub what: Arc<str>,
+    /// Whether the caller may change only what they own. From cluster version 5 on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_restricted: bool,
 }
 
 /// An action or a login.
@@ -47,8 +52,8 @@ pub struct Audit {
 }
 
 impl Audit {
-    /// Notes an entry that somebody asked for, and why it was refused if it was.
-    pub(super) fn note(&mut self, entry: &Entry, refusal: Option<&Refusal>) {
+    /// Notes an entry that somebody asked for, the other `owner` that it concerns, and why it was refused if it was.
+    pub(super) fn note(&mut self, entry: &Entry, owner: Option<Owner>, refusal: Option<&Refusal>) {
         let Some(author) = author_of(entry) else { return };
         self.noted += 1;
         let (kept, most) = match refusal {
@@ -58,11 +63,16 @@ impl Audit {
         if kept.len() >= most {
             kept.pop_front();
         }
+        let detail = detail_of(&entry.command);
         kept.push_back(Audited {
             number: self.noted,
             time_ms: entry.time_ms,
             author: author.clone(),
-            detail: detail_of(&entry.command).into(),
+            detail: match owner {
+                Some(owner) if detail.is_empty() => format!("owned by {owner}").into(),
+                Some(owner) => format!("{detail}, owned by {owner}").into(),
+                None => detail.into(),
+            },
             refusal: refusal.map(|refusal| refusal.to_string().into()),
         });
     }
@@ -96,7 +106,7 @@ impl ClusterState {
 }
 
 /// Who asked for an entry; nobody for what masters do by themselves.
-fn author_of(entry: &Entry) -> Option<&Author> {
+pub(super) fn author_of(entry: &Entry) -> Option<&Author> {
     let author = match (&entry.request, &entry.command) {
         (Some(request), _) => request.author.as_deref()?,
         (None, Command::Access { author, .. }) => author,
@@ -113,6 +123,8 @@ fn detail_of(command: &Command) -> String {
         Command::ResetStatistics { run, .. } | Command::StopRun { run, .. } | Command::Dequeue { run, .. } => {
             run.to_string()
         }
+        Command::Library(LibraryChange::Save { name, .. } | LibraryChange::Delete { name }) => name.to_string(),
+        Command::Library(LibraryChange::SetBaseline { run, .. }) => run.to_string(),
         Command::ReadmitWorker { worker } => worker.to_string(),
         Command::Access { change, .. } => match change {
             AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),

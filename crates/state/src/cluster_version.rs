@@ -8,6 +8,7 @@
 use akrida_model::positional::is_set;
 
 use crate::ClusterState;
+use crate::access::{AccessChange, Role};
 use crate::command::Command;
 
 /// The highest version that this build knows. What changes before the first release is part of that.
@@ -65,6 +66,9 @@ impl Command {
             {
                 DETAILS
             }
+            Self::Library(_) => SHARED_CLUSTER,
+            Self::StartRun { spec, .. } if spec.provenance.is_some() => SHARED_CLUSTER,
+            Self::Access { change: AccessChange::MakeToken { role: Role::Tester, .. }, .. } => SHARED_CLUSTER,
             Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
             Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
             Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,

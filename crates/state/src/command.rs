@@ -14,6 +14,7 @@ pub use crate::delta_batch::{DeltaBatch, DeltaPart};
 use crate::drill::DrillNote;
 use crate::hooks::HookChange;
 use crate::intended::Present;
+use crate::library::LibraryChange;
 use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
 use crate::queue::DequeueReason;
@@ -229,6 +230,8 @@ pub enum Command {
         /// Who asks for it.
         author: Author,
     },
+    /// Changes a named scenario or a baseline.
+    Library(LibraryChange),
     /// Forgets how often a worker was lost, so that it may come back.
     ReadmitWorker {
         /// Which.

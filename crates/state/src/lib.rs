@@ -11,6 +11,7 @@ mod admission;
 mod archive;
 pub mod audit;
 mod balance;
+mod baselines;
 mod breakdown;
 pub mod cluster_version;
 pub mod command;
@@ -24,15 +25,18 @@ pub mod format;
 pub mod hooks;
 mod hosting;
 pub mod intended;
+pub mod library;
 pub mod limits;
 mod loads;
 pub mod master_side;
 mod measured_span;
 pub mod member;
 pub mod occupancy;
+pub mod ownership;
 pub mod packed_size;
 pub mod participant;
 mod participants;
+pub mod provenance;
 pub mod queue;
 pub mod record;
 mod refusal;
@@ -67,6 +71,7 @@ use audit::Audit;
 use command::{Command, Refusal};
 use elections::Election;
 use intended::IntendedRun;
+use library::Library;
 use member::Member;
 use queue::DequeueReason;
 use request::{KnownRequests, Reply, RequestKey};
@@ -114,12 +119,15 @@ pub struct ClusterState {
     /// The progress of webhook deliveries.
     #[serde(default)]
     webhooks: BTreeMap<webhooks::Subscription, webhooks::Ledger>,
+    /// Named scenarios, and the content of past runs. From version 5 on.
+    #[serde(default)]
+    library: Library,
 }
 
 serialize_by_position!(ClusterState {
     applied, time_ms, clock_ms, members, workers, run, history, requests, scenario, intended, cluster_version, elections,
     access, audit
-} optional { sharing, webhooks });
+} optional { sharing, webhooks, library });
 
 /// A command at its place in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -221,8 +229,13 @@ impl ClusterState {
     }
 
     fn carry_out_and_note(&mut self, entry: &Entry) -> Applied {
-        let applied = self.carry_out(&entry.command);
-        self.audit.note(entry, applied.reply.as_ref().err());
+        let author = audit::author_of(entry);
+        let foreign = author.and_then(|author| self.foreign_subject(&entry.command, author));
+        let applied = match foreign.as_ref().filter(|_| author.is_some_and(|author| author.is_restricted)) {
+            Some(foreign) => Applied { reply: Err(foreign.refusal()), effects: Vec::new() },
+            None => self.carry_out(&entry.command),
+        };
+        self.audit.note(entry, foreign.and_then(|foreign| foreign.owner), applied.reply.as_ref().err());
         applied
     }
 
@@ -306,6 +319,7 @@ impl ClusterState {
                 Ok(Vec::new())
             }
             Command::Access { change, author } => self.change_access(change, author).map(|()| Vec::new()),
+            Command::Library(change) => self.change_library(change).map(|()| Vec::new()),
             Command::Hook { run, change } => self.change_hooks(*run, change),
             Command::Webhook(change) => Ok(self.change_webhooks(change)),
             Command::ReadmitWorker { worker } => self.readmit(worker),
@@ -353,11 +367,12 @@ impl ClusterState {
         &self.members
     }
 
-    /// The chunks of files that are needed: those of active and queued runs, and of the scenario of runs that bring none.
+    /// The chunks of files that are needed: those of active and queued runs, and of the stored scenarios.
     #[must_use]
     pub fn chunks(&self) -> BTreeSet<ChunkHash> {
         let specs = self.open_runs().map(|run| run.spec()).chain(self.queue().map(|entry| &*entry.spec));
-        specs.flat_map(|spec| &spec.bundle).chain(&self.scenario).flat_map(|bundle| bundle.chunks()).collect()
+        let stored = self.scenario.iter().chain(self.library.bundles());
+        specs.flat_map(|spec| &spec.bundle).chain(stored).flat_map(|bundle| bundle.chunks()).collect()
     }
 
     /// The workers that have registered, present or not.

@@ -80,6 +80,27 @@ pub const QUEUE_CLIENT_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a queued run keeps its place while the cluster has fewer workers than it needs.
 pub const QUEUE_WORKERS_TIMEOUT: Duration = Duration::from_secs(300);
 
+/// Named scenarios.
+pub const NAMED_SCENARIOS_MAX: usize = 200;
+
+/// Size of the texts and small files of all named scenarios. Every master has them in memory.
+pub const NAMED_SCENARIOS_BYTES_MAX: u64 = 32 * 1024 * 1024;
+
+/// Size of the large files of all named scenarios. Every master has them on disk, and so has every backup.
+pub const NAMED_SCENARIOS_LARGE_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
+
+/// Size of the texts and small files that are kept so that past runs can be repeated.
+pub const PAST_CONTENTS_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// Size of the large files that are kept for the same purpose.
+pub const PAST_CONTENTS_LARGE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+
+/// Baselines, which are among the [`RUNS_KEPT_MAX`] runs.
+pub const BASELINES_MAX: usize = 200;
+
+/// Size of all baselines, which is not part of [`HISTORY_BYTES_MAX`].
+pub const BASELINES_BYTES_MAX: u64 = 32 * 1024 * 1024;
+
 /// Changes of the leader that are remembered.
 pub const ELECTIONS_KEPT_MAX: usize = 100;
 

@@ -65,6 +65,47 @@ pub enum Refusal {
     /// Somebody else has changed what is said of the masters.
     #[error("the masters were changed by somebody else meanwhile")]
     MembersHaveChanged,
+    /// A tester's change of what is not theirs.
+    #[error("{subject} belongs to {owner}; a tester may change only their own")]
+    NotOwner {
+        /// The run or the named scenario.
+        subject: String,
+        /// Its owner.
+        owner: String,
+    },
+    /// No scenario has that name.
+    #[error("there is no scenario named {name}")]
+    NoSuchScenario {
+        /// The name.
+        name: String,
+    },
+    /// A queued run still needs the scenario.
+    #[error("scenario {name} cannot be deleted while run {run} is queued with it; cancel that run, or let it start")]
+    ScenarioIsQueued {
+        /// The name.
+        name: String,
+        /// The run.
+        run: akrida_model::ids::RunId,
+    },
+    /// The named scenarios would exceed a limit.
+    #[error(
+        "a cluster stores at most {} named scenarios, with {} MiB of text and small files and {} GiB of large files; \
+         delete one first",
+        limits::NAMED_SCENARIOS_MAX,
+        limits::NAMED_SCENARIOS_BYTES_MAX >> 20,
+        limits::NAMED_SCENARIOS_LARGE_BYTES_MAX >> 30
+    )]
+    TooManyScenarios,
+    /// A run that has not ended was to be pinned.
+    #[error("only a run that has ended can be a baseline")]
+    BaselineIsActive,
+    /// The baselines would exceed a limit.
+    #[error(
+        "a cluster keeps at most {} baselines, of {} MiB together; unpin one first",
+        limits::BASELINES_MAX,
+        limits::BASELINES_BYTES_MAX >> 20
+    )]
+    TooManyBaselines,
     /// An API token of that name exists.
     #[error("there is an API token of this name")]
     TokenExists,

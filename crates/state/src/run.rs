@@ -90,10 +90,13 @@ pub(super) struct Extension {
     /// From version 5 on.
     #[serde(default)]
     pub(super) breakdown: Option<Arc<Breakdown>>,
+    /// From version 5 on.
+    #[serde(default)]
+    pub(super) is_baseline: bool,
 }
 
 serialize_by_position!(Extension { master_side, warnings } optional {
-    delivery, search, hooks, loads, archive_number, breakdown
+    delivery, search, hooks, loads, archive_number, breakdown, is_baseline
 });
 
 impl Extension {

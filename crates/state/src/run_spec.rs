@@ -15,6 +15,7 @@ use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 
 use crate::master_side::HostKind;
+use crate::provenance::Provenance;
 use crate::worker::Worker;
 
 /// The specification of a run.
@@ -64,12 +65,15 @@ pub struct RunSpec {
     /// Its samples and trace context. From version 5 on.
     #[serde(default)]
     pub capture: CaptureSettings,
+    /// Its owner, its version, and how to repeat it. From cluster version 5 on.
+    #[serde(default)]
+    pub provenance: Option<Box<Provenance>>,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks, max_names, capture });
+} optional { validity, search, metrics, hooks, max_names, capture, provenance });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -101,6 +105,7 @@ impl RunSpec {
             hooks: HookPlan::default(),
             max_names: None,
             capture: CaptureSettings::default(),
+            provenance: None,
         }
     }
 }

@@ -85,6 +85,7 @@ impl ClusterState {
         self.note_started(id);
         let positions = (0..participants.len()).collect();
         self.push_run(Run::new(id, spec, participants, self.clock_ms));
+        self.store_content(id);
         vec![Effect::BeginRun(id, positions)]
     }
 

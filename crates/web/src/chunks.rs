@@ -3,10 +3,11 @@
 
 use std::sync::Arc;
 
+use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
-use akrida_api::{Chunks, Done};
+use akrida_api::{BYTES, Chunks, Done, FILES_LACKING};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
 use tokio::time::timeout;
@@ -29,6 +30,16 @@ pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<AppSta
     let kept = timeout(WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
     kept.unwrap_or(Err(ControlError::TimedOut))?;
     Ok(HttpResponse::Ok().json(Done { done: true }))
+}
+
+/// A chunk, for a backup. It needs no leader.
+pub(super) async fn read(hash: Path<String>, site: Data<AppState>) -> Answer {
+    let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
+    let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
+    let _turn = turn.map_err(|_| Failure::busy("too many chunks of files are being read at once"))?;
+    let read = timeout(WEB_START_WAIT, site.cluster().library()?.read_chunk(chunk)).await;
+    let missing = || Failure::new(StatusCode::NOT_FOUND, FILES_LACKING, "no master has this chunk");
+    Ok(HttpResponse::Ok().content_type(BYTES).body(read.unwrap_or(Err(ControlError::TimedOut))?.ok_or_else(missing)?))
 }
 
 /// Tells which of some chunks no master has.

@@ -22,6 +22,8 @@ use akrida_state::view::RunView;
 use akrida_transport::partition_switch::PartitionSwitch;
 use bytes::Bytes;
 
+use crate::library_control::LibraryControl;
+
 /// An answer that takes a while. It comes, or [`ControlError::TimedOut`] does: it never waits without end.
 pub type Answering<'a, T> = Pin<Box<dyn Future<Output = Result<T, ControlError>> + Send + 'a>>;
 
@@ -100,6 +102,14 @@ pub trait MasterControl: Send + Sync + 'static {
 
     /// The last lines of the log of each worker, as far as this master was told: a leader is told by all of them.
     fn worker_logs(&self) -> Answering<'_, BTreeMap<String, Arc<[Arc<str>]>>>;
+
+    /// Its named scenarios, owners and baselines.
+    ///
+    /// # Errors
+    /// When this master has none.
+    fn library(&self) -> Result<&dyn LibraryControl, ControlError> {
+        Err(ControlError::Impossible("this master has no named scenarios".to_owned()))
+    }
 
     /// Who is signed in and which API tokens there are, as this master has applied it. It neither waits nor asks anybody.
     fn access(&self) -> Arc<Access>;

@@ -55,6 +55,11 @@ impl Failure {
         self.status == StatusCode::SERVICE_UNAVAILABLE
     }
 
+    /// Whether it has this word for programs.
+    pub(super) fn is(&self, error: &str) -> bool {
+        self.body.error == error
+    }
+
     /// There is no such run.
     pub(super) fn no_such_run() -> Self {
         Self::new(StatusCode::NOT_FOUND, "no_such_run", "there is no such run")
@@ -109,6 +114,10 @@ fn refused(refusal: &Refusal) -> Failure {
         Refusal::NoSuchRun => (StatusCode::NOT_FOUND, "no_such_run"),
         Refusal::NoWorkers => (StatusCode::SERVICE_UNAVAILABLE, "no_workers"),
         Refusal::NoWorkerHasTags { .. } => (StatusCode::CONFLICT, "no_worker_has_tags"),
+        Refusal::NotOwner { .. } => (StatusCode::FORBIDDEN, "not_owner"),
+        Refusal::NoSuchScenario { .. } => (StatusCode::NOT_FOUND, "no_such_scenario"),
+        Refusal::ScenarioIsQueued { .. } => (StatusCode::CONFLICT, "scenario_is_queued"),
+        Refusal::TooManyScenarios => (StatusCode::CONFLICT, "too_many_scenarios"),
         Refusal::TokenExists => (StatusCode::CONFLICT, "token_exists"),
         Refusal::NoSuchToken => (StatusCode::NOT_FOUND, "no_such_token"),
         Refusal::NoSuchWorker { .. } => (StatusCode::NOT_FOUND, "no_such_worker"),

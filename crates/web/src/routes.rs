@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::security::{login, tokens};
 #[cfg(feature = "ui")]
 use crate::ui;
+use crate::{library, past_runs};
 use akrida_api::{openapi, paths};
 
 use crate::{
@@ -26,6 +27,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
     crate::series::configure(config);
     of_queue(config);
     of_people(config);
+    of_library(config);
     config
         .service(at(paths::OPENAPI).route(web::get().to(described)))
         .service(at(paths::FEED).route(web::get().to(feed::open)))
@@ -87,7 +89,20 @@ fn of_runs(config: &mut ServiceConfig) {
         .service(at(paths::RUN_FILE).route(web::get().to(documents::of_run)));
     config
         .service(at(paths::CHUNKS_LACKING).route(web::post().to(chunks::lacking)))
-        .service(at(paths::CHUNK).route(web::put().to(chunks::keep)));
+        .service(at(paths::CHUNK).route(web::put().to(chunks::keep)).route(web::get().to(chunks::read)));
+}
+
+/// Named scenarios, and what is done with their past runs.
+fn of_library(config: &mut ServiceConfig) {
+    config
+        .service(at(paths::SCENARIOS).route(web::get().to(library::list)).route(web::post().to(library::save)))
+        .service(at(paths::SCENARIOS_SHOW).route(web::get().to(library::show)))
+        .service(at(paths::SCENARIOS_START).route(web::post().to(library::start)))
+        .service(at(paths::SCENARIOS_DELETE).route(web::post().to(library::delete)))
+        .service(at(paths::RUN_AGAIN).route(web::post().to(past_runs::again)))
+        .service(at(paths::RUN_PIN).route(web::post().to(past_runs::pin)))
+        .service(at(paths::RUN_UNPIN).route(web::post().to(past_runs::unpin)))
+        .service(at(paths::TREND).route(web::get().to(past_runs::trend)));
 }
 
 /// Runs that wait for workers.

@@ -7,6 +7,7 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
+use akrida_api::scenarios::BASELINE;
 use akrida_api::{DescribeRun, Done, EditRun, MSGPACK, StartRun, Started, run_id};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
@@ -15,6 +16,7 @@ use akrida_model::ids::RunId;
 use akrida_model::limits::{ENDPOINT_NAME_CHARS_MAX, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{Refusal, RunSpec, RunWords};
+use akrida_state::provenance::Source;
 use akrida_state::request::Reply;
 use akrida_state::view::{RunView, Status};
 use serde::Deserialize;
@@ -58,7 +60,7 @@ impl AppState {
     }
 
     /// Starts a run as the leader.
-    async fn start_run(&self, relayed: &Relayed, start: StartRun) -> Local {
+    pub(super) async fn start_run(&self, relayed: &Relayed, start: StartRun) -> Local {
         let started = self.started(relayed, start).await?;
         let queue_position = self.cluster().queue_status(started).await?.and_then(|status| status.position);
         Ok(HttpResponse::Created().json(Started { run: started.to_string(), queue_position }))
@@ -78,6 +80,7 @@ impl AppState {
     async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, LeaderFailure> {
         if start.bundle.is_none() {
             start.bundle = self.cluster().scenario().await?;
+            start.basis.source = Source::Masters;
         }
         if start.bundle.is_none() && start.text.is_none() {
             return Err(Failure::bad_request("the run has no scenario, and the masters were given none").into());
@@ -85,12 +88,16 @@ impl AppState {
         if let Some(bundle) = &start.bundle {
             self.cluster().gather_files(Arc::clone(bundle)).await?;
         }
+        let owner = relayed.caller.owner(start.user.as_deref());
         let build = Arc::clone(&self.setup.build_spec);
         let built = self.specs.made(relayed.request_key(), move || build(&start)).await;
         let built = built.ok_or_else(|| Failure::from(ControlError::Unavailable))?;
-        Ok(built
-            .map(Arc::unwrap_or_clone)
-            .map_err(|reason| Failure::new(StatusCode::BAD_REQUEST, "bad_run", reason))?)
+        let built = built.map_err(|reason| Failure::new(StatusCode::BAD_REQUEST, "bad_run", reason))?;
+        let mut spec = Arc::unwrap_or_clone(built);
+        if let Some(provenance) = &mut spec.provenance {
+            provenance.owner = Some(owner);
+        }
+        Ok(spec)
     }
 }
 
@@ -160,11 +167,16 @@ pub(super) async fn compare(
     if !tolerance.is_finite() || tolerance < 0.0 {
         return Err(Failure::bad_request("a tolerance is a share: 0.1 lets figures be a tenth worse"));
     }
-    let [base, new] = [&*against.base, &*id].map(run_id);
-    let (base, new) = base.zip(new).ok_or_else(Failure::no_such_run)?;
+    let new = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let base =
+        (against.base != BASELINE).then(|| run_id(&against.base).ok_or_else(Failure::no_such_run)).transpose()?;
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
+        let base = match base {
+            Some(base) => base,
+            None => site.baseline_for(new).await?,
+        };
         let base = site.cluster().run_view(base).await?.ok_or_else(Failure::no_such_run)?;
         let new = site.cluster().run_view(new).await?.ok_or_else(Failure::no_such_run)?;
         Ok(HttpResponse::Ok().json((site.setup.renderers.comparison)(&base, &new, tolerance)))

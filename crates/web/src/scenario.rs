@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use crate::app_state::AppState;
 use crate::failure::Failure;
+use crate::library::{current_version, parse_name};
 use crate::relayed::Relayed;
 use crate::security::Caller;
 use crate::to_leader::Local;
@@ -64,7 +65,9 @@ impl AppState {
             KeepScenario { bundle: None, text: None } => {
                 return Err(Failure::bad_request("there is no scenario: `text` has one").into());
             }
-            KeepScenario { bundle: None, text: Some(text) } => self.with_text(ScenarioText { text }).await?,
+            KeepScenario { bundle: None, text: Some(text) } => {
+                self.with_text(ScenarioText { text, name: None }).await?
+            }
             KeepScenario { bundle, text } => wanted(bundle, text)?,
         };
         if let Value::String(problem) = &self.outline(Arc::clone(&bundle)).await?["problem"] {
@@ -74,9 +77,13 @@ impl AppState {
         Ok(HttpResponse::Ok().json(Done { done: true }))
     }
 
-    /// The masters' scenario with another text.
-    async fn with_text(&self, ScenarioText { text }: ScenarioText) -> Result<Arc<Bundle>, Failure> {
-        wanted(self.cluster().scenario().await?, Some(text))
+    /// The masters' scenario, or a named one, with another text.
+    async fn with_text(&self, ScenarioText { text, name }: ScenarioText) -> Result<Arc<Bundle>, Failure> {
+        let base = match name {
+            Some(name) => current_version(self.library().await?, &parse_name(&name)?).await?.map(|saved| saved.bundle),
+            None => self.cluster().scenario().await?,
+        };
+        wanted(base, Some(text))
     }
 
     /// What a scenario is, and the load that this master offers for a run of it. It may have data that takes long to read.

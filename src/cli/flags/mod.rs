@@ -19,6 +19,7 @@ use super::TargetArgs;
 use super::cluster_args::{ClusterCommand, ClusterRunArgs, MastersArgs, RunsCommand};
 use super::drill_args::DrillArgs;
 use super::import_args::ImportArgs;
+use super::scenario_args::ScenariosCommand;
 
 /// The flags of a run, by topic.
 #[derive(clap::Args, Clone, Debug)]
@@ -83,6 +84,13 @@ pub(crate) enum Subcommand {
         masters: MastersArgs,
         #[command(subcommand)]
         command: RunsCommand,
+    },
+    /// Save, list, show, start or delete named scenarios of a cluster
+    Scenarios {
+        #[command(flatten)]
+        masters: MastersArgs,
+        #[command(subcommand)]
+        command: ScenariosCommand,
     },
     /// Look at a cluster, or change its masters
     Cluster {

@@ -1,5 +1,6 @@
 //! A run on a cluster, followed from here: the same outputs and exit codes as of a run on this machine.
 
+mod save;
 mod submit;
 mod upload;
 mod wait_for_idle;
@@ -46,6 +47,9 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
     warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
+    if let Some(name) = &cluster.save_as {
+        return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), cluster, options)));
+    }
     if cluster.keeps_scenario {
         return Ok(actix_rt::System::new().block_on(async { keep(&client(), &bundle, &large).await }));
     }
@@ -108,7 +112,7 @@ async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[LargeFile])
 
 /// The run that the options ask for.
 pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
-    StartRun { bundle: Some(bundle), params: options.params.clone(), ..StartRun::default() }
+    StartRun { bundle: Some(bundle), params: options.params.clone(), user: super::local_user(), ..StartRun::default() }
 }
 
 /// How a run on a cluster ended.

@@ -25,7 +25,8 @@ pub(super) async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[
     after_files(client, files, async || client.keep_scenario(bundle).await).await
 }
 
-async fn after_files<T>(
+/// Sends what the cluster lacks of the files, then makes a request that needs them.
+pub(super) async fn after_files<T>(
     client: &ClusterClient,
     files: &[LargeFile],
     ask: impl AsyncFn() -> Result<T, ClientError>,

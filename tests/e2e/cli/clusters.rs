@@ -30,6 +30,7 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
     };
     let cluster = ClusterRun {
         masters: masters(&["a", "b:80"]),
+        save_as: None,
         select_workers: Vec::new(),
         on_loss: None,
         workers: None,

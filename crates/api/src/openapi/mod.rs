@@ -9,6 +9,7 @@
 pub(super) mod of_core;
 mod operations;
 mod run_summary;
+mod scenarios;
 mod series;
 mod writer;
 
@@ -27,6 +28,7 @@ pub fn document() -> Value {
     let mut writer = Writer::default();
     operations::write(&mut writer);
     series::write(&mut writer);
+    scenarios::write(&mut writer);
     let (paths, schemas) = writer.finish();
     let schemes = [
         SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)),

@@ -8,7 +8,7 @@ use crate::limits;
 
 /// What somebody may do.
 pub(crate) fn role() -> Object {
-    let words = [Role::Viewer, Role::Operator].map(|word| serde_json::to_value(word).unwrap_or_default());
+    let words = [Role::Viewer, Role::Tester, Role::Operator].map(|word| serde_json::to_value(word).unwrap_or_default());
     ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words)).build()
 }
 
@@ -26,6 +26,11 @@ pub(crate) fn hashes() -> Schema {
 /// The SHA-256 of a part of a file.
 fn hash() -> Object {
     text("[0-9a-f]{64}")
+}
+
+/// The name of a named scenario.
+pub(crate) fn scenario_name() -> Object {
+    text(&format!("[A-Za-z0-9][A-Za-z0-9._-]{{0,{}}}", limits::SCENARIO_NAME_CHARS_MAX - 1))
 }
 
 /// A key of a request.
@@ -58,7 +63,7 @@ pub(super) fn drill_note() -> Object {
 }
 
 /// An object whose keys are told elsewhere.
-pub(super) fn anything() -> Object {
+pub(crate) fn anything() -> Object {
     // Without this, clients in TypeScript take it for an object that has no keys.
     let any_keys = AdditionalProperties::<Schema>::FreeForm(true);
     ObjectBuilder::new().schema_type(Type::Object).additional_properties(Some(any_keys)).build()

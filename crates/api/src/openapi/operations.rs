@@ -62,7 +62,7 @@ fn runs(api: &mut Writer) {
         .fails(&[400])
         .gives_as(200, JSON, Ref::from_schema_name("Samples"));
     api.get("compareRuns", paths::RUN_COMPARE, "What has become worse in a run since another one, beyond a tolerance.")
-        .asked::<String>("base", "The run that it is held against.")
+        .asked::<String>("base", "The run that it is held against, or `baseline`.")
         .asked::<f64>("tolerance", "How much worse figures may be, as a share: 0.1 unless it is said.")
         .fails(&[400])
         .gives_as(200, JSON, anything());

@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 use crate::RunParams;
 use crate::openapi::of_core;
 use crate::runs::ClassRequest;
+use crate::scenarios::StartBasis;
 use crate::worker_policy::{OnLoss, Strategy};
 
 /// A run to start.
@@ -36,6 +37,12 @@ pub struct StartRun {
     #[serde(flatten)]
     #[schema(inline)]
     pub params: RunParams,
+    /// The name to record as the run's owner if the cluster requires no authentication.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+    /// Where the leader has taken the bundle from.
+    #[serde(skip)]
+    pub basis: StartBasis,
     /// Only workers with all these tags take part; all if there are none.
     #[serde(default)]
     pub select_tags: Vec<String>,

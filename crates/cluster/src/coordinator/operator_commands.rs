@@ -22,6 +22,9 @@ impl Coordinator {
                     // A master of 0.1.0 may be among us. The run goes ahead as it would there.
                     spec.distribution.master_side = None;
                 }
+                if state.cluster_version() < cluster_version::SHARED_CLUSTER {
+                    spec.provenance = None;
+                }
                 Ok(Command::StartRun { run, spec })
             }
             OperatorCommand::Edit { .. } | OperatorCommand::Reset | OperatorCommand::Stop => {

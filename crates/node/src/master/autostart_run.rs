@@ -28,6 +28,7 @@ use akrida_run::{locustfile, outcome, run_spec};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
+use akrida_state::provenance::Source;
 use akrida_state::view::RunView;
 use akrida_web::{BuildSpec, CustomRoutes};
 use anyhow::Context;
@@ -272,7 +273,8 @@ impl AutostartRun {
         let scenario = Arc::clone(&packed.scenario);
         let bundle = Arc::clone(&packed.bundle);
         let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
-        let spec = run_spec::for_cluster(&scenario, &options.params, bundle, policy)?;
+        let mut spec = run_spec::for_cluster(&scenario, &options.params, bundle, policy)?;
+        spec.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Masters);
         let wish = AutostartRequest {
             command: fingerprint(&spec),
             spec,
@@ -335,7 +337,9 @@ impl AutostartRun {
 
 /// The same for all masters that were told the same.
 fn fingerprint(spec: &RunSpec) -> u64 {
-    let bytes = rmp_serde::to_vec(spec).expect("writing to memory does not fail");
+    // Masters of earlier versions must get the same.
+    let spec = RunSpec { provenance: None, ..spec.clone() };
+    let bytes = rmp_serde::to_vec(&spec).expect("writing to memory does not fail");
     let digest = Sha256::digest(bytes);
     u64::from_be_bytes(digest.first_chunk().copied().expect("a digest of 32 bytes"))
 }

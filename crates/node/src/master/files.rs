@@ -46,6 +46,25 @@ impl Files {
         file_of(file, |chunk| self.store.read(chunk))
     }
 
+    /// A chunk, from this disk or another master's; `None` if no master that answers has it.
+    pub(super) async fn read_chunk(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ControlError> {
+        // Reading removes a damaged chunk, so that it is fetched.
+        if let Some(content) = self.read_here(chunk).await? {
+            return Ok(Some(content));
+        }
+        match self.gather(&[chunk]).await {
+            Ok(()) => self.read_here(chunk).await,
+            Err(ControlError::FilesLacking) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn read_here(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ControlError> {
+        let store = Arc::clone(&self.store);
+        let read = spawn_blocking(move || store.read(chunk)).await.map_err(|_| ControlError::Unavailable)?;
+        Ok(read.map_err(|error| ControlError::Impossible(format!("chunk {chunk}: {error}")))?.map(Bytes::from))
+    }
+
     /// Takes in the files of this machine that the scenario of this master names.
     pub(super) async fn take_in(&self, files: Vec<LargeFile>) -> anyhow::Result<()> {
         let store = Arc::clone(&self.store);

@@ -14,6 +14,7 @@ use akrida_run::locustfile::hosting::{Hosting, params_in};
 use akrida_run::locustfile::outline_in;
 use akrida_run::locustfile::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
+use akrida_state::provenance::Source;
 use akrida_state::view::{RunView, Status};
 use akrida_web::{BuildSpec, CustomRoutes, MasterControl, Role, RouteRequest, RouteResponse};
 use anyhow::{Context, anyhow};
@@ -117,8 +118,9 @@ pub(super) async fn start_runs(
             anyhow::ensure!(offered.arrival_rate_per_s.is_none(), "it conflicts with --arrival-rate");
             let bundle = Some(control.scenario().await?.context("the masters have no scenario yet")?);
             let params = RunParams { users, spawn_rate_per_s: rate_per_s, run_time: None, ..offered.clone() };
-            let spec =
-                build_spec(&StartRun { bundle, params, ..StartRun::default() }).map_err(|reason| anyhow!(reason))?;
+            let mut start = StartRun { bundle, params, ..StartRun::default() };
+            start.basis.source = Source::Masters;
+            let spec = build_spec(&start).map_err(|reason| anyhow!(reason))?;
             anyhow::Ok(control.order(OperatorCommand::Start(RunId(fastrand::u64(..)), Box::new(spec)), None).await?)
         };
         if let Err(error) = started.await {

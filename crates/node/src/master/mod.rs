@@ -72,6 +72,7 @@ use self::files_reconciler::FilesReconciler;
 use self::host_router::HostRouter;
 use self::links::{RaftInbound, RaftOutbound};
 pub use self::members::member_of;
+pub use self::placement::FILES;
 use self::placement::Placement;
 use self::reconciler::Reconciler;
 use self::watched::Watching;

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use crate::role::MasterRole;
 
 /// The folder of large files of scenarios in the data folder.
-const FILES: &str = "files";
+pub const FILES: &str = "files";
 
 /// A configuration as this process follows it.
 pub(super) struct Placement {

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use akrida_api::scenarios::format_name;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::url_credentials::without_login;
 use akrida_run::locustfile::{advice, custom_options, shapes};
 use akrida_run::run_spec;
 use akrida_run::runnable::{ReadLarge, bundled};
 use akrida_run::scenario_file::ScenarioFileError;
-use akrida_scenario::Format;
 use akrida_scenario::model::{Scenario, UserClass};
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_web::OutlineScenario;
@@ -41,13 +41,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
     let shapes = shapes::of(bundle);
     json!({
         "name": &*bundle.name,
-        "format": match bundle.kind {
-            BundleKind::Scenario(Format::Yaml) => "yaml",
-            BundleKind::Scenario(Format::Json) => "json",
-            BundleKind::Scenario(Format::Toml) => "toml",
-            BundleKind::Program => "program",
-            BundleKind::Locustfile => "locustfile",
-        },
+        "format": format_name(bundle.kind),
         "text": matches!(bundle.kind, BundleKind::Scenario(_)).then_some(&*bundle.text),
         "files": bundle.files.keys().chain(bundle.large_files.keys()).map(|name| &**name).collect::<Vec<_>>(),
         "host": scenario.and_then(run_spec::one_host).as_deref(),

@@ -37,6 +37,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &view.arrivals.map_or_else(String::new, |arrivals| line("Arrivals", &arrivals_text(arrivals)));
     let lag = view.schedule_lag.as_ref().and_then(load_text::schedule_lag);
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));
+    text.extend(crate::origin::facts(&view.run.origin).map(|(label, fact)| line(label, &printable(&fact))));
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
     text += &line("Interrupted", &view.interrupted.to_string());
     text += &locust_client(view);

@@ -146,6 +146,7 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
     }
     facts.push(("Target host", run.host.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string)));
     facts.push(("Scenario", run.scenario.to_string()));
+    facts.extend(crate::origin::facts(&run.origin));
     facts.push(("Model", load_text::model_in_words(view)));
     facts.extend(view.loads.iter().map(|load| ("Load", crate::loads::in_words(load))));
     facts.extend(crate::loads::iterations_in_words(view).map(|counts| ("Iterations", counts)));

@@ -34,6 +34,7 @@ pub(in crate::live) fn view() -> RunView {
             classes: vec!["Visitor".into(), "Buyer".into()],
             stages_ahead: 0,
             is_warming_up: false,
+            origin: Default::default(),
         },
         status: Status::Running,
         elapsed_s: 10.0,

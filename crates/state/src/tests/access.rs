@@ -4,7 +4,7 @@ use crate::audit::{Audited, Author};
 use crate::limits::{AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, SESSION_IDLE_MAX, SESSIONS_MAX, SESSIONS_OF_ONE_MAX};
 
 fn author(who: &str, what: &str) -> Author {
-    Author { who: who.into(), from: "10.0.0.1".into(), what: what.into() }
+    Author { who: who.into(), from: "10.0.0.1".into(), what: what.into(), is_restricted: false }
 }
 
 fn hash(number: u16) -> SecretHash {

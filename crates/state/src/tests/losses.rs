@@ -154,7 +154,8 @@ fn a_worker_is_trusted_again_when_somebody_says_so_and_the_audit_names_it() {
     let mut log = Log::running(&["a", "b"], spec(LossPolicy::Replace));
     log.lose("b", LossReason::Silence);
     let readmit = |name: &str| Command::ReadmitWorker { worker: worker(name) };
-    let author = audit::Author { who: "ann".into(), from: "10.0.0.9".into(), what: "readmit".into() };
+    let author =
+        audit::Author { who: "ann".into(), from: "10.0.0.9".into(), what: "readmit".into(), is_restricted: false };
     let request = RequestKey { key: "k".into(), fingerprint: 1, author: Some(Box::new(author)) };
     let done = log.apply_as(readmit("b"), Some(request));
     assert_eq!((done.reply, done.effects), (Ok(Reply::Done), Vec::new()));

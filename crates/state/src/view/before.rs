@@ -36,6 +36,7 @@ impl RunView {
                 classes: Vec::new(),
                 stages_ahead: 0,
                 is_warming_up: false,
+                origin: Default::default(),
             },
             status: Status::Ready,
             elapsed_s: 0.0,

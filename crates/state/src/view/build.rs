@@ -11,6 +11,7 @@ use akrida_model::stats::run::{RunStats, latencies_of_all};
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
+use super::origin::RunOrigin;
 use super::samples::SamplesView;
 use super::search::SearchView;
 use super::shortfall::{self, Shortfall};
@@ -133,6 +134,7 @@ pub(super) fn info(run: &Run) -> RunInfo {
         classes: spec.classes.clone(),
         stages_ahead: spec.plan.stages_after(at_us),
         is_warming_up: run.is_warming_up(),
+        origin: RunOrigin::of(run),
     }
 }
 
@@ -204,7 +206,7 @@ pub(super) fn incidents(run: &Run) -> Incidents {
     }
 }
 
-fn elapsed_s(run: &Run) -> f64 {
+pub(super) fn elapsed_s(run: &Run) -> f64 {
     run.measured_until_us().saturating_sub(run.stats().since_us) as f64 / 1e6
 }
 

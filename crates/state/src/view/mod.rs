@@ -12,6 +12,7 @@ pub mod line;
 pub mod loads;
 pub mod master_side;
 mod no_requests;
+pub mod origin;
 mod request_errors;
 mod resolution;
 pub mod samples;
@@ -19,6 +20,7 @@ pub mod search;
 pub mod series_changes;
 pub mod shortfall;
 pub mod silence;
+pub mod trend;
 pub mod validity;
 pub mod workers;
 
@@ -224,6 +226,9 @@ pub struct RunInfo {
     /// Whether the statistics are still those of the warm-up.
     #[serde(default)]
     pub is_warming_up: bool,
+    /// Who started it, and which version it ran.
+    #[serde(default, skip_serializing_if = "origin::RunOrigin::is_unknown")]
+    pub origin: origin::RunOrigin,
 }
 
 /// What became of the arrivals of an open model since the start of the statistics.

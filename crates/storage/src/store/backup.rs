@@ -3,7 +3,7 @@
 //! The data of the snapshot is the state alone. Who belonged to the group does not matter: a restored cluster begins with
 //! one master.
 
-use std::fs::{self, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
@@ -13,9 +13,9 @@ use akrida_state::member::Member;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::StoredSnapshot;
 use super::error::StoreError;
 use super::snapshot_file::{self, Kind, Unusable};
+use super::{StoredSnapshot, backup_chunks, durable_file};
 
 /// Where a backup comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,7 +66,21 @@ pub fn read(path: &Path) -> Result<(StoredSnapshot, Origin), StoreError> {
 /// # Errors
 /// When it cannot be written.
 pub fn write(path: &Path, snapshot: &StoredSnapshot, origin: &Origin) -> Result<(), StoreError> {
-    write_backup(path, snapshot, &rmp_serde::to_vec_named(origin).expect("names and numbers can be written"))
+    write_with_chunks(path, snapshot, origin, std::iter::empty())
+}
+
+/// The same, followed by the chunks of large files.
+///
+/// # Errors
+/// When it cannot be written, or a chunk is an error.
+pub fn write_with_chunks(
+    path: &Path,
+    snapshot: &StoredSnapshot,
+    origin: &Origin,
+    chunks: impl Iterator<Item = io::Result<Vec<u8>>>,
+) -> Result<(), StoreError> {
+    let content = to_bytes(snapshot, origin)?;
+    write_file(path, |file| file.write_all(&content).and_then(|()| backup_chunks::write(file, chunks)))
 }
 
 /// Writes a backup whose origin is any bytes.
@@ -74,17 +88,21 @@ pub fn write(path: &Path, snapshot: &StoredSnapshot, origin: &Origin) -> Result<
 /// # Errors
 /// When it cannot be written.
 pub fn write_backup(path: &Path, snapshot: &StoredSnapshot, origin: &[u8]) -> Result<(), StoreError> {
+    let content = snapshot_file::to_bytes(Kind::Backup, snapshot, origin)?;
+    write_file(path, |file| file.write_all(&content))
+}
+
+fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> Result<(), StoreError> {
     if fs::symlink_metadata(path).is_ok_and(|found| !found.is_file()) {
-        let content = snapshot_file::to_bytes(Kind::Backup, snapshot, origin)?;
-        return write_into(path, &content).map_err(StoreError::io("write", path));
+        return write_into(path, fill).map_err(StoreError::io("write", path));
     }
-    snapshot_file::write(path, Kind::Backup, snapshot, origin)
+    durable_file::write(path, fill)
 }
 
 /// Writes to what has the name. A symbolic link may lead to a file that is not there yet.
-fn write_into(path: &Path, content: &[u8]) -> io::Result<()> {
+fn write_into(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?;
-    file.write_all(content)?;
+    fill(&mut file)?;
     // Nothing else can be synced.
     if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }
 }

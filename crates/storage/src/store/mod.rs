@@ -2,6 +2,7 @@
 
 mod acknowledged;
 pub mod backup;
+pub mod backup_chunks;
 mod data_folder;
 mod durable_file;
 pub mod error;

@@ -13,7 +13,8 @@
 //! | … | the state |
 
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read, Seek, Write};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use bytes::{Buf, Bytes};
@@ -22,7 +23,7 @@ use protobuf::Message;
 use raft::eraftpb::ConfState;
 
 use super::error::StoreError;
-use super::{StoredSnapshot, durable_file};
+use super::{StoredSnapshot, backup_chunks, durable_file};
 use crate::limits::SNAPSHOT_PIECE_BYTES;
 
 /// The format that is written.
@@ -55,12 +56,6 @@ pub(super) enum Unusable {
     Newer(u32),
     /// It is not what was written.
     Damaged(String),
-}
-
-/// Writes a file as a whole or not at all.
-pub(super) fn write(path: &Path, kind: Kind, snapshot: &StoredSnapshot, members: &[u8]) -> Result<(), StoreError> {
-    prepare(path, kind, snapshot, members)?;
-    durable_file::publish(&durable_file::unfinished(path), path)
 }
 
 /// Writes a file that has a temporary name until it is published. Piece by piece, because whoever syncs something else
@@ -108,9 +103,21 @@ pub(super) fn read(path: &Path, kind: Kind) -> Result<(StoredSnapshot, Bytes), U
     if !metadata.is_file() {
         return Err(Unusable::Damaged("it is not a regular file".to_owned()));
     }
-    let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or_default());
-    (&file).take(metadata.len()).read_to_end(&mut bytes).map_err(Unusable::Io)?;
+    let chunks_at = if kind == Kind::Backup { backup_chunks::find(&file).map_err(Unusable::Io)? } else { None };
+    let length = chunks_at.unwrap_or(metadata.len());
+    let mut bytes = Vec::with_capacity(usize::try_from(length).unwrap_or_default());
+    (&file).rewind().map_err(Unusable::Io)?;
+    (&file).take(length).read_to_end(&mut bytes).map_err(Unusable::Io)?;
     of_bytes(Bytes::from(bytes), kind)
+}
+
+/// The length of head and body as the head of a file has it, unchecked; `None` if the file has no whole head.
+pub(super) fn announced_bytes(file: &File) -> io::Result<Option<u64>> {
+    let mut head = [0; HEAD_BYTES];
+    match file.read_exact_at(&mut head, 0) {
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
+        read => read.map(|()| (&head[12..]).get_u64_le().checked_add(HEAD_BYTES as u64)),
+    }
 }
 
 /// Reads the content of a file: the snapshot and the members.

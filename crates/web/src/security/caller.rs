@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use actix_web::http::header::HeaderName;
 use actix_web::{HttpMessage as _, HttpRequest};
+use akrida_config::credentials::user_name;
 use akrida_state::access::{RelayKey, Role};
 use akrida_state::audit::Author;
+use akrida_state::ownership::Owner;
 
 use super::client_address::{Client, WORD_OF_MASTER};
 use super::credential::Credential;
@@ -46,7 +48,17 @@ impl Caller {
     /// As the audit names them, with what they ask for: one short line, whatever a client sent.
     pub(crate) fn author(&self, what: &str) -> Author {
         let what: String = what.chars().map(|c| if c.is_control() { ' ' } else { c }).take(WHAT_CHARS_MAX).collect();
-        Author { who: Arc::clone(&self.who), from: self.client.to_string().into(), what: what.into() }
+        let is_restricted = self.role == Role::Tester;
+        Author { who: Arc::clone(&self.who), from: self.client.to_string().into(), what: what.into(), is_restricted }
+    }
+
+    /// As the owner of what they start or save. The `claimed` name counts only without authentication, and if it is valid.
+    pub(crate) fn owner(&self, claimed: Option<&str>) -> Owner {
+        if self.credential.is_some() {
+            return Owner { name: Arc::clone(&self.who), address: None };
+        }
+        let name = claimed.and_then(|name| user_name(name).ok()).map_or_else(|| Arc::clone(&self.who), Arc::from);
+        Owner { name, address: Some(self.client.to_string().into()) }
     }
 
     /// The headers with which a request for this path is passed on: what it came with, and from where.

@@ -67,11 +67,28 @@ impl AppState {
         let credential = Credential::of(request, client.is_https);
         let credential = credential.ok_or_else(|| Failure::not_let_in("this needs somebody who has signed in"))?;
         let was_forwarded = request.headers().contains_key(FORWARDED_BY);
-        let Identity { name, role, .. } = self.identity(&credential, client, was_forwarded).await?;
+        let Identity { name, mut role, .. } = self.identity(&credential, client, was_forwarded).await?;
+        // Until all masters know the role, a tester is a viewer: no older one meets it, in an entry or in an answer.
+        if role == Role::Tester
+            && let Err(unknown) = self.library().await
+        {
+            if needed > Role::Viewer && unknown.may_pass() {
+                return Err(unknown);
+            }
+            if needed > Role::Viewer {
+                let reason = format!("{name} is a tester, and is treated as a viewer until all masters are upgraded");
+                return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+            }
+            role = Role::Viewer;
+        }
         if role < needed {
             // Also some looks are for operators, such as that at the tokens.
             let reason = if credential.is_read_only() {
                 "this session is read-only, because it was opened without a quorum".to_owned()
+            } else if role == Role::Tester {
+                format!("this is for operators, and {name} is a tester")
+            } else if needed == Role::Tester {
+                format!("this is for operators and testers, and {name} is a viewer")
             } else {
                 format!("this is for operators, and {name} is a viewer")
             };

@@ -33,7 +33,8 @@ struct Opened {
 pub(crate) async fn identity(request: HttpRequest, site: Data<AppState>) -> HttpResponse {
     let caller = Caller::of(&request);
     let (may_sign_out, is_read_only) = (site.security.asks(), caller.is_read_only());
-    HttpResponse::Ok().json(Identity { name: caller.who.to_string(), role: caller.role, may_sign_out, is_read_only })
+    let (name, address) = (caller.who.to_string(), (!may_sign_out).then(|| caller.client.to_string()));
+    HttpResponse::Ok().json(Identity { name, role: caller.role, may_sign_out, is_read_only, address })
 }
 
 /// Signs somebody in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.

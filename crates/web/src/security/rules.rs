@@ -33,8 +33,30 @@ const OPEN: [&str; 9] = [
 const FILES: &str = "/assets/";
 
 /// What shows secrets, or who did what, or takes a master the time to write all of its state.
-const LOOKED_AT_BY_OPERATORS: [&str; 5] =
-    [paths::CLUSTER_SNAPSHOT, paths::CLUSTER_DIGEST, paths::TOKENS, paths::SESSIONS, paths::AUDIT];
+const LOOKED_AT_BY_OPERATORS: [&str; 6] =
+    [paths::CLUSTER_SNAPSHOT, paths::CLUSTER_DIGEST, paths::TOKENS, paths::SESSIONS, paths::AUDIT, paths::CHUNK];
+
+/// The changes that a tester may ask for, beside opening [`paths::RUN_HOST`], which steers a run. Whether the run or the
+/// scenario is their own is decided in the state.
+const FOR_TESTERS: &[&str] = &[
+    paths::RUNS,
+    paths::RUN_STOP,
+    paths::RUN_EDIT,
+    paths::RUN_RESET,
+    paths::RUN_DESCRIBE,
+    paths::RUN_AGAIN,
+    paths::RUN_PIN,
+    paths::RUN_UNPIN,
+    paths::SCENARIOS,
+    paths::SCENARIOS_START,
+    paths::SCENARIOS_DELETE,
+    paths::SCENARIO_CHECK,
+    paths::CHUNK,
+    paths::CHUNKS_LACKING,
+    "/swarm",
+    "/stop",
+    "/stats/reset",
+];
 
 /// Whether a request changes something. The path is decoded, as the router sees it.
 pub(crate) fn changes(method: &Method, path: &str) -> bool {
@@ -58,13 +80,17 @@ pub(super) fn need(method: &Method, path: &str) -> Need {
         return Need::Nothing;
     }
     let is_own = method == Method::POST && path == paths::LOGOUT;
-    let is_for_operators = LOOKED_AT_BY_OPERATORS.contains(&path) || is_host_socket(path);
+    if FOR_TESTERS.iter().any(|pattern| matches(pattern, path)) && !looks || matches(paths::RUN_HOST, path) {
+        return Need::Somebody(Role::Tester);
+    }
+    let is_for_operators = LOOKED_AT_BY_OPERATORS.iter().any(|pattern| matches(pattern, path));
     Need::Somebody(if looks && !is_for_operators || is_own { Role::Viewer } else { Role::Operator })
 }
 
-/// Whether a path is [`paths::RUN_HOST`], which is opened with GET and steers a run.
-fn is_host_socket(path: &str) -> bool {
-    paths::RUN_HOST.split_once("{id}").is_some_and(|(start, end)| path.starts_with(start) && path.ends_with(end))
+/// Whether a path is that of a route, in which `{name}` stands for one segment.
+fn matches(pattern: &str, path: &str) -> bool {
+    let fits = |(wanted, segment): (&str, &str)| wanted == segment || wanted.starts_with('{') && !segment.is_empty();
+    pattern.split('/').count() == path.split('/').count() && pattern.split('/').zip(path.split('/')).all(fits)
 }
 
 #[cfg(test)]
@@ -82,13 +108,19 @@ mod tests {
         for path in ["/", "", "/new", "/health/", "/healthy", "//health", "/assets", "/api/v1/login"] {
             assert_eq!(need(Method::GET, path), viewer, "{path}");
         }
-        for path in ["/stop", "/stats/reset", "/api/v1/cluster/snapshot", "/api/v1/cluster/digest", "/api/v1/audit"] {
+        let tester = Need::Somebody(Role::Tester);
+        for path in ["/stop", "/stats/reset", "/api/v1/runs/7/host"] {
+            assert_eq!([need(Method::GET, path), need(Method::HEAD, path)], [tester; 2], "{path}");
+        }
+        for path in ["/api/v1/runs//stop", "/api/v1/runs/7/x/stop", "/api/v1/runs/7/stop/", "/x/stop", "/user"] {
+            assert_eq!(need(Method::POST, path), operator, "{path}");
+        }
+        for path in ["/api/v1/chunks/7", "/api/v1/cluster/snapshot", "/api/v1/cluster/digest", "/api/v1/audit"] {
             assert_eq!(need(Method::GET, path), operator, "{path}");
             assert_eq!(need(Method::HEAD, path), operator, "{path}");
         }
-        assert_eq!(need(Method::GET, "/api/v1/runs/7/host"), operator);
         assert_eq!(need(Method::POST, "/api/v1/login"), Need::Nothing);
         assert_eq!(need(Method::POST, "/api/v1/logout"), viewer);
-        assert_eq!(need(Method::DELETE, "/api/v1/runs"), operator);
+        assert_eq!(need(Method::DELETE, "/api/v1/cluster"), operator);
     }
 }

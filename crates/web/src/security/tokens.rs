@@ -5,7 +5,7 @@ use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed};
 use akrida_config::credentials::user_name;
 use akrida_config::limits;
-use akrida_state::access::AccessChange;
+use akrida_state::access::{AccessChange, Role};
 use akrida_state::request::RequestKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -44,6 +44,10 @@ pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<AppS
     user_name(&wanted.name).map_err(Failure::bad_request)?;
     if wanted.days == Some(0) {
         return Err(Failure::bad_request("a token lives for at least a day"));
+    }
+    if wanted.role == Role::Tester {
+        // An older leader must not get the request.
+        site.library().await?;
     }
     site.at_leader(&relayed, limits::WEB_HOLD, async || site.token_made(&relayed, &wanted).await).await
 }

@@ -6,6 +6,7 @@ mod end_of_runs;
 mod extensions;
 mod load_shapes;
 mod master_side;
+mod named_projects;
 mod options_of_files;
 mod requirements;
 mod untimed;

@@ -25,7 +25,9 @@ use akrida_storage::status::Phase;
 use akrida_storage::store::StoredSnapshot;
 use akrida_storage::store::backup::{self, Origin};
 use akrida_transport::partition_switch::PartitionSwitch;
-use akrida_web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress};
+use akrida_web::{
+    Answering, ControlError, Health, Leadership, LibraryControl, MasterControl, MemberChange, Role, WebAddress,
+};
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::task::spawn_blocking;
@@ -216,6 +218,10 @@ impl MasterControl for Control {
         })
     }
 
+    fn library(&self) -> Result<&dyn LibraryControl, ControlError> {
+        Ok(self)
+    }
+
     fn access(&self) -> Arc<Access> {
         self.access_now()
     }
@@ -290,6 +296,6 @@ impl MasterControl for Control {
 }
 
 /// Makes something of a large state, which keeps a thread busy for long: neither the coordinator's nor this one.
-async fn apart<T: Send + 'static>(make: impl FnOnce() -> T + Send + 'static) -> Result<T, ControlError> {
+pub(super) async fn apart<T: Send + 'static>(make: impl FnOnce() -> T + Send + 'static) -> Result<T, ControlError> {
     spawn_blocking(make).await.map_err(|_| ControlError::Unavailable)
 }

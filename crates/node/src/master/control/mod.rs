@@ -43,6 +43,7 @@ use super::resource_usage::ResourceUsage;
 use super::steady_clock::SteadyClock;
 
 mod answers;
+mod library;
 
 /// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(10);

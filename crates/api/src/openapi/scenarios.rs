@@ -1,0 +1,39 @@
+//! The operations on named scenarios, repeats, trends and baselines.
+
+use super::of_core::bytes;
+use super::writer::Writer;
+use crate::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartScenario, Trend};
+use crate::{BYTES, Done, Started, paths};
+
+pub(super) fn write(api: &mut Writer) {
+    api.get("listScenarios", paths::SCENARIOS, "Lists the named scenarios.").fails(&[409]).lists::<ScenarioListed>();
+    api.post("saveScenario", paths::SCENARIOS, "Creates or replaces a named scenario.")
+        .takes::<SaveScenario>()
+        .gives::<ScenarioListed>(200);
+    api.get("showScenario", paths::SCENARIOS_SHOW, "A named scenario with its outline.")
+        .asked::<String>("name", "Its name.")
+        .fails(&[400, 404, 409])
+        .gives::<ScenarioDetails>(200);
+    api.post("startScenario", paths::SCENARIOS_START, "Starts a named scenario.")
+        .takes::<StartScenario>()
+        .fails(&[404])
+        .gives::<Started>(201);
+    api.post("deleteScenario", paths::SCENARIOS_DELETE, "Deletes a named scenario; its runs stay.")
+        .takes::<ScenarioName>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    api.post("repeatRun", paths::RUN_AGAIN, "Starts a run with the version and the parameters of this one.")
+        .takes::<RepeatRun>()
+        .gives::<Started>(201);
+    api.post("pinRun", paths::RUN_PIN, "Makes a run the baseline of its scenario.").gives::<Done>(200);
+    api.post("unpinRun", paths::RUN_UNPIN, "Makes a baseline an ordinary run.").gives::<Done>(200);
+    api.get("getTrend", paths::TREND, "The ended runs of one scenario, the oldest first.")
+        .asked::<String>("scenario", "The `scenario` of these runs.")
+        .fails(&[400, 409])
+        .gives::<Trend>(200);
+    api.get("getChunk", paths::CHUNK, "A part of a data file, for a backup.").fails(&[400]).gives_as(
+        200,
+        BYTES,
+        bytes(),
+    );
+}

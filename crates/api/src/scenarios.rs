@@ -1,0 +1,246 @@
+//! Named scenarios, repeats and trends over HTTP.
+
+use std::sync::Arc;
+
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::document::Format;
+use akrida_model::ids::RunId;
+use akrida_state::library::NamedScenario;
+use akrida_state::provenance::Source;
+use akrida_state::view::trend::TrendPoint;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::limits::SCENARIO_NAME_CHARS_MAX;
+use crate::openapi::of_core;
+use crate::{RunListed, RunParams, StartRun};
+
+/// Stands for the baseline where a run is compared with another.
+pub const BASELINE: &str = "baseline";
+
+/// Validates the name of a scenario. A valid one needs no escaping in a URL, a page, a shell or a file name.
+///
+/// # Errors
+/// What is allowed.
+pub fn scenario_name(text: &str) -> Result<String, String> {
+    let is_allowed = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+    let starts_well = text.starts_with(|first: char| first.is_ascii_alphanumeric());
+    if starts_well && text.len() <= SCENARIO_NAME_CHARS_MAX && text.chars().all(is_allowed) {
+        return Ok(text.to_owned());
+    }
+    Err(format!(
+        "invalid scenario name: expected 1 to {SCENARIO_NAME_CHARS_MAX} of the characters A-Z, a-z, 0-9, '.', '_' and \
+         '-', beginning with a letter or a digit"
+    ))
+}
+
+/// Creates or replaces a named scenario.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct SaveScenario {
+    /// Its name.
+    #[schema(schema_with = of_core::scenario_name)]
+    pub name: String,
+    /// The scenario with its files; the current version if there is none.
+    #[serde(default)]
+    #[schema(schema_with = of_core::bundle)]
+    pub bundle: Option<Arc<Bundle>>,
+    /// The text, in place of that of the bundle or of the current version; their data files stay.
+    #[serde(default)]
+    pub text: Option<String>,
+    /// The defaults of its starts; unchanged if `None`.
+    #[serde(default)]
+    pub load: Option<RunParams>,
+    /// The name to record if the cluster requires no authentication.
+    #[serde(default)]
+    pub user: Option<String>,
+}
+
+/// Names a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ScenarioName {
+    /// Its name.
+    #[schema(schema_with = of_core::scenario_name)]
+    pub name: String,
+}
+
+/// Starts a named scenario. Omitted keys of the load are those that it was saved with.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+pub struct StartScenario {
+    /// Its name.
+    #[schema(schema_with = of_core::scenario_name)]
+    pub name: String,
+    /// As for any start, but without a `bundle`.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub start: StartRun,
+}
+
+/// Repeats a run, with the same version of its scenario and the same parameters.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RepeatRun {
+    /// As for a start: how long the run may wait in the queue.
+    #[serde(default)]
+    pub wait_for_turn_ms: Option<u64>,
+    /// As for a start: whether it stays queued without being renewed.
+    #[serde(default)]
+    pub detach: bool,
+    /// The name to record if the cluster requires no authentication.
+    #[serde(default)]
+    pub user: Option<String>,
+}
+
+/// What the leader knows of a start whose scenario it has taken from its own state. No client can set it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StartBasis {
+    /// Where the scenario comes from.
+    pub source: Source,
+    /// The name of the run's scenario, in place of its file's.
+    pub scenario: Option<Arc<str>>,
+    /// Whether the start is refused unless a master hosts its master-side code.
+    pub needs_host: bool,
+}
+
+/// A named scenario in a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ScenarioListed {
+    /// Its name.
+    pub name: String,
+    /// The SHA-256 of its text and files.
+    pub version: String,
+    /// The file that it was saved from.
+    pub file: String,
+    /// `yaml`, `json`, `toml`, `program` or `locustfile`.
+    pub format: String,
+    /// The size of its text and files.
+    pub bytes: u64,
+    /// Who created it.
+    pub owner: String,
+    /// Who saved this version.
+    pub saved_by: String,
+    /// When, in milliseconds since the Unix epoch.
+    pub saved_unix_ms: u64,
+    /// The id of its baseline.
+    pub baseline: Option<String>,
+}
+
+impl ScenarioListed {
+    /// The line of a scenario.
+    #[must_use]
+    pub fn of(name: &str, named: &NamedScenario, baseline: Option<RunId>) -> Self {
+        let bundle = &named.saved.bundle;
+        let inline_bytes = bundle.text.len() + bundle.files.values().map(|file| file.0.len()).sum::<usize>();
+        Self {
+            name: name.to_owned(),
+            version: named.saved.version.to_string(),
+            file: bundle.name.to_string(),
+            format: format_name(bundle.kind).to_owned(),
+            bytes: bundle.large_bytes().saturating_add(inline_bytes as u64),
+            owner: named.owner.to_string(),
+            saved_by: named.saved.saved_by.to_string(),
+            saved_unix_ms: named.saved_ms,
+            baseline: baseline.map(|run| run.to_string()),
+        }
+    }
+}
+
+/// The `format` of a scenario.
+#[must_use]
+pub fn format_name(kind: BundleKind) -> &'static str {
+    match kind {
+        BundleKind::Scenario(Format::Yaml) => "yaml",
+        BundleKind::Scenario(Format::Json) => "json",
+        BundleKind::Scenario(Format::Toml) => "toml",
+        BundleKind::Program => "program",
+        BundleKind::Locustfile => "locustfile",
+    }
+}
+
+/// A named scenario in full.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ScenarioDetails {
+    /// As in the list.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub listed: ScenarioListed,
+    /// As `/api/v1/scenario` describes the masters' scenario; `load` is the saved one.
+    #[schema(schema_with = of_core::anything)]
+    pub outline: Value,
+}
+
+/// The ended runs of one scenario.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Trend {
+    /// The scenario.
+    pub scenario: String,
+    /// The id of its baseline.
+    pub baseline: Option<String>,
+    /// Its runs, the oldest first.
+    pub runs: Vec<TrendRun>,
+}
+
+/// A run in a trend.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct TrendRun {
+    /// As in the list of runs.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub listed: RunListed,
+    /// The peak number of users in its plan.
+    pub users_max: u64,
+    /// The length of its statistics, in seconds.
+    pub elapsed_s: f64,
+    /// Requests per second.
+    pub rps: f64,
+    /// Failures per request.
+    pub fail_ratio: f64,
+    /// The median of all requests, in microseconds; `None` without requests.
+    pub p50_us: Option<u64>,
+    /// The 95th percentile.
+    pub p95_us: Option<u64>,
+    /// The 99th percentile.
+    pub p99_us: Option<u64>,
+}
+
+impl Trend {
+    /// The trend of these runs, the oldest first.
+    #[must_use]
+    pub fn of(scenario: String, points: impl Iterator<Item = TrendPoint>) -> Self {
+        let runs: Vec<_> = points.map(|point| TrendRun::of(&point)).collect();
+        let baseline = runs.iter().find(|run| run.listed.is_baseline).map(|run| run.listed.id.clone());
+        Self { scenario, baseline, runs }
+    }
+}
+
+impl TrendRun {
+    fn of(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
+        let ratio = |count: u64, whole: f64| if whole > 0.0 { count as f64 / whole } else { 0.0 };
+        let [p50_us, p95_us, p99_us] = *percentiles_us;
+        Self {
+            listed: RunListed::of(line),
+            users_max: line.run.users_max,
+            elapsed_s: *elapsed_s,
+            rps: ratio(line.requests, *elapsed_s),
+            fail_ratio: ratio(line.failures, line.requests as f64),
+            p50_us,
+            p95_us,
+            p99_us,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_needs_no_escaping() {
+        for name in ["shop", "Shop_2.v1-eu", "7", "health", &"x".repeat(SCENARIO_NAME_CHARS_MAX)] {
+            assert_eq!(scenario_name(name).as_deref(), Ok(name));
+        }
+        let too_long = "x".repeat(SCENARIO_NAME_CHARS_MAX + 1);
+        for name in ["", "a/b", "..", "<b>x</b>", "a b", "-f", "a\n", "a%2Fb", "=1+1", "größe", &too_long] {
+            assert!(scenario_name(name).is_err(), "{name:?}");
+        }
+    }
+}

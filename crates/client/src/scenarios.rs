@@ -1,0 +1,124 @@
+//! Requests about named scenarios, repeats, trends and baselines.
+
+use std::fmt::Write as _;
+
+use akrida_api::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, Trend};
+use akrida_api::{ApiError, Done, MSGPACK, Started, paths};
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use awc::http::Method;
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::cluster_client::{get, parsed};
+use crate::exchange::Request;
+use crate::{ClientError, ClusterClient, limits};
+
+impl ClusterClient {
+    /// The named scenarios.
+    ///
+    /// # Errors
+    /// When the cluster refuses it, cannot act, or is too old.
+    pub async fn scenarios(&self) -> Result<Vec<ScenarioListed>, ClientError> {
+        self.call(get(paths::SCENARIOS)).await
+    }
+
+    /// A named scenario with its outline.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn scenario(&self, name: &str) -> Result<ScenarioDetails, ClientError> {
+        self.call(get(&format!("{}?name={}", paths::SCENARIOS_SHOW, percent_encode(name)))).await
+    }
+
+    /// Creates or replaces a named scenario.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn save_scenario(&self, save: &SaveScenario) -> Result<ScenarioListed, ClientError> {
+        self.call(post(paths::SCENARIOS, save)).await
+    }
+
+    /// Deletes a named scenario.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn delete_scenario(&self, name: &str) -> Result<(), ClientError> {
+        self.call::<Done>(post(paths::SCENARIOS_DELETE, &ScenarioName { name: name.to_owned() })).await.map(drop)
+    }
+
+    /// Starts a named scenario. `keys` has its `name`, and the keys of a start that differ from the saved ones.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn start_scenario(&self, keys: &Value) -> Result<Started, ClientError> {
+        self.call(post(paths::SCENARIOS_START, keys)).await
+    }
+
+    /// Repeats a run.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn repeat(&self, run: RunId, repeat: &RepeatRun) -> Result<Started, ClientError> {
+        self.call(post(&paths::of_run(paths::RUN_AGAIN, &run.to_string()), repeat)).await
+    }
+
+    /// Pins a run as the baseline of its scenario, or unpins it.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn set_baseline(&self, run: RunId, is_baseline: bool) -> Result<(), ClientError> {
+        let path = if is_baseline { paths::RUN_PIN } else { paths::RUN_UNPIN };
+        self.call::<Done>(post(&paths::of_run(path, &run.to_string()), &Value::Null)).await.map(drop)
+    }
+
+    /// The ended runs of a scenario.
+    ///
+    /// # Errors
+    /// As [`Self::scenarios`].
+    pub async fn trend(&self, scenario: &str) -> Result<Trend, ClientError> {
+        self.call(get(&format!("{}?scenario={}", paths::TREND, percent_encode(scenario)))).await
+    }
+
+    /// A chunk of a data file; `None` if no master has it.
+    ///
+    /// # Errors
+    /// When no master answers, or one sends other content.
+    pub async fn chunk(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ClientError> {
+        let path = paths::of_chunk(&chunk.to_string());
+        match self.masters.send(&Request { answer_wait: limits::CLIENT_LONG_ANSWER_WAIT, ..get(&path) }).await {
+            Ok(answer) if ChunkHash::of(&answer.body) == chunk => Ok(Some(answer.body)),
+            Ok(answer) => Err(ClientError::Malformed { master: answer.master, reason: format!("not chunk {chunk}") }),
+            Err(error) if error.is_files_lacking() => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn call<T: DeserializeOwned>(&self, request: Request) -> Result<T, ClientError> {
+        match self.masters.send(&Request { answer_wait: limits::CLIENT_LONG_ANSWER_WAIT, ..request }).await {
+            Err(ClientError::Refused { status, error }) if error.error == "not_found" => {
+                let reason = "the master does not know this command: it can be used when all masters are upgraded";
+                Err(ClientError::Refused { status, error: ApiError::new(&error.error, reason) })
+            }
+            answer => parsed(&answer?),
+        }
+    }
+}
+
+fn post(path: &str, body: &impl Serialize) -> Request {
+    let body = rmp_serde::to_vec_named(body).expect("writing to memory does not fail");
+    Request { method: Method::POST, body: Some((MSGPACK, body.into())), ..get(path) }
+}
+
+fn percent_encode(text: &str) -> String {
+    text.bytes().fold(String::new(), |mut encoded, byte| {
+        if byte.is_ascii_alphanumeric() || b"._-".contains(&byte) {
+            encoded.push(char::from(byte));
+        } else {
+            let _ = write!(encoded, "%{byte:02X}");
+        }
+        encoded
+    })
+}

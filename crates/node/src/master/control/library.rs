@@ -1,0 +1,115 @@
+//! Answers what the web port asks about named scenarios, owners and baselines.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use akrida_api::StartRun;
+use akrida_api::scenarios::{ScenarioListed, Trend};
+use akrida_coordinator::messages::Propose;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use akrida_run::recipe::Repeat;
+use akrida_state::ClusterState;
+use akrida_state::cluster_version::SHARED_CLUSTER;
+use akrida_state::command::{Command, Refusal, RunSpec};
+use akrida_state::library::{LibraryChange, NamedScenario};
+use akrida_state::ownership::Owner;
+use akrida_state::request::RequestKey;
+use akrida_state::view::trend::TrendPoint;
+use akrida_web::{Answering, ControlError, LibraryControl};
+use bytes::Bytes;
+use tokio::time::sleep;
+
+use super::answers::apart;
+use super::{Control, PEER_VERSION_POLL, PEER_VERSION_WAIT};
+use crate::master::coordinator_client::{answered, control_error};
+
+impl Control {
+    async fn look_at_run<T: Send + 'static>(
+        &self,
+        run: RunId,
+        look: impl FnOnce(&RunSpec, &ClusterState) -> T + Send + 'static,
+    ) -> Result<T, ControlError> {
+        let found = self.look(move |sight| sight.state.spec_of(run).map(|spec| look(spec, sight.state))).await?;
+        found.ok_or(ControlError::Refused(Refusal::NoSuchRun))
+    }
+}
+
+impl LibraryControl for Control {
+    fn is_shared(&self) -> Answering<'_, bool> {
+        Box::pin(async {
+            let deadline = Instant::now() + PEER_VERSION_WAIT;
+            while self.look(|sight| sight.state.cluster_version() < SHARED_CLUSTER).await? {
+                let has_old_master = self.there().iter().any(|master| master.newest_version < SHARED_CLUSTER);
+                if has_old_master || Instant::now() >= deadline {
+                    return Ok(false);
+                }
+                let led = self.raft.status().borrow().group.clone().filter(|group| group.leads);
+                if let Some(group) = led {
+                    self.raise_version(&group.members).await;
+                }
+                sleep(PEER_VERSION_POLL).await;
+            }
+            Ok(true)
+        })
+    }
+
+    fn named_scenarios(&self) -> Answering<'_, Vec<ScenarioListed>> {
+        Box::pin(self.look(|sight| {
+            let scenarios = sight.state.library().scenarios();
+            scenarios.map(|(name, named)| ScenarioListed::of(name, named, sight.state.baseline_of(name))).collect()
+        }))
+    }
+
+    fn named_scenario(&self, name: Arc<str>) -> Answering<'_, (NamedScenario, Option<RunId>)> {
+        Box::pin(async move {
+            let found = self.look(move |sight| match sight.state.library().scenario(&name) {
+                Some(named) => Ok((named.clone(), sight.state.baseline_of(&name))),
+                None => Err(Refusal::NoSuchScenario { name: name.to_string() }),
+            });
+            Ok(found.await??)
+        })
+    }
+
+    fn change_library(&self, change: LibraryChange, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async move {
+            if let LibraryChange::Save { scenario, .. } = &change {
+                let chunks: Vec<_> = scenario.bundle.chunks().collect();
+                self.files.secure(&chunks).await?;
+            }
+            let changed = self.coordinator.send(Propose { command: Command::Library(change), request: key });
+            answered(changed).await?.map(drop).map_err(control_error)
+        })
+    }
+
+    fn owner_of(&self, run: RunId) -> Answering<'_, Option<Owner>> {
+        Box::pin(self.look_at_run(run, |spec, _| spec.owner().cloned()))
+    }
+
+    fn baseline_for(&self, run: RunId) -> Answering<'_, (Arc<str>, Option<RunId>)> {
+        Box::pin(self.look_at_run(run, |spec, state| (Arc::clone(&spec.scenario), state.baseline_of(&spec.scenario))))
+    }
+
+    fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>> {
+        Box::pin(async move {
+            let repeat = self.look_at_run(run, Repeat::of).await?;
+            apart(move || repeat.into_start().map_err(|error| format!("{error:#}"))).await
+        })
+    }
+
+    fn trend(&self, scenario: String) -> Answering<'_, Trend> {
+        Box::pin(async move {
+            let wanted = scenario.clone();
+            let runs = self.look(move |sight| {
+                let runs = sight.state.runs().filter(|run| run.is_over() && *run.spec().scenario == *wanted);
+                runs.cloned().collect::<Vec<_>>()
+            });
+            let runs = runs.await?;
+            apart(move || Trend::of(scenario, runs.iter().rev().map(|run| TrendPoint::of(run)))).await
+        })
+    }
+
+    fn read_chunk(&self, chunk: ChunkHash) -> Answering<'_, Option<Bytes>> {
+        Box::pin(self.files.read_chunk(chunk))
+    }
+}

@@ -1,0 +1,184 @@
+//! Records what it takes to repeat a run, and builds the start that repeats it.
+//!
+//! Secrets are not recorded. A repeat takes them from the stored scenario that the run was started from, if it has them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_api::scenarios::StartBasis;
+use akrida_api::{RunParams, StartRun};
+use akrida_model::bundle::{Bundle, FileContent};
+use akrida_model::environment::EnvironmentVariable;
+use akrida_model::secret_names::is_secret_field;
+use akrida_model::url_credentials::without_login;
+use akrida_state::ClusterState;
+use akrida_state::command::RunSpec;
+use akrida_state::provenance::{Content, Provenance, Recipe, Source, Version, short_version};
+use anyhow::{Context, bail, ensure};
+use serde_json::{Value, json};
+
+use crate::locustfile::{is_in, known_outline, outline_in};
+
+/// Secrets by the names that messages give them.
+type Secrets = BTreeMap<Arc<str>, Secret>;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Secret {
+    /// The value of an environment variable.
+    Variable(FileContent),
+    /// A URL with credentials: the host of the run, or of one class.
+    Host { class: Option<String>, url: String },
+    /// The secret options of a locustfile, and the arguments, which may repeat them.
+    Options { values: BTreeMap<String, Value>, arguments: Vec<String> },
+}
+
+/// The provenance of a run of this bundle, as far as the bundle tells it.
+pub(crate) fn record(bundle: &Bundle, params: &RunParams, is_hosted: bool) -> Provenance {
+    let version = Content::of(bundle).version();
+    let (public, secrets) = split_secrets(bundle, version);
+    let recipe = Recipe {
+        outline: is_in(&public).then(|| Arc::clone(&public.text)),
+        file: public.name,
+        selection: public.selection,
+        params: json!(params).to_string().into(),
+        secrets: secrets.into_keys().collect(),
+        has_own_secrets: false,
+        needs_host: is_hosted && known_outline(bundle).is_some_and(|outline| outline.has_master_side),
+    };
+    Provenance { owner: None, source: Source::Request, version, recipe }
+}
+
+/// Adds to the specification of a requested run where its scenario comes from.
+pub(crate) fn record_basis(spec: &mut RunSpec, start: &StartRun) {
+    let StartBasis { source, scenario, .. } = &start.basis;
+    if let Some(scenario) = scenario {
+        spec.scenario = Arc::clone(scenario);
+    }
+    let (Some(provenance), Some(bundle), Some(given)) = (&mut spec.provenance, &spec.bundle, &start.bundle) else {
+        return;
+    };
+    provenance.source = source.clone();
+    if !provenance.recipe.secrets.is_empty() {
+        let [used, given] = [bundle, given].map(|bundle| split_secrets(bundle, provenance.version).1);
+        provenance.recipe.has_own_secrets = used.iter().any(|(name, secret)| given.get(name) != Some(secret));
+    }
+}
+
+/// What the state holds for the repeat of a run. Taking it is cheap.
+#[derive(Debug)]
+pub struct Repeat {
+    spec: RunSpec,
+    content: Option<Content>,
+    /// The stored scenario that the run was started from, as it is now.
+    source: Option<Arc<Bundle>>,
+}
+
+impl Repeat {
+    /// That of a run with this specification.
+    #[must_use]
+    pub fn of(spec: &RunSpec, state: &ClusterState) -> Self {
+        let source = spec.provenance.as_ref().and_then(|provenance| match &provenance.source {
+            Source::Request => None,
+            Source::Masters => state.scenario(),
+            Source::Named(name) => state.library().scenario(name).map(|named| &named.saved.bundle),
+        });
+        let content = spec.version().and_then(|version| state.library().content(version));
+        Self { spec: spec.clone(), content, source: source.cloned() }
+    }
+
+    /// The start that repeats the run as it was started.
+    ///
+    /// # Errors
+    /// Why it cannot be repeated exactly.
+    pub fn into_start(self) -> anyhow::Result<StartRun> {
+        let Self { spec, content, source } = self;
+        let provenance = spec.provenance.context("it was started before all masters recorded versions")?;
+        let Provenance { version, recipe, source: origin, .. } = *provenance;
+        let content = content.with_context(|| {
+            format!("version {} of {} is no longer stored", short_version(&version.to_string()), spec.scenario)
+        })?;
+        let mut bundle = content.into_bundle(&recipe);
+        let source = source.filter(|_| !recipe.secrets.is_empty() && !recipe.has_own_secrets);
+        let stored = source.map(|source| split_secrets(&source, Content::of(&source).version()).1).unwrap_or_default();
+        let missing: Vec<_> = recipe.secrets.iter().filter(|name| !stored.contains_key(*name)).cloned().collect();
+        ensure!(
+            missing.is_empty(),
+            "its secrets are not stored: {}; only a named scenario or the masters' scenario keeps them",
+            missing.join(", ")
+        );
+        for (name, secret) in stored.into_iter().filter(|(name, _)| recipe.secrets.contains(name)) {
+            restore(&mut bundle, name, secret)?;
+        }
+        let policy = spec.distribution;
+        Ok(StartRun {
+            bundle: Some(Arc::new(bundle)),
+            params: serde_json::from_str(&recipe.params).context("its parameters cannot be read")?,
+            select_tags: policy.select_tags.iter().map(ToString::to_string).collect(),
+            on_loss: Some(policy.on_loss.into()),
+            strategy: Some(policy.strategy.into()),
+            basis: StartBasis { source: origin, scenario: Some(spec.scenario), needs_host: recipe.needs_host },
+            ..StartRun::default()
+        })
+    }
+}
+
+/// A bundle without its secrets, and these. Secret options fit only the `version` of the code that defines them.
+fn split_secrets(bundle: &Bundle, version: Version) -> (Bundle, Secrets) {
+    let mut public = bundle.clone();
+    let variables = public.files.extract_if(.., |name, _| EnvironmentVariable::of(name).is_some());
+    let mut secrets: Secrets = variables.map(|(name, value)| (name, Secret::Variable(value))).collect();
+    let of_classes = public.selection.changes.iter_mut().map(|change| (Some(change.class.clone()), &mut change.host));
+    for (class, host) in of_classes.chain([(None, &mut public.selection.host)]) {
+        let Some(host) = host.as_mut().filter(|host| without_login(host) != **host) else { continue };
+        let shown = without_login(host);
+        let place = class.as_ref().map(|class| format!(" in class {class}")).unwrap_or_default();
+        let name = format!("the credentials for {shown}{place}");
+        secrets.insert(name.into(), Secret::Host { class, url: std::mem::replace(host, shown) });
+    }
+    let Some(mut outline) = known_outline(bundle) else { return (public, secrets) };
+    let declared = &outline.own_options;
+    let is_secret =
+        |name: &str| is_secret_field(name) || declared.iter().any(|option| option.is_secret && option.name == name);
+    let is_given = |value: &Value| !(value.is_null() || value.is_boolean() || value == "");
+    let values: BTreeMap<_, _> =
+        outline.options.extract_if(.., |name, value| is_secret(name) && is_given(value)).collect();
+    // A load shape notes the options that it has read. Without them it needs a host in a repeat.
+    for shape in &mut outline.shapes {
+        for (name, value) in &mut shape.seen {
+            if values.contains_key(name) || value.as_str().is_some_and(|text| without_login(text) != text) {
+                *value = Value::Null;
+            }
+        }
+    }
+    if !values.is_empty() {
+        let names = values.keys().map(String::as_str).collect::<Vec<_>>().join(" and ");
+        let name = format!("the option {names} of version {}", short_version(&version.to_string()));
+        secrets.insert(name.into(), Secret::Options { values, arguments: std::mem::take(&mut outline.arguments) });
+    }
+    public.text = json!(outline).to_string().into();
+    (public, secrets)
+}
+
+fn restore(bundle: &mut Bundle, name: Arc<str>, secret: Secret) -> anyhow::Result<()> {
+    match secret {
+        Secret::Variable(value) => drop(bundle.files.insert(name, value)),
+        Secret::Host { class: None, url } => bundle.selection.host = Some(url),
+        Secret::Host { class: Some(class), url } => {
+            let Some(change) = bundle.selection.changes.iter_mut().find(|change| change.class == class) else {
+                bail!("it has no place for {name}");
+            };
+            change.host = Some(url);
+        }
+        Secret::Options { values, arguments } => {
+            let mut outline = outline_in(bundle)?;
+            outline.options.extend(values);
+            outline.arguments = arguments;
+            bundle.text = json!(outline).to_string().into();
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+#[path = "recipe_tests.rs"]
+mod tests;

@@ -1,0 +1,56 @@
+//! Baselines: for each scenario, one run that retention keeps and that later runs are compared with.
+
+use std::sync::Arc;
+
+use akrida_model::ids::RunId;
+
+use crate::command::Refusal;
+use crate::packed_size::packed_size;
+use crate::run::Run;
+use crate::{ClusterState, limits};
+
+impl Run {
+    /// Whether it is pinned as the baseline of its scenario.
+    #[must_use]
+    pub fn is_baseline(&self) -> bool {
+        self.extension.is_baseline
+    }
+}
+
+impl ClusterState {
+    /// The baseline of a scenario.
+    #[must_use]
+    pub fn baseline_of(&self, scenario: &str) -> Option<RunId> {
+        self.baselines().find(|run| *run.spec.scenario == *scenario).map(|run| run.id)
+    }
+
+    pub(super) fn baselines(&self) -> impl Iterator<Item = &Arc<Run>> {
+        self.runs().filter(|run| run.is_baseline())
+    }
+
+    /// Pins a run in place of its scenario's baseline, or unpins it.
+    pub(super) fn set_baseline(&mut self, id: RunId, is_baseline: bool) -> Result<(), Refusal> {
+        let run = self.find_run(id).ok_or(Refusal::NoSuchRun)?;
+        if run.is_baseline() == is_baseline {
+            return Ok(());
+        }
+        let replaced = self.baseline_of(&run.spec.scenario).filter(|_| is_baseline);
+        if is_baseline {
+            if !run.is_over() {
+                return Err(Refusal::BaselineIsActive);
+            }
+            let pinned = self.baselines().filter(|other| Some(other.id) != replaced).chain([run]);
+            let size = |run: &Arc<Run>| if run.is_archived() { run.kept_bytes } else { packed_size(run) };
+            let sizes: Vec<_> = pinned.map(size).collect();
+            if sizes.len() > limits::BASELINES_MAX || sizes.iter().sum::<u64>() > limits::BASELINES_BYTES_MAX {
+                return Err(Refusal::TooManyBaselines);
+            }
+        }
+        for run in self.run.iter_mut().chain(&mut self.history) {
+            if run.id == id || Some(run.id) == replaced {
+                Arc::make_mut(run).extension.is_baseline = is_baseline && run.id == id;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,187 @@
+//! The scenarios that a cluster stores: named ones, and the content of past runs, by version.
+//!
+//! A named scenario is a whole bundle, secrets included, and stays until it is deleted. The content of a past run has no
+//! secrets, and is evicted when space is short or its runs are gone.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::chunks::ChunkHash;
+use akrida_model::ids::RunId;
+use serde::{Deserialize, Serialize};
+
+use crate::command::Refusal;
+use crate::ownership::Owner;
+use crate::packed_size::packed_size;
+use crate::provenance::{Content, Version};
+use crate::{ClusterState, cluster_version, limits};
+
+/// The stored scenarios.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Library {
+    scenarios: BTreeMap<Arc<str>, NamedScenario>,
+    /// The most recently started first.
+    contents: VecDeque<(Version, Content)>,
+}
+
+/// A scenario that is started by its name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedScenario {
+    /// Its current version.
+    pub saved: SavedScenario,
+    /// Who created it.
+    pub owner: Owner,
+    /// When the current version was saved, in milliseconds since the Unix epoch.
+    pub saved_ms: u64,
+}
+
+/// A version of a named scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedScenario {
+    /// The scenario with its files and secrets.
+    pub bundle: Arc<Bundle>,
+    /// The hash of its content.
+    pub version: Version,
+    /// Its default load, as the JSON of a start.
+    pub params: Arc<str>,
+    /// Who saved it.
+    pub saved_by: Owner,
+}
+
+/// A change of the named scenarios or their baselines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LibraryChange {
+    /// Creates or replaces a named scenario.
+    Save {
+        /// Its name.
+        name: Arc<str>,
+        /// Its new version.
+        scenario: SavedScenario,
+    },
+    /// Deletes a named scenario and unpins its baseline. Its runs stay.
+    Delete {
+        /// Its name.
+        name: Arc<str>,
+    },
+    /// Pins a run as the baseline of its scenario, or unpins it.
+    SetBaseline {
+        /// The run.
+        run: RunId,
+        /// Whether it is pinned.
+        is_baseline: bool,
+    },
+}
+
+impl Library {
+    /// The named scenarios, sorted by name.
+    pub fn scenarios(&self) -> impl Iterator<Item = (&Arc<str>, &NamedScenario)> {
+        self.scenarios.iter()
+    }
+
+    /// A named scenario.
+    #[must_use]
+    pub fn scenario(&self, name: &str) -> Option<&NamedScenario> {
+        self.scenarios.get(name)
+    }
+
+    /// The content of a version, if it is still stored.
+    #[must_use]
+    pub fn content(&self, version: Version) -> Option<Content> {
+        let of_run = self.contents.iter().find(|(known, _)| *known == version).map(|(_, content)| content.clone());
+        let named = || self.scenarios.values().find(|named| named.saved.version == version);
+        of_run.or_else(|| named().map(|named| Content::of(&named.saved.bundle)))
+    }
+
+    pub(super) fn bundles(&self) -> impl Iterator<Item = &Arc<Bundle>> {
+        self.scenarios.values().map(|named| &named.saved.bundle)
+    }
+
+    fn save(&mut self, name: &Arc<str>, saved: &SavedScenario, time_ms: u64) -> Result<(), Refusal> {
+        let others = self.scenarios.iter().filter(|(other, _)| *other != name).map(|(_, other)| &other.saved);
+        let all: Vec<_> = others.chain([saved]).collect();
+        let bytes: u64 = all.iter().map(packed_size).sum();
+        let large_bytes = all.iter().map(|saved| saved.bundle.large_bytes()).fold(0, u64::saturating_add);
+        if all.len() > limits::NAMED_SCENARIOS_MAX
+            || bytes > limits::NAMED_SCENARIOS_BYTES_MAX
+            || large_bytes > limits::NAMED_SCENARIOS_LARGE_BYTES_MAX
+        {
+            return Err(Refusal::TooManyScenarios);
+        }
+        let owner = self.scenarios.get(name).map_or(&saved.saved_by, |known| &known.owner).clone();
+        self.scenarios.insert(Arc::clone(name), NamedScenario { saved: saved.clone(), owner, saved_ms: time_ms });
+        Ok(())
+    }
+}
+
+impl ClusterState {
+    /// The stored scenarios.
+    #[must_use]
+    pub fn library(&self) -> &Library {
+        &self.library
+    }
+
+    /// The chunks that a backup holds. One that a build before cluster version 5 may restore holds none.
+    #[must_use]
+    pub fn backup_chunks(&self) -> BTreeSet<ChunkHash> {
+        let stored = self.library.bundles().chain(&self.scenario);
+        let stored = stored.filter(|_| self.cluster_version >= cluster_version::SHARED_CLUSTER);
+        stored.flat_map(|bundle| bundle.chunks()).collect()
+    }
+
+    /// The chunks of recent runs, which a master does not delete, so that these can be repeated. Unlike
+    /// [`Self::chunks`] they are not fetched: after a restore no master has them.
+    #[must_use]
+    pub fn repeatable_chunks(&self) -> BTreeSet<ChunkHash> {
+        let (mut chunks, mut left_bytes) = (BTreeSet::new(), limits::PAST_CONTENTS_LARGE_BYTES_MAX);
+        for file in self.contents_by_priority().flat_map(|(_, content)| content.large_files()) {
+            if file.bytes <= left_bytes && !file.chunks.iter().all(|chunk| chunks.contains(chunk)) {
+                left_bytes -= file.bytes;
+                chunks.extend(&file.chunks);
+            }
+        }
+        chunks
+    }
+
+    pub(super) fn change_library(&mut self, change: &LibraryChange) -> Result<(), Refusal> {
+        match change {
+            LibraryChange::Save { name, scenario } => self.library.save(name, scenario, self.clock_ms),
+            LibraryChange::Delete { name } => {
+                if let Some(entry) = self.queue().find(|entry| entry.spec.scenario_name() == Some(name)) {
+                    return Err(Refusal::ScenarioIsQueued { name: name.to_string(), run: entry.id });
+                }
+                self.library
+                    .scenarios
+                    .remove(name)
+                    .ok_or_else(|| Refusal::NoSuchScenario { name: name.to_string() })?;
+                self.baseline_of(name).map_or(Ok(()), |run| self.set_baseline(run, false))
+            }
+            LibraryChange::SetBaseline { run, is_baseline } => self.set_baseline(*run, *is_baseline),
+        }
+    }
+
+    /// Stores the content of a run that has just started, and evicts what is unused or beyond the limit.
+    pub(super) fn store_content(&mut self, run: RunId) {
+        let content = self.spec_of(run).and_then(|spec| Some((spec.version()?, Content::of(spec.bundle.as_ref()?))));
+        let Some((version, content)) = content else { return };
+        let used: BTreeSet<_> = self.runs().filter_map(|run| run.spec().version()).collect();
+        self.library.contents.retain(|(known, _)| *known != version && used.contains(known));
+        self.library.contents.push_front((version, content));
+        let (mut kept, mut left_bytes) = (BTreeSet::new(), limits::PAST_CONTENTS_BYTES_MAX);
+        for (version, content) in self.contents_by_priority() {
+            if let Some(rest) = left_bytes.checked_sub(packed_size(content)) {
+                left_bytes = rest;
+                kept.insert(*version);
+            }
+        }
+        self.library.contents.retain(|(known, _)| kept.contains(known));
+    }
+
+    /// The contents of baselines, then the others; of each the most recently started first.
+    fn contents_by_priority(&self) -> impl Iterator<Item = &(Version, Content)> {
+        let pinned: BTreeSet<_> = self.baselines().filter_map(|run| run.spec().version()).collect();
+        let (first, rest): (Vec<_>, Vec<_>) =
+            self.library.contents.iter().partition(|(version, _)| pinned.contains(version));
+        first.into_iter().chain(rest)
+    }
+}

@@ -1,0 +1,200 @@
+//! Saves, lists, shows, starts and deletes named scenarios.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Payload, Query};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
+use akrida_api::scenarios::{SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartBasis, scenario_name};
+use akrida_api::{Done, RunParams, StartRun};
+use akrida_config::limits::WEB_HOLD;
+use akrida_model::bundle::Bundle;
+use akrida_model::limits::USERS_MAX;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_state::access::Role;
+use akrida_state::command::Refusal;
+use akrida_state::library::{LibraryChange, SavedScenario};
+use akrida_state::provenance::{Content, Source};
+use serde_json::{Map, Value, json};
+
+use crate::app_state::AppState;
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::library_control::LibraryControl;
+use crate::limits;
+use crate::relayed::Relayed;
+use crate::to_leader::{LeaderFailure, Local};
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// Lists the named scenarios.
+pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
+    let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(library.named_scenarios().await?))
+    };
+    site.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+/// A named scenario with its outline. Viewers do not get its text, which may have passwords for the target.
+pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, site: Data<AppState>) -> Answer {
+    let (relayed, name, library) = (Relayed::reading(&request), parse_name(&query.name)?, site.library().await?);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        let (named, baseline) = library.named_scenario(Arc::clone(&name)).await?;
+        let mut outline = site.outline(Arc::clone(&named.saved.bundle)).await?;
+        outline["load"] = saved_load(&named.saved).into();
+        if relayed.caller.role == Role::Viewer {
+            outline["text"] = Value::Null;
+        }
+        Ok(HttpResponse::Ok().json(ScenarioDetails { listed: ScenarioListed::of(&name, &named, baseline), outline }))
+    };
+    site.at_leader(&relayed, WEB_START_WAIT, local).await
+}
+
+/// Creates or replaces a named scenario, if it is valid.
+pub(super) async fn save(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
+    let library = site.library().await?;
+    site.at_leader(&relayed, WEB_START_WAIT, async || site.save_scenario(library, &relayed).await).await
+}
+
+/// Deletes a named scenario.
+pub(super) async fn delete(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let name = parse_name(&relayed.parsed::<ScenarioName>()?.name)?;
+    site.change_library(&relayed, &LibraryChange::Delete { name }).await
+}
+
+/// Starts a named scenario.
+pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let name = parse_name(&relayed.parsed::<ScenarioName>()?.name)?;
+    let keys: Map<String, Value> = relayed.parsed()?;
+    if keys.get("bundle").is_some_and(|bundle| !bundle.is_null()) {
+        return Err(Failure::bad_request("a start by name takes no `bundle`; save it first"));
+    }
+    let library = site.library().await?;
+    let local = async || {
+        if let Some(answer) = site.earlier_start(&relayed).await? {
+            return Ok(answer);
+        }
+        let (named, _) = library.named_scenario(Arc::clone(&name)).await?;
+        site.start_run(&relayed, start_of(&name, named.saved, keys.clone())?).await
+    };
+    site.at_leader(&relayed, WEB_START_WAIT, local).await
+}
+
+/// The start of a named scenario, with these keys in place of the saved ones.
+fn start_of(name: &Arc<str>, saved: SavedScenario, keys: Map<String, Value>) -> Result<StartRun, Failure> {
+    let mut merged = saved_load(&saved);
+    merged.extend(keys);
+    let start: StartRun =
+        serde_json::from_value(merged.into()).map_err(|error| Failure::bad_request(error.to_string()))?;
+    // Another text is another test, and stays out of the scenario's trend.
+    let is_edited = start.text.as_deref().is_some_and(|text| *text != *saved.bundle.text);
+    let scenario = if is_edited { format!("{name} (edited)").into() } else { Arc::clone(name) };
+    let basis = StartBasis { source: Source::Named(Arc::clone(name)), scenario: Some(scenario), needs_host: false };
+    Ok(StartRun { bundle: Some(saved.bundle), basis, ..start })
+}
+
+fn saved_load(saved: &SavedScenario) -> Map<String, Value> {
+    serde_json::from_str(&saved.params).unwrap_or_default()
+}
+
+/// The current version of a named scenario; `None` if there is no such scenario.
+pub(super) async fn current_version(
+    library: &dyn LibraryControl,
+    name: &Arc<str>,
+) -> Result<Option<SavedScenario>, ControlError> {
+    match library.named_scenario(Arc::clone(name)).await {
+        Ok((named, _)) => Ok(Some(named.saved)),
+        Err(ControlError::Refused(Refusal::NoSuchScenario { .. })) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+pub(super) fn parse_name(text: &str) -> Result<Arc<str>, Failure> {
+    scenario_name(text).map(Arc::from).map_err(|reason| Failure::new(StatusCode::BAD_REQUEST, "bad_name", reason))
+}
+
+/// Rejects a load that no start could use.
+fn check_load(load: &RunParams) -> Result<(), String> {
+    if !(1..=USERS_MAX).contains(&load.users) {
+        return Err(format!("a run has 1 to {USERS_MAX} users"));
+    }
+    if load.run_time == Some(Duration::ZERO) {
+        return Err("the run time is out of range; allowed: more than 0s".to_owned());
+    }
+    SpawnRate::per_second(load.spawn_rate_per_s).ok_or_else(SpawnRate::out_of_range)?;
+    load.parse_thresholds().map(drop)
+}
+
+impl AppState {
+    /// The library of a cluster whose masters all know it. Checked before a request is forwarded, because an older leader
+    /// could not give the reason.
+    pub(super) async fn library(&self) -> Result<&dyn LibraryControl, Failure> {
+        let library = self.cluster().library()?;
+        if library.is_shared().await? {
+            return Ok(library);
+        }
+        // Without a leader this master may just not know the version.
+        let has_leader = self.cluster().leadership().without_leader_ms == 0;
+        Err(if has_leader { ControlError::Refused(Refusal::NotKnownToAll).into() } else { Failure::no_leader() })
+    }
+
+    /// Has the leader make a change, and answers that it is done.
+    pub(super) async fn change_library(&self, relayed: &Relayed, change: &LibraryChange) -> Answer {
+        let library = self.library().await?;
+        let local = async || {
+            library.change_library(change.clone(), relayed.request_key()).await?;
+            Ok(HttpResponse::Ok().json(Done { done: true }))
+        };
+        self.at_leader(relayed, WEB_HOLD, local).await
+    }
+
+    async fn save_scenario(&self, library: &dyn LibraryControl, relayed: &Relayed) -> Local {
+        let request: SaveScenario = relayed.parsed()?;
+        let name = parse_name(&request.name)?;
+        request.load.iter().try_for_each(check_load).map_err(Failure::bad_request)?;
+        // A new text builds on the current version.
+        let _turn = self.scenario_turn().await?;
+        let current = current_version(library, &name).await?;
+        let params = match (&request.load, &current) {
+            (None, Some(current)) => Arc::clone(&current.params),
+            (load, _) => json!(load.clone().unwrap_or_default()).to_string().into(),
+        };
+        let base = request.bundle.or(current.map(|current| current.bundle));
+        let bundle = self.valid_bundle(&name, base, request.text).await?;
+        let content = Content::of(&bundle);
+        let version = self.made_apart(move || content.version()).await?;
+        let scenario =
+            SavedScenario { bundle, version, params, saved_by: relayed.caller.owner(request.user.as_deref()) };
+        library
+            .change_library(LibraryChange::Save { name: Arc::clone(&name), scenario }, relayed.request_key())
+            .await?;
+        let (named, baseline) = library.named_scenario(Arc::clone(&name)).await?;
+        Ok(HttpResponse::Ok().json(ScenarioListed::of(&name, &named, baseline)))
+    }
+
+    async fn valid_bundle(
+        &self,
+        name: &str,
+        base: Option<Arc<Bundle>>,
+        text: Option<String>,
+    ) -> Result<Arc<Bundle>, LeaderFailure> {
+        if base.is_none() && text.is_none() {
+            return Err(Failure::bad_request("a new scenario needs a `text` or a `bundle`").into());
+        }
+        let file = base.as_ref().map_or_else(|| format!("{name}.yml").into(), |base| Arc::clone(&base.name));
+        let wanted = StartRun { bundle: base, text, ..StartRun::default() }.wanted_bundle();
+        let bundle = Arc::new(Bundle { name: file, ..Arc::unwrap_or_clone(wanted.map_err(Failure::bad_request)?) });
+        match &self.outline(Arc::clone(&bundle)).await?["problem"] {
+            Value::String(problem) => Err(Failure::new(StatusCode::BAD_REQUEST, "bad_scenario", problem).into()),
+            _ => Ok(bundle),
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Repeats past runs, pins them as baselines, and serves their trend.
+
+use actix_web::http::StatusCode;
+use actix_web::web::{Data, Path, Payload, Query};
+use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::limits::WEB_START_WAIT;
+use akrida_api::scenarios::RepeatRun;
+use akrida_api::{StartRun, Started, run_id};
+use akrida_config::limits::WEB_HOLD;
+use akrida_model::ids::RunId;
+use akrida_state::command::Refusal;
+use akrida_state::library::LibraryChange;
+use akrida_state::request::Reply;
+use serde::Deserialize;
+
+use crate::app_state::AppState;
+use crate::cluster_handle::ControlError;
+use crate::failure::Failure;
+use crate::limits;
+use crate::relayed::Relayed;
+use crate::to_leader::LeaderFailure;
+
+type Answer = Result<HttpResponse, Failure>;
+
+/// Starts a run with the version and the parameters of an earlier one, or says why it cannot.
+pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let repeat: RepeatRun = if relayed.body.is_empty() { RepeatRun::default() } else { relayed.parsed()? };
+    let library = site.library().await?;
+    let refuse = |reason: &str| -> LeaderFailure {
+        Failure::new(StatusCode::CONFLICT, "not_repeatable", format!("run {run} cannot be repeated: {reason}")).into()
+    };
+    let local = async || {
+        if let Some(answer) = site.earlier_start(&relayed).await? {
+            return Ok(answer);
+        }
+        let start = library.repeat_of(run).await.map_err(of_unknown_run)?.map_err(|reason| refuse(&reason))?;
+        let start = StartRun { user: repeat.user.clone(), ..start };
+        site.start_run(&relayed, start).await.map_err(|failure| match failure {
+            LeaderFailure::Control(ControlError::FilesLacking) => refuse("its large files are no longer stored"),
+            LeaderFailure::Failure(failure) if failure.is("bad_run") => refuse(&failure.to_string()),
+            other => other,
+        })
+    };
+    site.at_leader(&relayed, WEB_START_WAIT, local).await
+}
+
+/// Makes a run the baseline of its scenario.
+pub(super) async fn pin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    set_baseline(&request, payload, &id, &site, true).await
+}
+
+/// Makes a baseline an ordinary run.
+pub(super) async fn unpin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    set_baseline(&request, payload, &id, &site, false).await
+}
+
+async fn set_baseline(request: &HttpRequest, payload: Payload, id: &str, site: &AppState, is_baseline: bool) -> Answer {
+    let run = run_id(id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let changed = site.change_library(&relayed, &LibraryChange::SetBaseline { run, is_baseline }).await;
+    changed.map_err(|failure| if failure.is("no_such_run") { Failure::no_such_run() } else { failure })
+}
+
+/// The scenario of a trend.
+#[derive(Debug, Deserialize)]
+pub(super) struct TrendQuery {
+    scenario: String,
+}
+
+/// The ended runs of one scenario.
+pub(super) async fn trend(request: HttpRequest, query: Query<TrendQuery>, site: Data<AppState>) -> Answer {
+    let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+    let local = async || {
+        site.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(library.trend(query.scenario.clone()).await?))
+    };
+    site.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+/// The state's own message is about active runs.
+fn of_unknown_run(error: ControlError) -> LeaderFailure {
+    if error == ControlError::Refused(Refusal::NoSuchRun) { Failure::no_such_run().into() } else { error.into() }
+}
+
+impl AppState {
+    /// The baseline of a run's scenario.
+    pub(super) async fn baseline_for(&self, run: RunId) -> Result<RunId, LeaderFailure> {
+        let (scenario, baseline) = self.cluster().library()?.baseline_for(run).await.map_err(of_unknown_run)?;
+        let none = || Failure::new(StatusCode::NOT_FOUND, "no_baseline", format!("{scenario} has no baseline"));
+        Ok(baseline.ok_or_else(none)?)
+    }
+
+    /// The answer to a start that is a retry: the scenario that it names may be gone by now.
+    pub(super) async fn earlier_start(&self, relayed: &Relayed) -> Result<Option<HttpResponse>, LeaderFailure> {
+        self.cluster().read_barrier().await?;
+        let Some(Reply::Run(run)) = self.cluster().outcome_of(relayed.request_key()).await? else { return Ok(None) };
+        Ok(Some(HttpResponse::Created().json(Started { run: run.to_string() })))
+    }
+}

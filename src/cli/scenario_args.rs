@@ -1,0 +1,124 @@
+//! The options of `akrida scenarios`, and of the starts that bring no scenario file.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use akrida_api::scenarios::scenario_name;
+use akrida_run::option_problem::Problem;
+
+use super::locustfile_options::Claims;
+use super::scenario_source::Source;
+use super::{CliError, Environment, Invocation, cluster_run, duration};
+
+/// What can be asked of the named scenarios of a cluster.
+#[derive(clap::Subcommand, Clone, Debug, PartialEq)]
+pub enum ScenariosCommand {
+    /// Store a scenario with its files and its load under a name; takes the options of 'run'
+    Save {
+        /// Its name: letters, digits, '.', '_' and '-'
+        #[arg(value_name = "NAME", value_parser = scenario_name)]
+        name: String,
+        /// Options of a run, such as -f shop.yml -u 100 -t 10m
+        #[arg(value_name = "OPTION", allow_hyphen_values = true, trailing_var_arg = true)]
+        options: Vec<OsString>,
+    },
+    /// List the named scenarios
+    List {
+        /// As JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Show the version, the files, the load and the text of a scenario
+    Show {
+        /// Its name
+        #[arg(value_name = "NAME", value_parser = scenario_name)]
+        name: String,
+        /// As JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Run a scenario, and show and judge it here
+    Start {
+        /// Its name
+        #[arg(value_name = "NAME", value_parser = scenario_name)]
+        name: String,
+        /// What differs from the saved load
+        #[command(flatten)]
+        changes: StartChanges,
+        /// When it starts, and whether it is followed
+        #[command(flatten)]
+        turn: TurnArgs,
+    },
+    /// Delete a scenario; its runs stay
+    Delete {
+        /// Its name
+        #[arg(value_name = "NAME", value_parser = scenario_name)]
+        name: String,
+    },
+}
+
+/// What a start by name changes.
+#[derive(clap::Args, Clone, Debug, Default, PartialEq)]
+pub struct StartChanges {
+    /// Peak number of users [default: as saved]
+    #[arg(short, long, value_name = "N")]
+    pub users: Option<u64>,
+    /// Users started per second [default: as saved]
+    #[arg(short = 'r', long, value_name = "RATE")]
+    pub spawn_rate: Option<f64>,
+    /// How long the run lasts [default: as saved]
+    #[arg(short = 't', long, value_name = "SPAN", value_parser = duration::parse)]
+    pub run_time: Option<Duration>,
+    /// Base URL of the target [default: as saved]
+    #[arg(short = 'H', long, value_name = "URL")]
+    pub host: Option<String>,
+    /// Label of the run [default: as saved]
+    #[arg(long, value_name = "LABEL")]
+    pub profile: Option<String>,
+    /// Run on this many workers [default: all that match]
+    #[arg(long, value_name = "N")]
+    pub workers: Option<u32>,
+    /// Run on workers with all these tags only [default: all workers]
+    #[arg(long, value_name = "TAG,...", value_delimiter = ',')]
+    pub select_workers: Vec<String>,
+}
+
+/// When a stored scenario starts, and whether its run is followed.
+#[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TurnArgs {
+    /// Wait in the queue if the workers are busy, but no longer than this [default: give up at once]
+    #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
+    pub wait_for_turn: Option<Duration>,
+    /// Print the id of the run and return
+    #[arg(long)]
+    pub detach: bool,
+}
+
+/// Reads `scenarios save NAME ...` as `run ...` that starts nothing; `None` for every other command line.
+pub(super) fn parse_save(
+    arguments: &[OsString],
+    environment: &Environment,
+    source: &Source,
+    claims: Claims,
+) -> Option<Result<Invocation, CliError>> {
+    let text = |at: usize| arguments.get(at).map(|argument| argument.to_string_lossy());
+    if text(1)? != "scenarios" {
+        return None;
+    }
+    // The options that may precede the command all take a value.
+    let mut at = 2;
+    while let Some(option) = text(at).filter(|word| word.starts_with("--")) {
+        at += if option.contains('=') { 1 } else { 2 };
+    }
+    let name = text(at + 1).filter(|name| !name.starts_with('-') && text(at).is_some_and(|word| word == "save"))?;
+    let name = match scenario_name(&name) {
+        Ok(name) => name,
+        Err(message) => return Some(Err(CliError::of_problems(&[Problem::on_command_line(message)]))),
+    };
+    let as_run = [&arguments[..1], &["run".into()], &arguments[2..at], &arguments[at + 2..]].concat();
+    let mut parsed = cluster_run::parse(as_run, environment, source, claims);
+    if let Ok(Invocation::RunOnCluster { cluster, .. }) = &mut parsed {
+        (cluster.keeps_scenario, cluster.save_as) = (true, Some(name));
+    }
+    Some(parsed)
+}

@@ -1,0 +1,64 @@
+//! `akrida cluster snapshot`: writes the replicated state, and the large files of its stored scenarios, to one file.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+
+use akrida_client::ClusterClient;
+use akrida_model::chunks::ChunkHash;
+use akrida_os::stdio::print_to_stderr;
+use akrida_state::ClusterState;
+use akrida_storage::store::backup;
+use tokio::sync::mpsc;
+use tokio::task::spawn_blocking;
+
+/// Writes a backup. Chunks pass through memory one at a time.
+pub(super) async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result<()> {
+    let bytes = client.snapshot().await?;
+    let (snapshot, origin) = backup::of_bytes(file, bytes.clone())?;
+    let (index, master) = (snapshot.index, origin.master.clone());
+    // The state of a newer master is still saved.
+    let state = ClusterState::from_bytes(&snapshot.data).ok();
+    let wanted = state.as_ref().map(ClusterState::backup_chunks).unwrap_or_default();
+
+    let (sender, mut receiver) = mpsc::channel(1);
+    let path = file.to_owned();
+    let writing = spawn_blocking(move || {
+        backup::write_with_chunks(&path, &snapshot, &origin, std::iter::from_fn(|| receiver.blocking_recv()))
+    });
+    let (mut saved, mut chunk_bytes) = (BTreeSet::new(), 0);
+    for chunk in wanted {
+        let Some(fetched) = client.chunk(chunk).await.transpose() else { continue };
+        saved.insert(chunk);
+        chunk_bytes += fetched.as_ref().map_or(0, |content| content.len());
+        let has_failed = fetched.is_err();
+        let fetched = fetched.map(Vec::from).map_err(|error| io::Error::other(error.to_string()));
+        // The writer reports either failure.
+        if sender.send(fetched).await.is_err() || has_failed {
+            break;
+        }
+    }
+    drop(sender);
+    writing.await??;
+
+    let (name, size) = (file.display(), bytes.len());
+    let files = if chunk_bytes > 0 { format!(", and {chunk_bytes} bytes of large files") } else { String::new() };
+    print_to_stderr(&format!("{name} holds {size} bytes: entry {index}, as {master} has it{files}\n"));
+    match state {
+        Some(state) => warn_of_missing_files(&state, &saved),
+        None => print_to_stderr("this program cannot read that state, so no large files were saved: upgrade it\n"),
+    }
+    Ok(())
+}
+
+/// Names the stored scenarios whose large files are not among the chunks of a backup.
+pub(super) fn warn_of_missing_files(state: &ClusterState, saved: &BTreeSet<ChunkHash>) {
+    let named = state.library().scenarios().map(|(name, named)| (&**name, &named.saved.bundle));
+    let stored = named.chain(state.scenario().map(|bundle| ("the masters' scenario", bundle)));
+    let incomplete = stored.filter(|(_, bundle)| !bundle.chunks().all(|chunk| saved.contains(&chunk)));
+    let names: Vec<_> = incomplete.map(|(name, _)| name).collect();
+    if !names.is_empty() {
+        let names = names.join(", ");
+        print_to_stderr(&format!("the backup lacks large files of {names}: send them again after a restore\n"));
+    }
+}

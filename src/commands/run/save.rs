@@ -1,0 +1,40 @@
+//! `akrida scenarios save`: stores a scenario, its files and its load on a cluster under a name.
+
+use std::sync::Arc;
+
+use akrida_api::scenarios::SaveScenario;
+use akrida_client::ClusterClient;
+use akrida_cluster::verdict::Exit;
+use akrida_model::bundle::Bundle;
+use akrida_os::stdio::print_to_stderr;
+use akrida_run::bundle_file::LargeFile;
+use akrida_run::options::RunOptions;
+use akrida_state::provenance::short_version;
+
+use super::{exit_of, upload};
+use crate::cli::ClusterRun;
+use crate::commands::local_user;
+
+pub(super) async fn save(
+    client: &ClusterClient,
+    name: &str,
+    (bundle, files): (Arc<Bundle>, &[LargeFile]),
+    cluster: &ClusterRun,
+    options: &RunOptions,
+) -> Exit {
+    if !cluster.select_workers.is_empty() || cluster.on_loss.is_some() {
+        tracing::warn!("the choice of workers is not saved with a scenario: give it with each start");
+    }
+    let (name, load) = (name.to_owned(), Some(options.params.clone()));
+    let request = SaveScenario { name, bundle: Some(bundle), text: None, load, user: local_user() };
+    match upload::after_files(client, files, async || client.save_scenario(&request).await).await {
+        Ok(saved) => {
+            print_to_stderr(&format!("saved scenario {}, version {}\n", saved.name, short_version(&saved.version)));
+            Exit::Passed
+        }
+        Err(error) => {
+            print_to_stderr(&format!("akrida: scenario {} was not saved: {error}\n", request.name));
+            exit_of(&error)
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! `akrida scenarios`: lists, shows, starts and deletes the named scenarios of a cluster. `run` saves them.
+
+use std::fmt::Write as _;
+
+use akrida_api::scenarios::{ScenarioDetails, ScenarioListed};
+use akrida_api::{MasterUrl, RunParams};
+use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_cluster::verdict::Exit;
+use akrida_model::one_line::one_line;
+use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_report::table::render_with_headers;
+use akrida_state::provenance::short_version;
+use anyhow::bail;
+use serde_json::{Value, json};
+
+use super::runs_text::utc;
+use super::{ask, local_user};
+use crate::cli::{ScenariosCommand, StartChanges, TurnArgs};
+
+/// Does what was asked of the named scenarios.
+pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
+    ask(masters, RetryPolicy::default(), async |client| execute(client, command).await)
+}
+
+async fn execute(client: &ClusterClient, command: &ScenariosCommand) -> anyhow::Result<Exit> {
+    match command {
+        ScenariosCommand::Save { .. } => bail!("the name comes first: akrida scenarios save NAME -f FILE"),
+        ScenariosCommand::List { json: true } => print_all(format!("{:#}\n", json!(client.scenarios().await?)))?,
+        ScenariosCommand::List { json: false } => print_all(table(&client.scenarios().await?))?,
+        ScenariosCommand::Show { name, json: true } => {
+            print_all(format!("{:#}\n", json!(client.scenario(name).await?)))?
+        }
+        ScenariosCommand::Show { name, json: false } => print_all(details(&client.scenario(name).await?))?,
+        ScenariosCommand::Start { name, changes, turn } => {
+            print_all(format!("{}\n", client.start_scenario(&start_keys(name, changes, *turn)).await?.run))?;
+        }
+        ScenariosCommand::Delete { name } => {
+            client.delete_scenario(name).await?;
+            print_to_stderr(&format!("deleted scenario {name}\n"));
+        }
+    }
+    Ok(Exit::Passed)
+}
+
+/// The keys of a start by name: only those that were given, since the others are as saved.
+fn start_keys(name: &str, changes: &StartChanges, turn: TurnArgs) -> Value {
+    let mut keys = json!({
+        "name": name,
+        "user": local_user(),
+        "users": changes.users,
+        "spawn_rate_per_s": changes.spawn_rate,
+        "run_time_ms": changes.run_time.map(|time| time.as_millis() as u64),
+        "host": changes.host,
+        "profile": changes.profile,
+        "workers": changes.workers,
+        "select_tags": changes.select_workers,
+        "wait_for_turn_ms": turn.wait_for_turn.map(|time| time.as_millis() as u64),
+        "detach": turn.detach,
+    });
+    if let Some(keys) = keys.as_object_mut() {
+        keys.retain(|_, value| !value.is_null());
+    }
+    keys
+}
+
+fn table(scenarios: &[ScenarioListed]) -> String {
+    let row = |scenario: &ScenarioListed| {
+        vec![
+            scenario.name.clone(),
+            short_version(&scenario.version).to_owned(),
+            scenario.file.clone(),
+            scenario.owner.clone(),
+            utc(scenario.saved_unix_ms),
+            scenario.baseline.clone().unwrap_or_else(|| "-".to_owned()),
+        ]
+    };
+    let headers = ["NAME", "VERSION", "FILE", "OWNER", "SAVED", "BASELINE"];
+    render_with_headers(&headers, &scenarios.iter().map(row).collect::<Vec<_>>())
+}
+
+fn details(ScenarioDetails { listed, outline }: &ScenarioDetails) -> String {
+    let list = |key: &str| {
+        let names = outline[key].as_array().into_iter().flatten().filter_map(Value::as_str);
+        names.collect::<Vec<_>>().join(", ")
+    };
+    let load = serde_json::from_value(outline["load"].clone()).ok().filter(|_| outline["says_load"] != true);
+    let facts = [
+        ("Name", listed.name.clone()),
+        ("Version", listed.version.clone()),
+        ("File", format!("{} ({}, {} bytes in all)", listed.file, listed.format, listed.bytes)),
+        ("Other files", list("files")),
+        ("Owner", listed.owner.clone()),
+        ("Saved", format!("{} by {}", utc(listed.saved_unix_ms), listed.saved_by)),
+        ("Baseline", listed.baseline.clone().unwrap_or_default()),
+        ("Host", outline["host"].as_str().unwrap_or_default().to_owned()),
+        ("Classes", list("classes")),
+        ("Load", load.as_ref().map(load_text).unwrap_or_default()),
+    ];
+    let mut text = String::new();
+    for (label, fact) in facts.iter().filter(|(_, fact)| !fact.is_empty()) {
+        let _ = writeln!(text, "{label:<13}{}", one_line(fact));
+    }
+    if let Some(source) = outline["text"].as_str() {
+        // Another user's text must not control this terminal.
+        let source = source.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
+        let _ = writeln!(text, "\n{}", source.trim_end());
+    }
+    text
+}
+
+fn load_text(load: &RunParams) -> String {
+    let size = match load.arrival_rate_per_s {
+        Some(rate) => format!("{rate} arrivals/s"),
+        None => format!("{} users at {}/s", load.users, load.spawn_rate_per_s),
+    };
+    load.run_time.map_or_else(|| format!("{size}, until stopped"), |time| format!("{size}, for {time:?}"))
+}
