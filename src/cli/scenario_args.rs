@@ -92,6 +92,12 @@ pub struct TurnArgs {
     /// Print the id of the run and return
     #[arg(long)]
     pub detach: bool,
+    /// Print only the summary
+    #[arg(long)]
+    pub only_summary: bool,
+    /// Exit with 3 if the measurement is INVALID
+    #[arg(long)]
+    pub fail_on_invalid: bool,
 }
 
 /// Reads `scenarios save NAME ...` as `run ...` that starts nothing; `None` for every other command line.

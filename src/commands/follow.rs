@@ -38,7 +38,7 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
     Ok(exit)
 }
 
-fn fail(reason: &str) -> Exit {
+pub(super) fn fail(reason: &str) -> Exit {
     print_to_stderr(&format!("akrida: {reason}\n"));
     Exit::Failed { code: 1 }
 }

@@ -1,5 +1,6 @@
 //! Carries out what the command line asks for, with a file for each subcommand.
 
+mod attend;
 mod backup;
 mod check;
 mod cluster;

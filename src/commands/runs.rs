@@ -18,6 +18,7 @@ use akrida_run::outputs;
 use akrida_state::view::{RunView, Status};
 use anyhow::{Context, bail, ensure};
 
+use super::attend::attend;
 use super::follow::follow;
 use super::{ask, runs_text, trend_text};
 use crate::cli::{ExportTo, RunsCommand};
@@ -69,7 +70,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Again { run, turn } => {
             let wait_for_turn_ms = turn.wait_for_turn.map(|time| time.as_millis() as u64);
             let repeat = RepeatRun { wait_for_turn_ms, detach: turn.detach, user: super::local_user() };
-            print_all(format!("{}\n", client.repeat(named(client, run).await?, &repeat).await?.run))?;
+            return attend(client, client.repeat(named(client, run).await?, &repeat), *turn).await;
         }
         RunsCommand::Pin { run } => client.set_baseline(named(client, run).await?, true).await?,
         RunsCommand::Unpin { run } => client.set_baseline(named(client, run).await?, false).await?,

@@ -31,7 +31,7 @@ fn row(run: &RunListed) -> Vec<String> {
 
 /// A table of queued runs.
 pub(super) fn queue(entries: &[QueueEntry]) -> String {
-    let heads = ["POSITION", "ID", "SCENARIO", "WORKERS", "TAGS", "QUEUED", "CLIENT", "PROFILE", "REASON"];
+    let heads = ["POSITION", "ID", "SCENARIO", "WORKERS", "TAGS", "QUEUED", "CLIENT", "PROFILE", "OWNER", "REASON"];
     let row = |entry: &QueueEntry| {
         vec![
             entry.position.to_string(),
@@ -42,6 +42,7 @@ pub(super) fn queue(entries: &[QueueEntry]) -> String {
             utc(entry.queued_unix_ms),
             if entry.detached { "detached" } else { "waiting" }.to_owned(),
             entry.profile.clone().unwrap_or_default(),
+            entry.owner.clone().unwrap_or_default(),
             entry.reason.clone().unwrap_or_default(),
         ]
     };

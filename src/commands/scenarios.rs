@@ -1,6 +1,7 @@
 //! `akrida scenarios`: lists, shows, starts and deletes the named scenarios of a cluster. `run` saves them.
 
 use std::fmt::Write as _;
+use std::rc::Rc;
 
 use akrida_api::scenarios::{ScenarioDetails, ScenarioListed};
 use akrida_api::{MasterUrl, RunParams};
@@ -13,6 +14,7 @@ use akrida_state::provenance::short_version;
 use anyhow::bail;
 use serde_json::{Value, json};
 
+use super::attend::attend;
 use super::runs_text::utc;
 use super::{ask, local_user};
 use crate::cli::{ScenariosCommand, StartChanges, TurnArgs};
@@ -22,7 +24,7 @@ pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &ScenariosCommand) -> 
     ask(masters, RetryPolicy::default(), async |client| execute(client, command).await)
 }
 
-async fn execute(client: &ClusterClient, command: &ScenariosCommand) -> anyhow::Result<Exit> {
+async fn execute(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
     match command {
         ScenariosCommand::Save { .. } => bail!("the name comes first: akrida scenarios save NAME -f FILE"),
         ScenariosCommand::List { json: true } => print_all(format!("{:#}\n", json!(client.scenarios().await?)))?,
@@ -32,7 +34,8 @@ async fn execute(client: &ClusterClient, command: &ScenariosCommand) -> anyhow::
         }
         ScenariosCommand::Show { name, json: false } => print_all(details(&client.scenario(name).await?))?,
         ScenariosCommand::Start { name, changes, turn } => {
-            print_all(format!("{}\n", client.start_scenario(&start_keys(name, changes, *turn)).await?.run))?;
+            let keys = start_keys(name, changes, *turn);
+            return attend(client, client.start_scenario(&keys), *turn).await;
         }
         ScenariosCommand::Delete { name } => {
             client.delete_scenario(name).await?;

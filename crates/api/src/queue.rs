@@ -29,6 +29,8 @@ pub struct QueueEntry {
     pub scenario: String,
     /// Its label.
     pub profile: Option<String>,
+    /// Who submitted it.
+    pub owner: Option<String>,
     /// How many workers it needs; all that have its tags if null.
     pub workers: Option<u32>,
     /// The tags that its workers must have.
@@ -57,6 +59,7 @@ impl QueueEntry {
             position,
             scenario: entry.spec.scenario.to_string(),
             profile: entry.spec.profile.as_deref().map(str::to_owned),
+            owner: entry.spec.owner().map(ToString::to_string),
             workers: policy.workers,
             select_tags: policy.select_tags.iter().map(ToString::to_string).collect(),
             detached: entry.policy().is_detached,

@@ -114,6 +114,7 @@ impl Repeat {
             bundle: Some(Arc::new(bundle)),
             params: serde_json::from_str(&recipe.params).context("its parameters cannot be read")?,
             select_tags: policy.select_tags.iter().map(ToString::to_string).collect(),
+            workers: policy.workers,
             on_loss: Some(policy.on_loss.into()),
             strategy: Some(policy.strategy.into()),
             basis: StartBasis { source: origin, scenario: Some(spec.scenario), needs_host: recipe.needs_host },

@@ -89,6 +89,7 @@ fn a_repeat_has_the_same_load_selection_and_policy() {
         classes: vec![ClassRequest { name: "B".to_owned(), weight: Some(2.0), ..ClassRequest::default() }],
         select_tags: vec!["eu".to_owned()],
         on_loss: Some(OnLoss::Fail),
+        workers: Some(2),
         ..named(&stored)
     };
     let spec = build(&start).unwrap();

@@ -10,14 +10,12 @@ use akrida_cluster::limits::HOST_MESSAGE_BYTES_MAX;
 use akrida_cluster::wire::body::{pack, unpack};
 use akrida_coordinator::master_side::{FromHost, HostLink, ToHost};
 use akrida_model::ids::RunId;
-use akrida_state::command::Refusal;
 use akrida_state::master_side::HostKind;
 use futures_util::stream::poll_fn;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::Instant;
 
 use crate::app_state::AppState;
-use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits;
 use crate::security::{Caller, origin};
@@ -36,7 +34,7 @@ pub(super) async fn open(
     if site.cluster().health().is_draining {
         return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "draining", "this master is about to end"));
     }
-    check_owner(&site, &Caller::of(&request), run).await?;
+    site.check_owner(&Caller::of(&request), run).await?;
     let permit = site.turns.hosts.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Failure::busy("this master serves no more hosts"))?;
     let HostLink { sender, receiver } = site.cluster().open_host_link().ok_or_else(Failure::no_such_run)?;
@@ -45,19 +43,6 @@ pub(super) async fn open(
         HostSocket { run, sender, receiver: Some(receiver), site, caller, opened, heard: opened, _permit: permit };
     let started = WsResponseBuilder::new(socket, &request, payload).frame_size(HOST_MESSAGE_BYTES_MAX).start();
     started.map_err(|error| Failure::bad_request(format!("this is a WebSocket: {error}")))
-}
-
-/// A tester may host only their own run. The owner of a run never changes, so any master can tell.
-async fn check_owner(site: &AppState, caller: &Caller, run: RunId) -> Result<(), Failure> {
-    let author = caller.author("");
-    if !author.is_restricted {
-        return Ok(());
-    }
-    let owner = site.cluster().library()?.owner_of(run).await?;
-    if owner.as_ref().is_some_and(|owner| owner.is(&author)) {
-        return Ok(());
-    }
-    Err(ControlError::Refused(Refusal::not_owner(format!("run {run}"), owner.as_ref())).into())
 }
 
 struct HostSocket {

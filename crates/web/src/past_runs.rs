@@ -5,7 +5,7 @@ use actix_web::web::{Data, Path, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::scenarios::RepeatRun;
-use akrida_api::{StartRun, Started, run_id};
+use akrida_api::{StartRun, run_id};
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::ids::RunId;
 use akrida_state::command::Refusal;
@@ -36,7 +36,8 @@ pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<Strin
             return Ok(answer);
         }
         let start = library.repeat_of(run).await.map_err(of_unknown_run)?.map_err(|reason| refuse(&reason))?;
-        let start = StartRun { user: repeat.user.clone(), ..start };
+        let RepeatRun { wait_for_turn_ms, detach, user } = repeat.clone();
+        let start = StartRun { wait_for_turn_ms, detach, user, ..start };
         site.start_run(&relayed, start).await.map_err(|failure| match failure {
             LeaderFailure::Control(ControlError::FilesLacking) => refuse("its large files are no longer stored"),
             LeaderFailure::Failure(failure) if failure.is("bad_run") => refuse(&failure.to_string()),
@@ -96,6 +97,6 @@ impl AppState {
     pub(super) async fn earlier_start(&self, relayed: &Relayed) -> Result<Option<HttpResponse>, LeaderFailure> {
         self.cluster().read_barrier().await?;
         let Some(Reply::Run(run)) = self.cluster().outcome_of(relayed.request_key()).await? else { return Ok(None) };
-        Ok(Some(HttpResponse::Created().json(Started { run: run.to_string() })))
+        self.answer_start(run).await.map(Some)
     }
 }

@@ -39,7 +39,12 @@ pub(super) async fn renew(request: HttpRequest, payload: Payload, id: Path<Strin
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        site.cluster().renew_queued(run).await?;
+        match site.check_owner(&relayed.caller, run).await {
+            Ok(()) => site.cluster().renew_queued(run).await?,
+            // It has left the queue without a start, and its client wants to know why.
+            Err(ControlError::Refused(Refusal::NoSuchRun)) => {}
+            Err(error) => return Err(error.into()),
+        }
         site.queue_status(run).await
     };
     site.at_leader(&relayed, WEB_HOLD, local).await

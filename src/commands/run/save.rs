@@ -22,7 +22,7 @@ pub(super) async fn save(
     cluster: &ClusterRun,
     options: &RunOptions,
 ) -> Exit {
-    if !cluster.select_workers.is_empty() || cluster.on_loss.is_some() {
+    if !cluster.select_workers.is_empty() || cluster.on_loss.is_some() || cluster.workers.is_some() {
         tracing::warn!("the choice of workers is not saved with a scenario: give it with each start");
     }
     let (name, load) = (name.to_owned(), Some(options.params.clone()));

@@ -23,6 +23,7 @@ mod form;
 pub(super) mod guard;
 pub(super) mod login;
 pub(super) mod origin;
+mod owner;
 pub(super) mod password;
 mod read_only;
 pub(super) mod rules;

@@ -47,6 +47,8 @@ const FOR_TESTERS: &[&str] = &[
     paths::RUN_AGAIN,
     paths::RUN_PIN,
     paths::RUN_UNPIN,
+    paths::QUEUE_RENEW,
+    paths::QUEUE_CANCEL,
     paths::SCENARIOS,
     paths::SCENARIOS_START,
     paths::SCENARIOS_DELETE,
