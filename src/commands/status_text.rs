@@ -164,6 +164,8 @@ mod tests {
             warnings: vec!["master3 does not answer".to_owned()],
             elections: Vec::new(),
             drills_enabled: false,
+            active_runs: Vec::new(),
+            queue: Vec::new(),
         });
         assert_eq!(
             shown,
