@@ -28,7 +28,7 @@ master_cluster:
       web_port: 8089
       priority: 80
 
-  # For one data centre. A lost leader is replaced after one to two time-outs; until then actions in the web UI wait, for
+  # For one data centre. A lost leader is replaced after one to two timeouts; until then actions in the web UI wait, for
   # five seconds at most. Load does not wait.
   election:
     enabled: true

@@ -18,7 +18,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Master {{ $labels.peer }} takes no part"
-          description: "The leader does not hear it. It is down, cannot be reached, or waits to be let in with an empty disk."
+          description: "It does not respond to the leader. It is down, unreachable, or waiting to be replaced with an empty disk."
 
       - alert: LocustNoLeader
         expr: >-
@@ -27,7 +27,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "No master leads"
+          summary: "No leader"
           description: "Nothing can be started or stopped. Load ends when the workers' lease does. See 'akrida doctor'."
 
       - alert: LocustTwoLeaders
@@ -35,7 +35,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} masters say that they lead"
+          summary: "{{ $value }} masters claim to be the leader"
           description: "One of them has the disk of another cluster; 'akrida cluster status' names it."
 
       - alert: LocustLeaderFlapping
@@ -44,7 +44,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanize }} changes of leader in 15 minutes"
-          description: "Look at the network between the masters, their disks and their processors."
+          description: "Check the network between the masters, their disks and their CPU."
 
       - alert: LocustRaftFsyncSlow
         expr: >-
@@ -54,7 +54,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow"
-          description: "1 % of its writes take {{ $value | humanizeDuration }} or more; all decisions wait for them."
+          description: "1 % of its writes take {{ $value | humanizeDuration }} or more; all commits wait for them."
 
       - alert: LocustDiskFull
         expr: locust_data_disk_free_bytes / locust_data_disk_size_bytes < 0.1
@@ -62,7 +62,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
-          description: "{{ $value | humanizePercentage }} is left for the data folder. A master that cannot write ends."
+          description: "{{ $value | humanizePercentage }} is left for the data directory. A master that cannot write exits."
 
       - alert: LocustWorkerDisconnected
         expr: >-
@@ -79,8 +79,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps {{ $value }} seconds of statistics to itself"
-          description: "The masters do not take them. Nothing is lost while the worker runs: do not stop it."
+          summary: "{{ $labels.instance }} has {{ $value }} seconds of unacknowledged statistics"
+          description: "The masters do not acknowledge them. Nothing is lost while the worker runs: do not stop it."
 
       - alert: LocustStatisticsLate
         expr: max by (namespace) (locust_stats_merge_lag_seconds{job="locust-master"}) > 15
@@ -88,7 +88,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The statistics are {{ $value | humanizeDuration }} behind the run"
-          description: "Nothing is lost, but thresholds are judged late. The leader or a worker is too busy, or a link is slow."
+          description: "Nothing is lost, but thresholds are evaluated late. The leader or a worker is too busy, or a link is slow."
 
       - alert: LocustHighErrorRate
         expr: max by (namespace) (locust_errors_rate{job="locust-master"}) > 0.05
@@ -105,8 +105,8 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "The figures of this run do not describe the target"
-          description: "The workers are overloaded. The report names the reason; add workers or take users away."
+          summary: "The results of this run do not describe the target"
+          description: "The workers are overloaded. The report names the reason; add workers or reduce the users."
 
       - alert: LocustRunForgotten
         # Throughout the last day; what was not scraped does not count.
@@ -116,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "There has been load for a whole day"
-          description: "Did somebody forget a run without a run time? The audit says who started it; 'akrida runs stop' ends it."
+          description: "A run without a run time may have been forgotten. The audit log shows who started it; 'akrida runs stop' ends it."
 
       - alert: LocustHighMemoryUsage
         expr: process_resident_memory_bytes{job=~"locust-.*"} > 0.9 * locust_memory_limit_bytes
@@ -132,14 +132,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is near a limit"
-          description: "Its log and 'akrida cluster status' say which."
+          description: "See its log and 'akrida cluster status'."
 
       - alert: LocustLoginsRefused
         expr: sum by (namespace) (increase(locust_logins_total{job="locust-master", result=~"wrong|too_many"}[5m])) > 20
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanize }} passwords were wrong in 5 minutes"
-          description: "Somebody guesses, or a program has an old password. The log of the masters says from where."
+          summary: "{{ $value | humanize }} logins failed in 5 minutes"
+          description: "Passwords are being guessed, or a client has an old one. The masters' logs show the source address."
 
       - alert: LocustLinksRejected
         expr: >-
@@ -147,7 +147,7 @@ groups:
           + sum by (instance) (increase(locust_tls_handshake_failures_total[10m])) > 10
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cannot understand who calls it"
+          summary: "{{ $labels.instance }} rejects connections"
           description: "{{ $value | humanize }} links failed in 10 minutes: another program, another version, or a certificate."
 
       - alert: LocustCertificateExpires
@@ -155,4 +155,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Replace it, and restart one node after the other."
+          description: "Replace it, and restart one node at a time."

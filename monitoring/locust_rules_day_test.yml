@@ -18,4 +18,4 @@ tests:
           - exp_labels: { namespace: a, severity: warning }
             exp_annotations:
               summary: "There has been load for a whole day"
-              description: "Did somebody forget a run without a run time? The audit says who started it; 'akrida runs stop' ends it."
+              description: "A run without a run time may have been forgotten. The audit log shows who started it; 'akrida runs stop' ends it."

@@ -77,7 +77,7 @@ tests:
           - exp_labels: { peer: master-2, severity: critical }
             exp_annotations:
               summary: "Master master-2 takes no part"
-              description: "The leader does not hear it. It is down, cannot be reached, or waits to be let in with an empty disk."
+              description: "It does not respond to the leader. It is down, unreachable, or waiting to be replaced with an empty disk."
   # Two clusters in namespaces of their own: each has a leader, and then one of them has none.
   - interval: 15s
     input_series:
@@ -93,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: { namespace: b, severity: critical }
             exp_annotations:
-              summary: "No master leads"
+              summary: "No leader"
               description: "Nothing can be started or stopped. Load ends when the workers' lease does. See 'akrida doctor'."
   # What is recorded of each of two clusters is its own.
   - interval: 15s
@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: "No master leads"
+              summary: "No leader"
               description: "Nothing can be started or stopped. Load ends when the workers' lease does. See 'akrida doctor'."
   # A change of leader: both say that they lead for one scrape.
   - interval: 15s
@@ -152,7 +152,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: "2 masters say that they lead"
+              summary: "2 masters claim to be the leader"
               description: "One of them has the disk of another cluster; 'akrida cluster status' names it."
   # Masters are restarted one after the other, and the preferred one leads again at the end.
   - interval: 10s
@@ -171,7 +171,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: "15 changes of leader in 15 minutes"
-              description: "Look at the network between the masters, their disks and their processors."
+              description: "Check the network between the masters, their disks and their CPU."
   # A tenth of the writes takes more than 0.2 s.
   - interval: 15s
     input_series:
@@ -187,7 +187,7 @@ tests:
           - exp_labels: { instance: "m1:9090", severity: warning }
             exp_annotations:
               summary: "The disk of m1:9090 is slow"
-              description: "1 % of its writes take 380ms or more; all decisions wait for them."
+              description: "1 % of its writes take 380ms or more; all commits wait for them."
   # A disk has 5 % left.
   - interval: 15s
     input_series:
@@ -200,7 +200,7 @@ tests:
           - exp_labels: { job: locust-master, instance: "m1:9090", severity: warning }
             exp_annotations:
               summary: "The disk of m1:9090 is nearly full"
-              description: "5% is left for the data folder. A master that cannot write ends."
+              description: "5% is left for the data directory. A master that cannot write exits."
   # Ten of sixty workers are missing, then eleven. Followers tell nothing of workers.
   - interval: 15s
     input_series:
@@ -233,8 +233,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: locust-worker, instance: "w1:9090", severity: warning }
             exp_annotations:
-              summary: "w1:9090 keeps 180 seconds of statistics to itself"
-              description: "The masters do not take them. Nothing is lost while the worker runs: do not stop it."
+              summary: "w1:9090 has 180 seconds of unacknowledged statistics"
+              description: "The masters do not acknowledge them. Nothing is lost while the worker runs: do not stop it."
   # One request in ten fails.
   - interval: 15s
     input_series:
@@ -259,8 +259,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: "The figures of this run do not describe the target"
-              description: "The workers are overloaded. The report names the reason; add workers or take users away."
+              summary: "The results of this run do not describe the target"
+              description: "The workers are overloaded. The report names the reason; add workers or reduce the users."
       - { eval_time: 10m, alertname: LocustRunInvalid, exp_alerts: [] }
   # A worker uses 1.9 of 2 GB; a master may use more than that.
   - interval: 15s
@@ -288,7 +288,7 @@ tests:
           - exp_labels: { job: locust-master, instance: "m1:9090", severity: warning }
             exp_annotations:
               summary: "m1:9090 is near a limit"
-              description: "Its log and 'akrida cluster status' say which."
+              description: "See its log and 'akrida cluster status'."
   # The leader does not get on with merging.
   - interval: 15s
     input_series:
@@ -300,7 +300,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: "The statistics are 1m 30s behind the run"
-              description: "Nothing is lost, but thresholds are judged late. The leader or a worker is too busy, or a link is slow."
+              description: "Nothing is lost, but thresholds are evaluated late. The leader or a worker is too busy, or a link is slow."
   # Somebody guesses passwords, ten a minute.
   - interval: 1m
     input_series:
@@ -311,8 +311,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: "50 passwords were wrong in 5 minutes"
-              description: "Somebody guesses, or a program has an old password. The log of the masters says from where."
+              summary: "50 logins failed in 5 minutes"
+              description: "Passwords are being guessed, or a client has an old one. The masters' logs show the source address."
   # A worker without TLS calls a master that has it, again and again.
   - interval: 1m
     input_series:
@@ -324,7 +324,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: "m1:9090", severity: warning }
             exp_annotations:
-              summary: "m1:9090 cannot understand who calls it"
+              summary: "m1:9090 rejects connections"
               description: "50 links failed in 10 minutes: another program, another version, or a certificate."
   # A certificate ends in ten days.
   - interval: 15s
@@ -337,4 +337,4 @@ tests:
           - exp_labels: { job: locust-master, instance: "m1:9090", severity: warning }
             exp_annotations:
               summary: "The certificate of m1:9090 expires in 10d 0h 0m 0s"
-              description: "Replace it, and restart one node after the other."
+              description: "Replace it, and restart one node at a time."

@@ -1,4 +1,4 @@
-# Every kind of wait time, time-outs and redirects.
+# Every kind of wait time, timeouts and redirects.
 
 host: http://127.0.0.1:8000
 timeout: 5s                       # for every class

@@ -170,7 +170,7 @@ check_node() {
     process.exit(a > 22 || (a === 22 && b >= 12) || (a === 20 && b >= 19) ? 0 : 1)'
   version="$(node --version 2>/dev/null || echo none)"
   if command -v npm >/dev/null && node -e "$is_known"; then return; fi
-  echo "missing: Node 20.19, or 22.12 or later, with npm (there is: $version); the web pages are built with it"
+  echo "missing: Node 20.19, or 22.12 or later, with npm (there is: $version); the web UI is built with it"
   return 1
 }
 

@@ -79,7 +79,8 @@ pub(crate) fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
 impl LocalCluster {
     /// Starts all of it, and waits until a leader knows the workers.
     pub(crate) async fn start(layout: Layout) -> anyhow::Result<Self> {
-        let folder = tempfile::Builder::new().prefix("akrida-").tempdir().context("no temporary folder")?;
+        let folder =
+            tempfile::Builder::new().prefix("akrida-").tempdir().context("cannot create a temporary directory")?;
         let ports = free_ports(2 * MASTERS)?;
         let (links, webs) = ports.split_at(MASTERS);
         fs::write(folder.path().join("masters.yml"), masters_file(links, webs) + layout.master)?;
@@ -212,7 +213,7 @@ impl Drop for Process {
 }
 
 fn spawn(folder: &TempDir, name: &str, arguments: &[String]) -> anyhow::Result<Child> {
-    let program = std::env::current_exe().context("this program does not know where it is")?;
+    let program = std::env::current_exe().context("cannot find the path of this executable")?;
     let log = File::options().create(true).append(true).open(log_file(folder.path(), name))?;
     let mut command = command(&program, folder.path(), arguments);
     let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn();

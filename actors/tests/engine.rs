@@ -406,7 +406,7 @@ async fn a_run_can_bring_its_scenario_and_rows_then_come_from_the_leader() {
 #[actix_rt::test]
 async fn a_run_that_brings_nothing_to_run_is_declined_with_the_reason() {
     for (given, reason) in
-        [(None, "the run brings no scenario that this worker can run"), (Some(bundle("")), "the scenario is empty")]
+        [(None, "the run has no scenario that this worker can run"), (Some(bundle("")), "the scenario is empty")]
     {
         let assignment = Assignment { bundle: given, ..assignment() };
         let declined = Engine::new(compiling()).prepare(&assignment, links(&Told::default())).await;

@@ -22,8 +22,8 @@ const BUILT: &str = "pages";
 /// The sources of the pages, in the repository.
 const UI: &str = "../../ui";
 
-const WITHOUT_NODE: &str = "the web pages are built with Node 20.19, or 22.12 or later, and its npm, which must be in the \
-     search path; or build without pages: cargo build --no-default-features";
+const WITHOUT_NODE: &str = "the web UI is built with Node 20.19, or 22.12 or later, and its npm, which must be in the \
+     search path; or build without it: cargo build --no-default-features";
 
 fn main() -> ExitCode {
     println!("cargo::rerun-if-changed=build.rs");
@@ -71,7 +71,7 @@ fn build(out: &Path) -> Result<(), String> {
     if !are_packages_installed(folder) {
         npm(folder, &["ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"])?;
     }
-    let out = out.to_str().ok_or("the path of the build folder is not in UTF-8")?;
+    let out = out.to_str().ok_or("the path of the build directory is not in UTF-8")?;
     npm(folder, &["run", "build", "--", "--outDir", out, "--emptyOutDir"])
 }
 

@@ -24,7 +24,7 @@ use super::values::{self, PROCESSES_MAX, Processes};
 use super::{Environment, Flags, class_changes, opentelemetry, otlp, start_mode};
 
 /// What is said of Locust's `--enable-rebalancing`.
-const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are spread anew when workers come or go";
+const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are rebalanced when workers join or leave";
 
 /// What does not follow from one option alone.
 struct Decided {

@@ -35,7 +35,7 @@ fn settings_in(text: &str, environment: &Environment) -> Result<Vec<Value>, Stri
     } else {
         serde_json::from_str(text)
     };
-    match value.map_err(|error| format!("no JSON: {error}"))? {
+    match value.map_err(|error| format!("invalid JSON: {error}"))? {
         Value::Array(several) => Ok(several),
         one => Ok(vec![one]),
     }

@@ -17,7 +17,7 @@ pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
 /// The variable with the file of `--masters-ca`.
 const CA_VARIABLE: &str = "AKRIDA_MASTERS_CA";
 
-/// The variable with the API token to sign in with.
+/// The variable with the API token to authenticate with.
 const TOKEN_VARIABLE: &str = "AKRIDA_TOKEN";
 
 /// The variable with the name and the password to sign in with: the one that tells masters whom to let in.
@@ -26,13 +26,13 @@ const LOGIN_VARIABLE: &str = "AKRIDA_WEB_AUTH";
 /// Which masters to ask.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(crate) struct MastersArgs {
-    /// Masters of the cluster, or the URL of their load balancer; any that answers will do [default: AKRIDA_MASTERS, or this machine]
+    /// Masters of the cluster, or the URL of their load balancer; any one that responds is used [default: AKRIDA_MASTERS, or this machine]
     #[arg(long, value_name = "HOST[:PORT],...", global = true, help_heading = "Cluster")]
     pub(crate) masters: Option<String>,
-    /// API token to sign in with [default: AKRIDA_TOKEN, or user and password from AKRIDA_WEB_AUTH]
+    /// API token to authenticate with [default: AKRIDA_TOKEN, or user and password from AKRIDA_WEB_AUTH]
     #[arg(long, value_name = "TOKEN", global = true, help_heading = "Cluster")]
     pub(crate) token: Option<String>,
-    /// Certificates (PEM) to believe beside the system's when masters speak HTTPS [default: AKRIDA_MASTERS_CA]
+    /// CA certificates (PEM) to trust for the masters' HTTPS, in addition to the system's [default: AKRIDA_MASTERS_CA]
     #[arg(long, value_name = "FILE", global = true, help_heading = "Cluster")]
     pub(crate) masters_ca: Option<PathBuf>,
 }
@@ -108,7 +108,7 @@ pub struct DoctorArgs {
     pub config: Option<PathBuf>,
     /// Which of its masters this host is.
     pub node: Option<String>,
-    /// The folder that holds its data folder, if it is not the one of the configuration.
+    /// The folder that holds its data directory, if it is not the one of the configuration.
     pub data_dir: Option<PathBuf>,
     /// Whether the findings are shown as JSON.
     pub json: bool,
@@ -135,7 +135,7 @@ pub(crate) struct ClusterRunArgs {
     /// Wait in the queue if the workers are busy, but no longer than this [default: give up at once]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
     pub(crate) wait_for_turn: Option<Duration>,
-    /// Start nothing, but have the masters keep the scenario for runs from their web pages and /swarm
+    /// Start nothing, but have the masters keep the scenario for runs from the web UI and /swarm
     #[arg(long)]
     pub(crate) keep_scenario: bool,
 }
@@ -145,7 +145,7 @@ pub(crate) struct ClusterRunArgs {
 pub(crate) enum OnWorkerLoss {
     /// The other workers take its users over
     Replace,
-    /// The run goes on without its users
+    /// The run continues without its users
     Continue,
     /// The run stops
     Fail,
@@ -164,9 +164,9 @@ impl From<OnWorkerLoss> for LossPolicy {
 /// What can be asked of the runs of a cluster. A run is named by its id, or as `latest` or `previous`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq)]
 pub enum RunsCommand {
-    /// List the runs that the cluster remembers, the newest first, and the queue
+    /// List the stored runs, newest first, and the queue
     List {
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -187,10 +187,10 @@ pub enum RunsCommand {
         /// Id of the run that must not be worse, latest or previous
         #[arg(value_name = "B")]
         new: String,
-        /// How much worse a figure may be, such as 10% or 0.1
+        /// Tolerated regression of a metric, such as 10% or 0.1
         #[arg(long, value_name = "SHARE", default_value = "10%", value_parser = share)]
         tolerance: f64,
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -199,7 +199,7 @@ pub enum RunsCommand {
         /// The scenario, as 'list' shows it
         #[arg(value_name = "SCENARIO")]
         scenario: String,
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -241,7 +241,7 @@ pub enum RunsCommand {
     },
     /// List the runs that wait for workers
     Queue {
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -283,7 +283,7 @@ pub struct ExportTo {
     /// Add a row for each endpoint to PREFIX_stats_history.csv
     #[arg(long, requires = "csv")]
     pub csv_full_history: bool,
-    /// Write a report
+    /// Write an HTML report
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
     /// Write a summary as JSON
@@ -302,17 +302,17 @@ pub struct ExportTo {
 pub enum ClusterCommand {
     /// Show the masters, the workers and the run
     Status {
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
-    /// Hand the lead to another master
+    /// Transfer leadership to another master
     Transfer {
         /// Its name
         #[arg(value_name = "NAME")]
         to: String,
     },
-    /// Add a master, which waits with an empty data folder
+    /// Add a master, which waits with an empty data directory
     Add {
         /// Its name
         #[arg(value_name = "NAME")]
@@ -326,7 +326,7 @@ pub enum ClusterCommand {
         /// Its web port
         #[arg(long, value_name = "PORT", default_value_t = WEB_PORT)]
         web_port: u16,
-        /// Its priority, as it is shown until it says itself what its file has
+        /// Its priority, shown until it reports the one in its own configuration
         #[arg(long, value_name = "N", default_value_t = 0, allow_negative_numbers = true)]
         priority: i64,
     },
@@ -336,29 +336,29 @@ pub enum ClusterCommand {
         #[arg(value_name = "NAME")]
         name: String,
     },
-    /// Let a master that lost its data folder in again
+    /// Replace a master that lost its data directory
     Replace {
         /// Its name
         #[arg(value_name = "NAME")]
         name: String,
     },
-    /// Let a worker in again that was lost too often
+    /// Release a worker from quarantine
     Readmit {
         /// Its name
         #[arg(value_name = "NAME")]
         name: String,
     },
-    /// Write the replicated state to a file
+    /// Write a backup of the replicated state to a file
     Snapshot {
         /// The file
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
-    /// Make a new cluster of one master from such a file, when most masters are lost for good
+    /// Restore a backup as a new cluster of one master, after the quorum is permanently lost
     Restore(RestoreArgs),
 }
 
-/// What a new cluster is made of. The master must not run, and its data folder must be empty.
+/// What a new cluster is made of. The master must not run, and its data directory must be empty.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
 pub struct RestoreArgs {
     /// The file
@@ -370,7 +370,7 @@ pub struct RestoreArgs {
     /// Which of the masters is the first one of the new cluster [default: AKRIDA_NODE]
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
-    /// The folder that holds its data folder [default: AKRIDA_DATA_DIR, or as configured]
+    /// Parent of its data directory [default: AKRIDA_DATA_DIR, or as configured]
     #[arg(long, value_name = "FOLDER")]
     pub data_dir: Option<PathBuf>,
 }
@@ -380,7 +380,7 @@ pub(super) fn share(text: &str) -> Result<f64, String> {
     let (number, whole) = text.strip_suffix('%').map_or((text, 1.0), |percent| (percent, 100.0));
     match number.trim().parse::<f64>() {
         Ok(number) if (0.0..=whole).contains(&number) => Ok(number / whole),
-        _ => Err(format!("\"{text}\" is not a share; allowed: 0% to 100%, or 0 to 1")),
+        _ => Err(format!("invalid percentage \"{text}\"; allowed: 0% to 100%, or 0 to 1")),
     }
 }
 

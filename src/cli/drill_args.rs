@@ -12,22 +12,22 @@ use super::{Environment, duration};
 /// What `akrida drill` takes beside the masters.
 #[derive(clap::Args, Clone, Debug, PartialEq)]
 pub(crate) struct DrillArgs {
-    /// What to do to the cluster [default: everything, with --local]
+    /// Drills to run [default: all, with --local]
     #[arg(value_name = "DRILL", value_parser = drills())]
     drills: Vec<Drill>,
-    /// On a cluster of its own: three masters, four workers and a target that counts, on this machine
+    /// Use a temporary local cluster: three masters, four workers and a counting target
     #[arg(long, conflicts_with = "masters")]
     local: bool,
-    /// How often to do it all
+    /// Number of rounds
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rounds: u32,
     /// Write the results as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Longest time without a leader that is good enough
+    /// Longest acceptable time without a leader
     #[arg(long, value_name = "SPAN", default_value = "2s", value_parser = duration::parse_positive)]
     leader_within: Duration,
-    /// Least load during the drill that is good enough, of that before it
+    /// Lowest acceptable load during the drill, relative to the load before
     #[arg(long, value_name = "SHARE", default_value = "98%", value_parser = share)]
     load_at_least: f64,
 }
@@ -44,11 +44,11 @@ pub struct DrillCommand {
     pub drills: Vec<Drill>,
     /// To which cluster: its masters; one on this machine alone if `None`.
     pub masters: Option<Vec<MasterUrl>>,
-    /// How often to do it all.
+    /// Number of rounds.
     pub rounds: u32,
     /// Where the results go as JSON.
     pub json: Option<PathBuf>,
-    /// Longest time without a leader that is good enough.
+    /// Longest acceptable time without a leader.
     pub leader_within: Duration,
     /// Least load that is good enough, of that before the drill.
     pub load_at_least: f64,
@@ -65,7 +65,7 @@ impl DrillArgs {
         if drills.is_empty() {
             if !local {
                 let names: Vec<_> = Drill::ALL.iter().map(|drill| drill.as_str()).collect();
-                return Err(format!("name what to do to the cluster, or say --local; allowed: {}", names.join(", ")));
+                return Err(format!("specify a drill, or --local; allowed: {}", names.join(", ")));
             }
             drills = Drill::ALL.to_vec();
         }

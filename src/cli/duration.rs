@@ -11,7 +11,7 @@ use akrida_run::options::SPAN_MAX;
 /// Says what is allowed if the text is no span or one longer than [`SPAN_MAX`].
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
     let span = duration_of(text).map_err(|_| {
-        format!("\"{text}\" is not a span of time; allowed: such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s")
+        format!("invalid duration \"{text}\"; expected one such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s")
     })?;
     if span > SPAN_MAX {
         return Err(format!("\"{text}\" is too long; allowed: up to {}h", SPAN_MAX.as_secs() / 3_600));
@@ -25,7 +25,7 @@ pub(crate) fn parse(text: &str) -> Result<Duration, String> {
 /// As [`parse`], and if the span is zero.
 pub(crate) fn parse_positive(text: &str) -> Result<Duration, String> {
     match parse(text)? {
-        Duration::ZERO => Err(format!("\"{text}\" is no time at all; allowed: more than 0s")),
+        Duration::ZERO => Err(format!("invalid duration \"{text}\"; allowed: more than 0s")),
         span => Ok(span),
     }
 }
@@ -78,14 +78,14 @@ mod tests {
 
     #[test]
     fn each_error_has_its_message() {
-        let invalid = "is not a span of time; allowed: such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s";
+        let invalid = "invalid duration TEXT; expected one such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s";
         for (text, reason) in [
             (" 1d", invalid),
             ("-1", invalid),
-            ("87601h", "is too long; allowed: up to 87600h"),
-            ("0ms", "is no time at all; allowed: more than 0s"),
+            ("87601h", "TEXT is too long; allowed: up to 87600h"),
+            ("0ms", "invalid duration TEXT; allowed: more than 0s"),
         ] {
-            assert_eq!(parse_positive(text), Err(format!("\"{text}\" {reason}")));
+            assert_eq!(parse_positive(text), Err(reason.replace("TEXT", &format!("{text:?}"))));
         }
     }
 }

@@ -13,19 +13,19 @@ pub struct ImportArgs {
     /// File to write; it must not exist [default: standard output]
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// What the file is of [default: what it looks like]
+    /// Format of the file [default: detected]
     #[arg(long, value_name = "TOOL")]
     pub from: Option<ImportFrom>,
     /// Copy cookies, credentials and passwords too
     #[arg(long)]
     pub with_secrets: bool,
-    /// Of a recording, take images, styles, scripts and fonts too
+    /// HAR: also import images, styles, scripts and fonts
     #[arg(long)]
     pub with_static: bool,
-    /// Of a recording, take the requests to this host too; may be given several times
+    /// HAR: also import requests to this host; may be repeated
     #[arg(long, value_name = "HOST")]
     pub include_host: Vec<String>,
-    /// Of a Postman collection, take variables from this exported environment or globals; may be given several times
+    /// Postman: read variables from this exported environment or globals; may be repeated
     #[arg(short, long, value_name = "FILE")]
     pub environment: Vec<PathBuf>,
     /// The Python that reads a locustfile, or its virtual environment [env: AKRIDA_PYTHON]; it runs nothing of the file

@@ -133,7 +133,7 @@ pub enum Invocation {
         /// The Python that has Locust, if one is named.
         python: Option<PathBuf>,
     },
-    /// Check configuration files of masters and workers and print the settings that follow from them.
+    /// Check configuration files of masters and workers and print the effective settings.
     CheckConfig {
         /// The files; at least one.
         files: Vec<PathBuf>,

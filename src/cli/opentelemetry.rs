@@ -8,7 +8,7 @@ use super::roles::Role;
 
 const KEY: &str = "otel";
 
-const WHY: &str = "only Locust processes take it, and none are started here";
+const WHY: &str = "it applies only to Locust processes, and none are started here";
 
 /// Whether the Locust processes of this one get the option, and what to tell the user if it has none.
 ///

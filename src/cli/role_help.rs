@@ -93,9 +93,9 @@ const WORKER: Role = Role {
 
 /// The help of options that mean something else to `run`.
 const OF_RUN: [(&str, &str); 3] = [
-    ("masters", "Masters of the cluster; any of them that answers will do [default: AKRIDA_MASTERS]"),
+    ("masters", "Masters of the cluster; any one that responds is used [default: AKRIDA_MASTERS]"),
     ("expect_workers", "Workers that the run waits for [default: none]"),
-    ("expect_workers_max_wait", "How long it waits for them; 0 for ever [default: 0]"),
+    ("expect_workers_max_wait", "How long to wait for them; 0 for no limit [default: 0]"),
 ];
 
 const ROLES: [Role; 4] = [RUN, MASTER, WORKER, Role { name: "bridge", ..WORKER }];
@@ -121,7 +121,7 @@ impl Role {
         let line = Flags::augment_args(line).about(about).disable_help_flag(true).arg(help_option());
         line.mut_args(|option| if self.has(&option) { self.told(option) } else { option.hide(true) })
             .max_term_width(120)
-            .after_help("Other options of a run are taken, too, and have no effect. 'akrida --help' has them all.")
+            .after_help("Other options of a run are accepted and have no effect; 'akrida --help' lists them.")
             .render_help()
             .to_string()
     }

@@ -24,7 +24,7 @@ pub enum ScenariosCommand {
     },
     /// List the named scenarios
     List {
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -33,7 +33,7 @@ pub enum ScenariosCommand {
         /// Its name
         #[arg(value_name = "NAME", value_parser = scenario_name)]
         name: String,
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },

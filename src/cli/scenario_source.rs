@@ -85,7 +85,7 @@ fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf,
     Err(Problem::on_command_line(match (meant, without_option) {
         (Some(name), _) => format!("no scenario to run; did you mean the command 'akrida {name}'? Commands come first"),
         (None, Some(file)) => {
-            format!("{file} is a file and no user class; name a scenario after -f: 'akrida -f {file}'")
+            format!("{file} is a file, not a user class; name a scenario after -f: 'akrida -f {file}'")
         }
         (None, None) => format!(
             "no scenario to run: -f/--locustfile names none, and there is neither {DEFAULT_SCENARIO} nor \
@@ -99,6 +99,6 @@ fn program(name: &Path, flags: &Flags, effective: &Effective) -> Result<PathBuf,
     if flags.scenario.locustfile.is_none() {
         return Ok(name.to_owned());
     }
-    let message = "this program brings its own users; a scenario file is run by 'akrida -f FILE'";
+    let message = "this program has its own users; a scenario file is run by 'akrida -f FILE'";
     Err(Problem::new(effective.origin("locustfile"), "locustfile", message))
 }

@@ -22,7 +22,7 @@ const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
 /// Says which master of a configuration this host is.
 const NODE_VARIABLE: &str = "AKRIDA_NODE";
 
-/// Names the folder in which that master has its data folder.
+/// Names the folder in which that master has its data directory.
 const DATA_VARIABLE: &str = "AKRIDA_DATA_DIR";
 
 /// Whether the first argument after the program's name is that of a subcommand.
@@ -124,7 +124,7 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         Some(Subcommand::Completions { shell }) => Ok(Invocation::Completions(shell)),
         Some(Subcommand::Man) => Ok(Invocation::Man),
         Some(Subcommand::Run { .. } | Subcommand::Master(_) | Subcommand::Worker(_) | Subcommand::Bridge(_)) | None => {
-            Err(on_command_line("no command was named".to_owned()))
+            Err(on_command_line("no command was specified".to_owned()))
         }
     }
 }

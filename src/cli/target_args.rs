@@ -13,13 +13,13 @@ pub struct TargetArgs {
     /// IP address to listen on
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
     pub host: IpAddr,
-    /// Port to listen on; 0 takes a free one and prints it
+    /// Port to listen on; 0 picks a free one and prints it
     #[arg(long, value_name = "PORT", default_value_t = 8000)]
     pub port: u16,
     /// Latency of each response: `5ms`, `5ms..20ms`, `normal 20ms 5ms` or `exponential 10ms`
     #[arg(long, value_name = "SPEC")]
     pub latency: Option<String>,
-    /// Answer nothing for a while, again and again: `1s every 10s`
+    /// Stall periodically: `1s every 10s`
     #[arg(long, value_name = "SPEC")]
     pub stall: Option<String>,
     /// Share of the requests answered with status 500, from 0 to 1

@@ -38,7 +38,7 @@ pub(crate) fn boolean(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "true" | "1" | "yes" => Ok(true),
         "false" | "0" | "no" => Ok(false),
-        _ => Err(format!("\"{text}\" is neither true nor false; allowed: true, false, 1, 0, yes, no")),
+        _ => Err(format!("invalid boolean \"{text}\"; allowed: true, false, 1, 0, yes, no")),
     }
 }
 
@@ -155,7 +155,7 @@ pub(crate) fn http_host(text: &str) -> Result<String, String> {
 pub(crate) fn listen_address(text: &str) -> Result<String, String> {
     let address = text.strip_prefix("*:").map_or_else(|| text.to_owned(), |port| format!("0.0.0.0:{port}"));
     let parts = address.rsplit_once(':').filter(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
-    if parts.is_some() { Ok(address) } else { Err(format!("\"{text}\" is no address; allowed: HOST:PORT")) }
+    if parts.is_some() { Ok(address) } else { Err(format!("invalid address \"{text}\"; allowed: HOST:PORT")) }
 }
 
 fn refused_host(text: &str, why: &str) -> Result<String, String> {
@@ -204,7 +204,7 @@ fn items(text: &str, parts: fn(char) -> bool) -> Result<Vec<String>, String> {
     let (inner, bracketed) = match text.strip_prefix('[') {
         Some(rest) => match rest.strip_suffix(']') {
             Some(inner) => (inner, true),
-            None => return Err(format!("\"{text}\" is a list without its end; allowed: [a, b]")),
+            None => return Err(format!("\"{text}\" is an unclosed list; allowed: [a, b]")),
         },
         None => (text, false),
     };
@@ -212,7 +212,7 @@ fn items(text: &str, parts: fn(char) -> bool) -> Result<Vec<String>, String> {
     let mut rest = inner.trim_start();
     while let Some(first) = rest.chars().next() {
         let (item, after) = if first == '"' || first == '\'' {
-            rest[1..].split_once(first).ok_or_else(|| format!("\"{text}\" has a quote without its end"))?
+            rest[1..].split_once(first).ok_or_else(|| format!("\"{text}\" has an unclosed quote"))?
         } else {
             // Within brackets a comma alone parts items, so that an item may hold blanks.
             let end = rest.find(|c: char| c == ',' || (!bracketed && parts(c))).unwrap_or(rest.len());

@@ -27,11 +27,12 @@ pub(super) async fn attend(
         tokio::select! {
             started = &mut start => break started?,
             () = signals.next() => if std::mem::replace(&mut is_unwanted, true) {
-                return Ok(fail("left without knowing whether the run was started; 'akrida runs list' tells"));
+                return Ok(fail("exiting; the run may have started, see 'akrida runs list'"));
             },
         }
     };
-    let run = run_id(&started.run).with_context(|| format!("the cluster calls a run {:?}", started.run))?;
+    let run =
+        run_id(&started.run).with_context(|| format!("the cluster returned an invalid run id {:?}", started.run))?;
     if turn.detach && !is_unwanted {
         print_all(format!("{run}\n"))?;
         return Ok(Exit::Passed);
@@ -49,7 +50,7 @@ pub(super) async fn attend(
     if !is_unwanted {
         tokio::select! {
             exit = &mut following => return exit,
-            () = signals.next() => tracing::info!("stopping the run; once more leaves at once"),
+            () = signals.next() => tracing::info!("stopping the run; interrupt again to exit immediately"),
         }
     }
     let stopping = async {
@@ -58,6 +59,6 @@ pub(super) async fn attend(
     };
     tokio::select! {
         exit = stopping => exit,
-        () = signals.next() => Ok(fail(&format!("left; 'akrida runs stop {run}' stops the run if it still goes on"))),
+        () = signals.next() => Ok(fail(&format!("exiting; 'akrida runs stop {run}' stops the run if it is still active"))),
     }
 }

@@ -43,7 +43,7 @@ pub(super) async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result
 
     let (name, size) = (file.display(), bytes.len());
     let files = if chunk_bytes > 0 { format!(", and {chunk_bytes} bytes of large files") } else { String::new() };
-    print_to_stderr(&format!("{name} holds {size} bytes: entry {index}, as {master} has it{files}\n"));
+    print_to_stderr(&format!("{name} has {size} bytes: the state at log index {index}, from {master}{files}\n"));
     match state {
         Some(state) => warn_of_missing_files(&state, &saved),
         None => print_to_stderr("this program cannot read that state, so no large files were saved: upgrade it\n"),

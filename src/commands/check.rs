@@ -24,7 +24,7 @@ pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<
         match scenario_file::read(file) {
             Ok(scenario) => {
                 let names: Vec<_> = scenario.classes.iter().map(|class| &*class.name).collect();
-                print_all(format!("{}: good, user classes {}\n", file.display(), names.join(", ")))?;
+                print_all(format!("{}: OK, user classes {}\n", file.display(), names.join(", ")))?;
                 for remark in &scenario.remarks {
                     print_to_stderr(&format!("warning: {remark}\n"));
                 }

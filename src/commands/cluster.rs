@@ -37,15 +37,15 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
         }
         ClusterCommand::Remove { name } => {
             client.remove(&name).await?;
-            say(&format!("{name} is no master any more"))
+            say(&format!("{name} is no longer a master"))
         }
         ClusterCommand::Replace { name } => {
             client.replace(&name).await?;
-            say(&format!("{name} is let in with its new data folder"))
+            say(&format!("{name} has rejoined with its new data directory"))
         }
         ClusterCommand::Readmit { name } => {
             client.readmit(&name).await?;
-            say(&format!("{name} may come back; start it if it does not run"))
+            say(&format!("{name} is released from quarantine; start it if it is not running"))
         }
         ClusterCommand::Snapshot { file } => backup::write(client, &file).await?,
         ClusterCommand::Restore(arguments) => restore::restore(&arguments)?,

@@ -106,11 +106,11 @@ fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<Str
             ensure!(error == ErrorKind::BrokenPipe, "{program} does not read the locustfile: {error}");
         }
     }
-    let output = child.wait_with_output().with_context(|| format!("{program} gives no answer"))?;
+    let output = child.wait_with_output().with_context(|| format!("{program} returned no output"))?;
     if !output.status.success() {
         bail!("{program} failed with {}; Python 3.8 or later is needed", output.status);
     }
-    String::from_utf8(output.stdout).with_context(|| format!("{program} answers with what is no text"))
+    String::from_utf8(output.stdout).with_context(|| format!("{program} returned invalid UTF-8"))
 }
 
 fn say(name: &str, imported: &Imported) {
@@ -128,7 +128,7 @@ fn check(output: Option<&Path>, imported: &Imported) -> Exit {
         Ok(_) => Exit::Passed,
         Err(problems) => {
             let lines: String = problems.iter().map(|problem| format!("{problem}\n")).collect();
-            print_to_stderr(&format!("the scenario needs to be mended before it runs:\n{lines}"));
+            print_to_stderr(&format!("the scenario must be fixed before it runs:\n{lines}"));
             Exit::Usage
         }
     }

@@ -22,7 +22,7 @@ pub(super) fn print_hash() -> anyhow::Result<()> {
     if is_typed {
         print_to_stderr("Password: ");
     }
-    let silence = is_typed.then(Silence::begin).transpose().context("the terminal cannot be silenced")?;
+    let silence = is_typed.then(Silence::begin).transpose().context("cannot turn off the terminal's echo")?;
     let mut line = String::new();
     io::Read::take(io::stdin().lock(), BYTES_MAX as u64 + 1).read_line(&mut line).context("no password was read")?;
     drop(silence);

@@ -56,8 +56,10 @@ fn restore_files(file: &Path, state: &ClusterState, data_dir: &Path) -> anyhow::
 fn next_steps(config: &MasterConfig, anew: &Anew) -> String {
     let mut text = format!("It is cluster {} now, of {} alone. Start that master.\n", anew.cluster, config.node.name);
     for other in config.nodes.iter().filter(|node| node.name != config.node.name) {
-        text +=
-            &format!("Then start {0} with an empty data folder, and run 'akrida cluster replace {0}'.\n", other.name);
+        text += &format!(
+            "Then start {0} with an empty data directory, and run 'akrida cluster replace {0}'.\n",
+            other.name
+        );
     }
     text + "Restart the workers: they belong to the cluster that was lost.\n"
 }
@@ -67,7 +69,7 @@ fn configuration(arguments: &RestoreArgs) -> anyhow::Result<MasterConfig> {
     let environment = Environment::of_process();
     let written = roles::read_file(file, "config", &environment)
         .map_err(|problems| anyhow!(problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")))?;
-    let ConfigFile::Master(written) = written else { bail!("{} is no configuration of masters", file.display()) };
+    let ConfigFile::Master(written) = written else { bail!("{} is not a master configuration", file.display()) };
     let overrides = MasterOverrides { node: node.clone(), data_dir: data_dir.clone(), ..MasterOverrides::default() };
     let resolved = environment.with_surroundings(|surroundings| written.resolve(overrides, surroundings));
     resolved.with_context(|| file.display().to_string())

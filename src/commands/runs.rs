@@ -114,7 +114,7 @@ async fn baseline(client: &ClusterClient, run: &RunView) -> anyhow::Result<RunVi
 async fn named(client: &ClusterClient, name: &str) -> anyhow::Result<RunId> {
     match name {
         "latest" | "previous" => find_back(&client.runs().await?, name),
-        id => run_id(id).with_context(|| format!("{id:?} is no run; allowed: an id, latest, previous")),
+        id => run_id(id).with_context(|| format!("invalid run {id:?}; allowed: an id, latest, previous")),
     }
 }
 
@@ -124,7 +124,7 @@ fn find_back(runs: &[RunListed], name: &str) -> anyhow::Result<RunId> {
 }
 
 fn id_of(listed: &RunListed) -> anyhow::Result<RunId> {
-    run_id(&listed.id).with_context(|| format!("the cluster calls a run {:?}", listed.id))
+    run_id(&listed.id).with_context(|| format!("the cluster returned an invalid run id {:?}", listed.id))
 }
 
 fn export(view: &RunView, to: &ExportTo) -> anyhow::Result<()> {

@@ -18,7 +18,7 @@ pub(super) fn serve(arguments: &TargetArgs) -> anyhow::Result<()> {
     logging::start(&Log::default(), std::io::stderr())?;
     preflight::allow_many_descriptors();
     actix_rt::System::new().block_on(async {
-        let target = start(options).context("the target does not start (--port names another port)")?;
+        let target = start(options).context("cannot start the target (--port names another port)")?;
         print_all(format!("target listens on {}\n", target.url()))?;
         shutdown::Signals::listen()?.next().await;
         let counts = target.stop().await;

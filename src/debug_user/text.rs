@@ -154,7 +154,7 @@ fn body(content: &[u8], longer: bool, mark: char, shown: Shown) -> String {
         let _ = writeln!(lines, "{mark} {line}");
     }
     if !is_text {
-        let _ = writeln!(lines, "{mark} ({} bytes that are no text)", content.len() - end);
+        let _ = writeln!(lines, "{mark} ({} bytes of binary data)", content.len() - end);
     } else if longer || end < text.len() {
         let _ = writeln!(
             lines,
@@ -213,9 +213,9 @@ mod tests {
     fn bodies_are_cut_and_what_is_no_text_is_counted() {
         let usual = Shown::default();
         assert_eq!(body(b"a\nb", false, '<', usual), "<\n< a\n< b\n");
-        assert_eq!(body(&[0xff, 0xfe], false, '<', usual), "<\n< (2 bytes that are no text)\n");
+        assert_eq!(body(&[0xff, 0xfe], false, '<', usual), "<\n< (2 bytes of binary data)\n");
         let form = b"--x\r\nA: b\r\n\r\ntext\r\n--x\r\nC: d\r\n\r\nP\0\xff\r\n--x--\r\n";
-        let lines = "> --x\n> A: b\n> \n> text\n> --x\n> C: d\n> (16 bytes that are no text)\n";
+        let lines = "> --x\n> A: b\n> \n> text\n> --x\n> C: d\n> (16 bytes of binary data)\n";
         assert_eq!(body(form, false, '>', usual), format!(">\n{lines}"), "what is said of a file is text");
         let long = "ä".repeat(BODY_SHOWN_BYTES);
         let lines = body(long.as_bytes(), false, '>', usual);

@@ -18,7 +18,7 @@ pub fn check(file: &Path, now_unix_s: i64) -> Finding {
     match expiry_unix_s(file) {
         Ok(expires_s) => judged(&shown.to_string(), expires_s - now_unix_s),
         Err(why) => {
-            let advice = "name a file in PEM; `scripts/make-certs.sh` makes some";
+            let advice = "specify a PEM file; `scripts/make-certs.sh` creates some";
             Finding::fail("certificate", format!("{shown} cannot be used: {why}"), advice)
         }
     }
@@ -27,13 +27,13 @@ pub fn check(file: &Path, now_unix_s: i64) -> Finding {
 fn judged(file: &str, left_s: i64) -> Finding {
     let days = left_s.div_euclid(DAY_S);
     if left_s < 0 {
-        let advice = "replace it and restart, one master after the other";
+        let advice = "replace it, and restart one master at a time";
         Finding::fail("certificate", format!("{file} expired {} days ago", -days), advice)
     } else if days < SOON_DAYS {
-        let advice = "replace it in time and restart, one master after the other";
+        let advice = "replace it before then, and restart one master at a time";
         Finding::warn("certificate", format!("{file} expires in {days} days"), advice)
     } else {
-        Finding::ok("certificate", format!("{file} holds for {days} more days"))
+        Finding::ok("certificate", format!("{file} is valid for {days} more days"))
     }
 }
 

@@ -43,7 +43,7 @@ pub fn web_port_called(heard: &[MasterReport], host: &str, port: u16) -> Option<
         return None;
     }
     let advice = format!("workers connect to port {} there", right.port);
-    Some(Finding::fail("port", format!("{host}:{port} is a web port, and takes no workers"), advice))
+    Some(Finding::fail("port", format!("{host}:{port} is a web port and does not accept workers"), advice))
 }
 
 fn answers(heard: &MasterReport) -> Finding {
@@ -60,7 +60,7 @@ fn answers(heard: &MasterReport) -> Finding {
             Finding::fail("master", reason.as_str(), "correct --masters or --masters-ca, or that certificate")
         }
         Err(why) => {
-            let advice = "is it running? Its log says what it waits for";
+            let advice = "is it running? Check its log";
             Finding::fail("master", format!("{} does not answer: {why}", heard.address), advice)
         }
     }
@@ -82,8 +82,8 @@ fn strays(heard: &[MasterReport]) -> Option<Finding> {
     let shown: Vec<String> =
         by_cluster.iter().map(|(cluster, addresses)| format!("{cluster}: {}", addresses.join(", "))).collect();
     let found = format!("these masters belong to {} clusters: {}", shown.len(), shown.join("; "));
-    let advice = "name the masters of one cluster; one that has the data folder of another has to start with an empty one, \
-                  and to be let in with 'akrida cluster replace' and its name";
+    let advice = "name the masters of one cluster; one that has the data directory of another has to start with an empty one, \
+         and be added with 'akrida cluster replace NAME'";
     Some(Finding::fail("cluster", found, advice))
 }
 
@@ -93,15 +93,15 @@ fn quorum(statuses: &[&ClusterStatus]) -> Finding {
     let of_cluster = |id: &str| statuses.iter().filter(|other| other.cluster_id == id).count();
     let Some(leader) = leaders.iter().max_by_key(|status| (of_cluster(&status.cluster_id), status.term)) else {
         let advice = "more than half of the masters must run and reach each other";
-        return Finding::fail("quorum", "no master leads", advice);
+        return Finding::fail("quorum", "no leader", advice);
     };
     let voters = leader.members.iter().filter(|member| member.role != MasterRole::Waiting);
     let (all, up) = voters
         .fold((0_usize, 0_usize), |(all, up), member| (all + 1, up + usize::from(member.is_reachable.unwrap_or(true))));
     let spare = up.saturating_sub(all / 2 + 1);
-    let found = format!("{} leads; {up} of {all} masters are up, {spare} more may be lost", leader.name);
+    let found = format!("{} is the leader; {up} of {all} masters are up, {spare} more may be lost", leader.name);
     match (spare, all) {
-        (0, 2..) => Finding::warn("quorum", found, "bring the others back before you touch this cluster"),
+        (0, 2..) => Finding::warn("quorum", found, "restore the other masters before you change this cluster"),
         (0, _) => Finding::warn("quorum", found, "for a test that must survive a lost master, run three"),
         _ => Finding::ok("quorum", found),
     }
@@ -135,7 +135,7 @@ fn versions(statuses: &[&ClusterStatus]) -> Finding {
     }
     let shown: Vec<String> =
         by_version.iter().map(|(version, names)| format!("{version}: {}", names.join(", "))).collect();
-    Finding::warn("versions", shown.join("; "), "finish the upgrade, one master after the other, workers last")
+    Finding::warn("versions", shown.join("; "), "finish the upgrade: one master at a time, workers last")
 }
 
 /// What the masters themselves warn of, each thing once.

@@ -37,8 +37,9 @@ pub fn check(folder: &Path, election_timeout: Duration, runs: bool) -> Vec<Findi
 }
 
 fn lost(folder: &Path) -> Finding {
-    let found = format!("{} is gone, and the master runs: what it writes is lost when it ends", folder.display());
-    let advice = "stop it, start it with an empty data folder, and run 'akrida cluster replace' with its name; unless it \
+    let found =
+        format!("{} was deleted while the master is running: its writes are lost when it exits", folder.display());
+    let advice = "stop it, start it with an empty data directory, and run 'akrida cluster replace' with its name; unless it \
                   was started with another --data-dir";
     Finding::fail("disk", found, advice)
 }
@@ -53,7 +54,7 @@ fn room(there: &Path) -> Option<Finding> {
 fn scarce(folder: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> {
     (free_bytes < limits::disk_reserve_bytes(size_bytes)).then(|| {
         let found = format!("only {} MB are free on the disk of {folder}", free_bytes / 1_000_000);
-        Finding::warn("disk", found, "free some space: a master ends when its log cannot grow")
+        Finding::warn("disk", found, "free some space: a master exits when its log cannot grow")
     })
 }
 
@@ -76,19 +77,19 @@ fn advice(error: io::ErrorKind, there: &Path) -> String {
             format!("the disk of {} is mounted read-only, as after an error: see dmesg", there.display())
         }
         io::ErrorKind::TimedOut => {
-            format!("the disk of {} does not answer: see dmesg, and look after its storage", there.display())
+            format!("the disk of {} does not answer: see dmesg, and check its storage", there.display())
         }
-        _ => format!("give the user of the master the right to write to {}", there.display()),
+        _ => format!("give the master's user write permission for {}", there.display()),
     }
 }
 
 fn judged(folder: &str, took: Duration, election_timeout: Duration) -> Finding {
-    let found = format!("the slowest of some writes to {folder} was safe after {:.1} ms", took.as_secs_f64() * 1e3);
+    let found = format!("the slowest test write to {folder} was durable after {:.1} ms", took.as_secs_f64() * 1e3);
     if took >= election_timeout {
         let advice = "a cluster cannot keep a leader on this disk; use a local SSD";
         Finding::fail("disk", found, advice)
     } else if took >= SLOW {
-        let advice = "decisions wait for it; use a local SSD, and let nobody else write to it";
+        let advice = "commits wait for it; use a dedicated local SSD";
         Finding::warn("disk", found, advice)
     } else {
         Finding::ok("disk", found)
@@ -106,7 +107,7 @@ fn in_time<T: Send + 'static>(
         let _ = done.send(write());
     };
     thread::Builder::new().spawn(task)?;
-    let late = |_| io::Error::new(io::ErrorKind::TimedOut, format!("a write still waits after {patience:?}"));
+    let late = |_| io::Error::new(io::ErrorKind::TimedOut, format!("a write has not completed after {patience:?}"));
     written.recv_timeout(patience).map_err(late)?
 }
 
@@ -142,7 +143,7 @@ mod tests {
     fn a_disk_that_does_not_answer_is_a_finding_and_nobody_waits_for_it() {
         let (end, ended) = sync_channel::<()>(1);
         let error = in_time(Duration::from_millis(1), move || Ok(ended.recv().is_ok())).expect_err("it waits");
-        assert_eq!(error.to_string(), "a write still waits after 1ms");
+        assert_eq!(error.to_string(), "a write has not completed after 1ms");
         assert!(advice(error.kind(), Path::new("/data")).contains("does not answer"));
         drop(end);
         assert!(in_time(Duration::from_secs(60), || Ok(true)).expect("at once"));
@@ -168,7 +169,7 @@ mod tests {
     fn a_full_or_read_only_disk_is_told_from_a_missing_right_and_warned_of_before() {
         let there = Path::new("/data");
         assert!(advice(io::ErrorKind::StorageFull, there).contains("free some space"));
-        assert!(advice(io::ErrorKind::PermissionDenied, there).contains("the right to write"));
+        assert!(advice(io::ErrorKind::PermissionDenied, there).contains("write permission"));
         assert!(advice(io::ErrorKind::ReadOnlyFilesystem, there).contains("mounted read-only"));
         let size_bytes = 1_000_000_000;
         let reserve_bytes = limits::disk_reserve_bytes(size_bytes);

@@ -22,11 +22,7 @@ pub fn open_files(connections: u64, allowed: u64) -> Finding {
 #[must_use]
 pub fn local_ports(users: u64, ports: Option<u64>) -> Finding {
     let Some(ports) = ports else {
-        return Finding::warn(
-            "local ports",
-            "the system does not tell how many there are",
-            "see that there are enough",
-        );
+        return Finding::warn("local ports", "the system does not report their number", "check that there are enough");
     };
     let found = format!("{ports} for connections to one address; {users} users take as many");
     if ports >= users {

@@ -22,13 +22,8 @@ pub fn text(findings: &[Finding]) -> String {
     });
     let mut text = table::render(&[Column::left(4, 2), Column::TEXT, Column::TEXT], rows);
     let count = |verdict| findings.iter().filter(|finding| finding.verdict == verdict).count();
-    let _ = writeln!(
-        text,
-        "{} ok, {} to look at, {} failed",
-        count(Verdict::Ok),
-        count(Verdict::Warn),
-        count(Verdict::Fail)
-    );
+    let _ =
+        writeln!(text, "{} ok, {} to check, {} failed", count(Verdict::Ok), count(Verdict::Warn), count(Verdict::Fail));
     text
 }
 
@@ -57,7 +52,7 @@ warn  open files  1024
                   -> raise it
 fail  quorum      nobody leads
                   -> start a master
-1 ok, 1 to look at, 1 failed
+1 ok, 1 to check, 1 failed
 ";
         assert_eq!(text(&findings), expected);
         assert!(!is_fit(&findings) && is_fit(&findings[..2]));

@@ -17,7 +17,7 @@ pub fn free_port(what: &str, host: &str, port: u16, is_ours: bool) -> Finding {
         Err(_) if is_ours => Finding::ok("port", format!("{host}:{port} is used for {what}, by this node")),
         Err(error) => {
             let advice = format!("`ss -ltnp 'sport = :{port}'` shows who has it; it may be this node itself");
-            Finding::warn("port", format!("{host}:{port} cannot be had for {what}: {error}"), advice)
+            Finding::warn("port", format!("{host}:{port} is not available for {what}: {error}"), advice)
         }
     }
 }
@@ -28,7 +28,7 @@ pub fn reachable(what: &str, host: &str, port: u16) -> Vec<Finding> {
     let addresses: Vec<SocketAddr> = match (host, port).to_socket_addrs() {
         Ok(found) => found.collect(),
         Err(error) => {
-            let advice = "mend DNS or /etc/hosts on this machine, or name an address";
+            let advice = "fix DNS or /etc/hosts on this machine, or use an IP address";
             return vec![Finding::fail("name", format!("{host} of {what} has no address: {error}"), advice)];
         }
     };

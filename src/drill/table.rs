@@ -153,7 +153,7 @@ pub(super) mod tests {
 DRILL            NODE           LEADER     BACK           BEFORE -> DURING  SECOND             MS     GAP  LOST  DOUBLED  VERDICT
 kill-leader      master-1       0.11 s   0.15 s     300/s -> 299/s  99.8 %    96 %     1.2 -> 2.0  1.21 s     0        0  passed
 partition-leader master-1       3.00 s   0.15 s                          -       -              -  1.21 s     0        0  FAILED
-    nobody led for 3.00 s, goal 2.00 s
+    no leader for 3.00 s, goal 2.00 s
 ";
         assert_eq!(format!("\n{shown}"), expected);
     }

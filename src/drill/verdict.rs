@@ -41,10 +41,10 @@ impl Goals {
         let kills_worker = outcome.drill == Drill::KillWorker;
         unless(
             *leaderless <= self.leader_within,
-            format!("nobody led for {}, goal {}", seconds(*leaderless), seconds(self.leader_within)),
+            format!("no leader for {}, goal {}", seconds(*leaderless), seconds(self.leader_within)),
         );
         let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
-        unless(is_attached, format!("not all workers were attached again within {}", seconds(ATTACHED_WITHIN)));
+        unless(is_attached, format!("not all workers reconnected within {}", seconds(ATTACHED_WITHIN)));
         unless(*feed_gap <= FEED_GAP_MAX, format!("the live feed was silent for {}", seconds(*feed_gap)));
         if let Some(load) = &outcome.load {
             let least = if kills_worker { self.load_at_least - MISSING_WITH_WORKER } else { self.load_at_least };
@@ -90,8 +90,8 @@ mod tests {
         assert_eq!(
             GOALS.missed_by(&bad),
             [
-                "nobody led for 2.35 s, goal 2.00 s",
-                "not all workers were attached again within 15.00 s",
+                "no leader for 2.35 s, goal 2.00 s",
+                "not all workers reconnected within 15.00 s",
                 "the live feed was silent for 9.00 s",
                 "the load fell to 50.0 %, goal 98 %",
                 "the generator was late: schedule lag p99 250 ms",

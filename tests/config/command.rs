@@ -38,7 +38,7 @@ fn every_file_is_checked() {
 fn a_master_that_is_not_in_the_file_is_told() {
     let output = check_config(&["config/loopback.yml", "--node", "master-9"]);
     assert_eq!(output.status.code(), Some(2));
-    let expected = "config/loopback.yml: no master is named \"master-9\", did you mean master-1?; allowed: master-1, \
+    let expected = "config/loopback.yml: unknown master \"master-9\", did you mean master-1?; allowed: master-1, \
                     master-2, master-3\n";
     assert_eq!(text(&output.stderr), expected);
 }

@@ -26,31 +26,36 @@ master:
   data_dir: ""
 "#;
     let expected = [
-        "2:12: master_cluster.enabled: found the text \"maybe\", expected `true` or `false`",
+        "2:12: master_cluster.enabled: found the string \"maybe\", expected `true` or `false`",
         "4:42: master_cluster.nodes[0].prio: unknown key `prio` (allowed: name, host, port, web_port, priority)",
         "5:15: master_cluster.nodes[1].name: master-1 is already that of master \"master-1\"",
-        "6:15: master_cluster.nodes[2].name: \"a b\" is no name of a master; allowed: letters, digits, dots, `-` and `_`",
+        "6:15: master_cluster.nodes[2].name: invalid master name \"a b\"; allowed: letters, digits, dots, `-` and `_`",
         "6:28: master_cluster.nodes[2].host: other masters cannot reach \"0.0.0.0\"; give the address of this master",
         "7:7: master_cluster.nodes[3].port: 10.0.1.10:5557 is already that of master \"master-1\"",
         "7:45: master_cluster.nodes[3].web_port: found the number 70000, expected a whole number from 1 to 65535",
         "8:7: master_cluster.nodes[4]: `name` is missing",
-        "9:48: master_cluster.election.heartbeat_interval: heartbeats every 20s leave no two of them within the time-out of 30s; allowed: at most half of it, better a fifth or less",
+        "9:48: master_cluster.election.heartbeat_interval: heartbeats every 20s do not fit twice into the timeout of \
+         30s; allowed: at most half of it, better a fifth or less",
         "9:52: master_cluster.election.enabeld: unknown key `enabeld`, did you mean `enabled`? (allowed: enabled, timeout, heartbeat_interval)",
         "10:43: master_cluster.synchronization.conflict_resolution: found \"oldest_wins\"; masters share one log, in which the last entry holds, so only `latest_wins` is allowed",
         "10:71: master_cluster.synchronization.sync_interval: 10ms is too short, at least 1s is allowed",
-        "12:17: master.bind.host: \"http://x\" is no host name or address",
+        "12:17: master.bind.host: invalid host name or address \"http://x\"",
         "12:35: master.bind.port: found the number -1, expected a whole number from 0 to 65535",
-        "13:28: master.web.auth_credentials: this is not a user and a password, expected `user:password`",
-        "13:53: master.web.trusted_proxies[0]: \"10.0.0.0/99\" is no IP address or network, expected one such as `10.0.0.1` or `10.0.0.0/8`",
-        "13:66: master.web.trusted_proxies[1]: \"ok\" is no IP address or network, expected one such as `10.0.0.1` or `10.0.0.0/8`",
+        "13:28: master.web.auth_credentials: invalid credentials, expected `user:password`",
+        "13:53: master.web.trusted_proxies[0]: invalid IP address or network \"10.0.0.0/99\", expected one such as \
+         `10.0.0.1` or `10.0.0.0/8`",
+        "13:66: master.web.trusted_proxies[1]: invalid IP address or network \"ok\", expected one such as `10.0.0.1` \
+         or `10.0.0.0/8`",
         "14:30: master.workers.expect_workers: found the number 0, expected a whole number from 1 to 100000",
-        "14:53: master.workers.heartbeat_interval: \"3 parsecs\" has no unit that is known (us, ms, s, m, h), expected a time such as `30` (seconds), `500ms` or `1m 30s`",
+        "14:53: master.workers.heartbeat_interval: \"3 parsecs\" has an unknown unit (us, ms, s, m, h), expected a \
+         duration such as `30` (seconds), `500ms` or `1m 30s`",
         "14:84: master.workers.heartbeat_liveness: found the number 1.5, expected a whole number from 1 to 1000000",
         "15:34: master.load_distribution.strategy: found \"round_robbin\", expected one of `round_robin`, `least_loaded`, `weighted`, did you mean `round_robin`?",
         "16:31: master.fault_tolerance.on_loss: found \"stop\", expected one of `replace`, `continue`, `fail`",
         "16:53: master.fault_tolerance.worker_timeout: 1s is less than two heartbeats of workers; allowed: at least 2s",
-        "17:34: master.resources.max_memory_usage: \"4 apples\" is no size, expected a size such as `4GB`, `2Gi` or `512MiB`",
-        "17:59: master.resources.max_cpu_usage: \"80\" is no percentage, expected a percentage from `1%` to `100%`",
+        "17:34: master.resources.max_memory_usage: invalid size \"4 apples\", expected a size such as `4GB`, `2Gi` \
+         or `512MiB`",
+        "17:59: master.resources.max_cpu_usage: invalid percentage \"80\", expected a percentage from `1%` to `100%`",
         "17:80: master.resources.max_connections: found the number 1, expected a whole number from 16 to 1000000",
         "18:19: master.cluster.tls: `certificate` is missing; allowed: all of ca, certificate, key",
         "18:19: master.cluster.tls: `key` is missing; allowed: all of ca, certificate, key",
@@ -75,17 +80,19 @@ fn all_problems_of_a_workers_file() {
   logging: { level: LOUD, format: jsn, backup_count: -1 }
 "#;
     let expected = [
-        "2:19: worker.master.host: \"a b\" is no host name or address",
+        "2:19: worker.master.host: invalid host name or address \"a b\"",
         "2:38: worker.master.hosts[1]: \"x:0\" has no port from 1 to 65535 after its colon",
         "2:52: worker.master.port: found the number 0, expected a whole number from 1 to 65535",
         "2:79: worker.master.max_reconnect_attempts: found the number 0, expected a whole number from 1 to 4294967295",
-        "3:24: worker.identity.node_id: \"\" is no name of a worker; allowed: 1 to 255 bytes",
-        "3:35: worker.identity.tags[0]: \"a b\" is no tag; allowed: characters without blanks and commas, such as `zone:a`",
+        "3:24: worker.identity.node_id: invalid worker name \"\"; allowed: 1 to 255 bytes",
+        "3:35: worker.identity.tags[0]: invalid tag \"a b\"; allowed: no spaces or commas, such as `zone:a`",
         "4:27: worker.resources.max_users: found the number 0, expected a whole number from 1 to 10000000",
-        "4:41: worker.resources.cpu_limit: \"1 core\" is no share of a processor, expected cores such as `2` or `1.5`, or thousandths of one such as `1000m`",
-        "4:63: worker.resources.memory_limit: \"lots\" is no size, expected a size such as `4GB`, `2Gi` or `512MiB`",
+        "4:41: worker.resources.cpu_limit: invalid CPU limit \"1 core\", expected cores such as `2` or `1.5`, or \
+         thousandths of one such as `1000m`",
+        "4:63: worker.resources.memory_limit: invalid size \"lots\", expected a size such as `4GB`, `2Gi` or `512MiB`",
         "4:69: worker.resources.disk: unknown key `disk` (allowed: max_users, cpu_limit, memory_limit)",
-        "5:36: worker.performance.gevent_pool_size: found the text \"none\", expected a whole number from 1 to 10000000",
+        "5:36: worker.performance.gevent_pool_size: found the string \"none\", expected a whole number from 1 to \
+         10000000",
         "6:34: worker.monitoring.metrics_enabled: found the number 1, expected `true` or `false`",
         "6:51: worker.monitoring.metrics_port: found the number 99999, expected a whole number from 1 to 65535",
         "7:21: worker.logging.level: found \"LOUD\", expected one of `DEBUG`, `INFO`, `WARNING`, `ERROR`, `CRITICAL`",

@@ -66,8 +66,8 @@ fn the_masters_file_is_warned_of() {
     let warnings = Machine::default().master(MASTER, "master-1").warnings;
     let expected = [
         "an election takes from 30s to 1m: ",
-        "THE PASSWORD OF THE WEB UI IS THE ONE OF THE EXAMPLE",
-        "whoever reaches port 5557 can join",
+        "THE PASSWORD OF THE WEB UI IS THE PUBLIC ONE",
+        "anyone who can reach port 5557 can join",
         "a silent worker counts as lost after 3m, not after the 1m of worker_timeout",
     ];
     assert_eq!(warnings.len(), expected.len(), "{warnings:#?}");

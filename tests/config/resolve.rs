@@ -132,11 +132,11 @@ fn a_port_is_taken_once() {
     let overrides = || MasterOverrides { node: Some("a".to_owned()), ..MasterOverrides::default() };
     let same = MasterOverrides { web_port: Some(1_000), ..overrides() };
     let error = Machine::default().try_master(THREE, same).unwrap_err();
-    assert_eq!(error.to_string(), "port 1000 is taken twice, by masters and workers and by the web UI");
+    assert_eq!(error.to_string(), "port 1000 is used twice, by masters and workers and by the web UI");
     let text =
         format!("{THREE}  monitoring: {{ metrics_enabled: false, metrics_port: 1001, health_check_port: 1001 }}\n");
     let error = Machine::default().try_master(&text, overrides()).unwrap_err();
-    assert_eq!(error.to_string(), "port 1001 is taken twice, by the web UI and by health checks");
+    assert_eq!(error.to_string(), "port 1001 is used twice, by the web UI and by health checks");
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn a_port_that_others_reach_is_warned_of_wherever_the_masters_are() {
         let nodes = "{ name: a, host: 127.0.0.1 }, { name: b, host: 127.0.0.1, port: 5558, web_port: 8090 }";
         let text = format!("master_cluster: {{ nodes: [{nodes}] }}\nmaster: {{ bind: {{ host: {bind} }} }}");
         let warnings = Machine::default().master(&text, "a").warnings;
-        warnings.iter().any(|warning| warning.starts_with("whoever reaches port 5557 can join"))
+        warnings.iter().any(|warning| warning.starts_with("anyone who can reach port 5557 can join"))
     };
     assert_eq!(["0.0.0.0", "127.0.0.1"].map(is_warned_of), [true, false]);
 }

@@ -89,7 +89,7 @@ fn masters_may_expect_another_secret_of_workers() {
     assert!(shown.contains("worker_secret: \"***\"") && !shown.contains("hidden"), "{shown}");
     let alone = Machine::default().problems("master: { cluster: { worker_secret: hidden } }");
     assert_eq!(alone.len(), 1, "{alone:?}");
-    assert!(alone[0].contains("master.cluster.worker_secret: `secret` is missing beside it"), "{alone:?}");
+    assert!(alone[0].contains("master.cluster.worker_secret: `secret` is also required"), "{alone:?}");
     let of_worker = Machine::default().problems("worker: { cluster: { worker_secret: hidden } }");
     assert!(of_worker.len() == 1 && of_worker[0].contains("secret, secret_file, tls"), "{of_worker:?}");
 }

@@ -33,8 +33,8 @@ fn what_cannot_be_replaced_is_told_with_its_place() {
     for (text, message) in [
         ("\"${NONE}\"", "the variable NONE is not set; set it, or give a default: `${NONE:-default}`"),
         ("\"${NONE\"", "`${` without its `}`; write `$${` for the characters"),
-        ("\"${}\"", "between `${` and `}` stands no name of a variable; write `$${` for the characters"),
-        ("\"${1A}\"", "between `${` and `}` stands no name of a variable; write `$${` for the characters"),
+        ("\"${}\"", "invalid variable name between `${` and `}`; write `$${` for the characters"),
+        ("\"${1A}\"", "invalid variable name between `${` and `}`; write `$${` for the characters"),
         ("\"${A:-${B}}\"", "the default of `${A}` cannot hold a variable itself"),
     ] {
         assert_eq!(node_id(&Machine::default(), text), Err(vec![format!("{at}{message}")]), "{text}");
@@ -48,5 +48,5 @@ fn a_variable_may_be_a_number_or_a_switch() {
     let config = machine.master(text, "");
     assert_eq!((config.web.port, config.bind.port, config.drills.is_enabled), (6_000, 7_000, true));
     let problems = machine.variable("PORT", "many").problems(text);
-    assert_eq!(problems, ["1:24: master.web.port: found the text \"many\", expected a whole number from 0 to 65535"]);
+    assert_eq!(problems, ["1:24: master.web.port: found the string \"many\", expected a whole number from 0 to 65535"]);
 }

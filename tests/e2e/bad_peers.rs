@@ -61,7 +61,7 @@ fn callers_who_do_not_belong_are_refused_with_the_reason_and_disturb_nothing() {
     say(&port, b"GET / HTTP/1.1\r\nhost: a\r\n\r\n");
     say(&port, &[0xff; 4]);
     for reason in
-        ["this is HTTP; links and the web UI have ports of their own", "a frame of 4294967295 bytes is longer"]
+        ["this is HTTP; the cluster port and the web port are separate", "a frame of 4294967295 bytes is longer"]
     {
         await_log(&cluster, reason);
         cluster.await_warning(&["was not accepted: 127.0.0.1: ", reason]);
@@ -139,7 +139,7 @@ fn a_master_with_the_disk_of_another_cluster_is_refused_and_disturbs_nothing() {
     );
     fs::write(cluster.folder().join("alone.yml"), alone).expect("a file");
     let mut founder = cluster.start_stranger("founder", &["--config", "alone.yml", "--node", &name]);
-    founder.await_log(&cluster, "this master leads");
+    founder.await_log(&cluster, "this master is the leader");
     assert_eq!(founder.end(), Some(0), "{}", founder.log());
 
     cluster.start_master(other);
@@ -171,7 +171,7 @@ fn a_worker_that_cannot_hold_the_scenario_is_left_out_and_the_others_go_on() {
     let reason = "bytes of memory, and its memory_limit is 1000000";
     small.await_log(&cluster, reason);
     await_log(&cluster, reason);
-    cluster.await_warning(&["worker-2 was left out of the run: ", reason]);
+    cluster.await_warning(&["worker-2 was excluded from the run: ", reason]);
     let ended = run.stop(&cluster);
     assert_exact(&ended, &cluster, &target);
 }
@@ -191,7 +191,7 @@ fn a_master_with_a_bad_configuration_does_not_start_and_says_why() {
     let same_port = "{ name: b, host: 127.0.0.1, port: 1, web_port: 4 }";
     let one_port = "{ name: b, host: 127.0.0.1, port: 3, web_port: 3 }";
     for (nodes, node, reason) in [
-        (&[a, b][..], "c", "no master is named \"c\", did you mean a?; allowed: a, b"),
+        (&[a, b][..], "c", "unknown master \"c\", did you mean a?; allowed: a, b"),
         (&[a, again], "a", "masters.yml:1:87: master_cluster.nodes[1].name: a is already that of master \"a\""),
         (&[a, same_port], "a", "master_cluster.nodes[1]"),
         (&[a, one_port], "b", "master_cluster.nodes[1]"),

@@ -56,7 +56,7 @@ fn two_leaders_killed_in_turn_cost_nothing() {
         cluster.leader_other_than(Some(old));
         let others = (0..3).filter(|master| *master != old);
         let logs: String = others.map(|master| cluster.master_log(master)).collect();
-        assert!(logs.contains("the process of the leader has ended"), "nobody waits for the time-out:\n{logs}");
+        assert!(logs.contains("the leader's process has exited"), "nobody waits for the timeout:\n{logs}");
         await_requests(&target, 500);
         cluster.start_master(old);
     }
@@ -117,7 +117,7 @@ fn a_rolling_restart_costs_nothing() {
         await_requests(&target, 300);
         cluster.end_master(master);
         let log = cluster.master_log(master);
-        assert!(!log.contains("closed in good order"), "nobody is warned of each worker:\n{log}");
+        assert!(!log.contains("closed gracefully"), "nobody is warned of each worker:\n{log}");
         cluster.start_master(master);
         cluster.leader();
     }
@@ -262,7 +262,7 @@ fn a_master_that_ends_calls_no_other_one_again() {
     let leader = cluster.leader();
     assert_eq!(cluster.end_master(leader), Some(0));
     let log = cluster.master_log(leader);
-    let (_, last_lines) = log.split_once("this master ends").expect("it says so");
+    let (_, last_lines) = log.split_once("this master is shutting down").expect("it says so");
     assert!(!last_lines.contains("connected to another master"), "{log}");
 }
 

@@ -32,7 +32,7 @@ fn on_a_terminal_the_pages_stay_until_control_c() {
     let mut terminal = Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("TMPDIR", temporary)]);
     terminal.wait_for("watch it in a browser at ");
     terminal.wait_for(": they agree.");
-    terminal.wait_for("the pages stay at ");
+    terminal.wait_for("the web UI stays at ");
     let address = terminal.wait_for("/ until Ctrl-C");
     let page = raw_http::get(&address, "/");
     assert_eq!(page.status, 200, "{}", page.text());

@@ -86,7 +86,7 @@ fn a_drill_in_mid_run_enters_its_record() {
     for figure in ["feed_gap_ms", "schedule_lag_p99_us", "worst_second_permille"] {
         assert!(drill[figure].is_u64(), "{figure}: {drill}\n{}", text(&output));
     }
-    assert!(text(&refused).contains("nobody is known to start"), "{}", text(&refused));
+    assert!(text(&refused).contains("no supervisor is known to restart"), "{}", text(&refused));
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn a_worker_that_nobody_starts_again_is_not_killed() {
     for is_question in [true, false] {
         let refused = order("worker-1", is_question);
         assert_eq!(refused.status, 409, "{}", refused.text());
-        assert!(refused.text().contains("nobody is known to start worker-1 again"), "{}", refused.text());
+        assert!(refused.text().contains("no supervisor is known to restart worker-1"), "{}", refused.text());
     }
     assert_eq!(order("worker-2", false).status, 200);
     assert_eq!(cluster.await_worker(1), Some(137), "it died as if it had been killed\n{}", cluster.logs());
@@ -129,7 +129,7 @@ fn masters_that_were_not_told_to_do_drills_refuse_them() {
     let output = cluster.command(&["drill", "pause-leader", "--masters", &cluster.addresses()]).output();
     let output = output.expect("the program starts");
     assert_eq!(output.status.code(), Some(1), "{}", text(&output));
-    assert!(text(&output).contains("lacks master.drills.enabled: true"), "{}", text(&output));
+    assert!(text(&output).contains("needs master.drills.enabled: true"), "{}", text(&output));
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn no_drill_is_done_if_a_later_one_is_not_possible() {
     let (two, _) = all.rsplit_once(',').expect("three masters");
     for (later, masters, json, reason) in [
         ("rolling-restart", two, "out.json", "--masters does not name master-3"),
-        ("rolling-restart", &all, "out.json", "nobody is known to start master-3 again"),
+        ("rolling-restart", &all, "out.json", "no supervisor is known to restart master-3"),
         ("kill-worker", &all, "out.json", "kill-worker is not possible: there is no worker"),
         ("transfer", &all, "masters.yml/out.json", "--json"),
     ] {
@@ -150,7 +150,7 @@ fn no_drill_is_done_if_a_later_one_is_not_possible() {
         assert!(!output.status.success() && text(&output).contains(reason), "{}", text(&output));
         assert!(output.stdout.is_empty(), "{}", text(&output));
     }
-    assert!(!cluster.logs().contains("a drill was asked for"), "{}", cluster.logs());
+    assert!(!cluster.logs().contains("starting a requested drill"), "{}", cluster.logs());
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn unique_rows_are_used_once_and_then_every_user_ends() {
     assert!(good_byes.iter().all(|(_, count)| **count == 1), "with a last row each: {good_byes:?}");
     assert!((1..=8).contains(&good_byes.len()), "of each user that had a row: {good_byes:?}");
     assert_eq!(run.total(), 200 + good_byes.len() as u64, "{:?}", run.paths);
-    assert_eq!(run.warnings("data feeder rows: all 200 rows were drawn; users that want another end"), 1);
+    assert_eq!(run.warnings("data feeder rows: all 200 rows were drawn; users that need another row stop"), 1);
 }
 
 #[test]

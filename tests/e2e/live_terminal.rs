@@ -31,7 +31,7 @@ fn started(test: &str) -> Option<Terminal> {
     }
     let arguments = ["--exact", &exact(module_path!(), test), "--nocapture"];
     let mut terminal = Terminal::start(&std::env::current_exe().unwrap(), &arguments, &[(ON_TERMINAL, "1")]);
-    terminal.wait_for("waiting for the first figures");
+    terminal.wait_for("waiting for the first statistics");
     assert!(!terminal.settings().local_flags.contains(LocalFlags::ICANON), "raw mode");
     Some(terminal)
 }
@@ -88,7 +88,7 @@ fn the_second_control_c_gives_the_terminal_back_before_it_is_passed_on() {
         std::process::exit(7);
     };
     terminal.press("\x03");
-    terminal.wait_for("stopping; q again leaves at once");
+    terminal.wait_for("stopping; q again exits immediately");
     terminal.press("\x03");
     assert_eq!(terminal.ended().code(), Some(7));
     assert_restored(&terminal);
@@ -103,7 +103,7 @@ fn a_signal_stops_the_run_and_the_third_ends_a_process_that_does_not_listen() {
         }
     };
     terminal.signal(Signal::SIGTERM);
-    terminal.wait_for("stopping; q again leaves at once");
+    terminal.wait_for("stopping; q again exits immediately");
     terminal.signal(Signal::SIGINT);
     terminal.wait_for(SHOW_CURSOR);
     terminal.signal(Signal::SIGINT);
@@ -136,7 +136,7 @@ fn the_view_comes_back_after_a_panic_that_was_caught() {
     };
     terminal.press("w");
     terminal.wait_for("a user panicked\r\n");
-    terminal.wait_for("waiting for the first figures");
+    terminal.wait_for("waiting for the first statistics");
     assert!(!terminal.settings().local_flags.contains(LocalFlags::ICANON), "raw mode again");
 }
 
@@ -192,10 +192,10 @@ fn the_second_control_c_waits_for_no_user() {
     let mut terminal = autostarted(folder.path(), slow, &target, &["-s", "10m"]);
     assert!(eventually(|| target.received() > 0));
     terminal.press("\x03");
-    terminal.wait_for("stopping; q again leaves at once");
+    terminal.wait_for("stopping; q again exits immediately");
     terminal.press("\x03");
     assert_eq!(terminal.ended().code(), Some(1));
-    assert!(terminal.seen().contains("the worker is not waited for"), "{:?}", terminal.seen());
+    assert!(terminal.seen().contains("not waiting for the worker"), "{:?}", terminal.seen());
 }
 
 #[test]

@@ -52,7 +52,7 @@ fn who_is_signed_in_stays_so_when_the_leader_is_killed() {
     assert!(runs(&token).status.success());
     let refused = runs("akrida_wrong");
     assert!(!refused.status.success());
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("has ended, or is none"), "{refused:?}");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("is invalid or has expired"), "{refused:?}");
 
     let audit = ask(&cluster, one, "GET", "/api/v1/audit", session, &Value::Null).json();
     let told = audit

@@ -101,7 +101,7 @@ fn the_command_line_is_that_of_the_program_without_scenario_files() {
     let ratios: serde_json::Value = serde_json::from_str(&ratios.stdout).expect("JSON");
     assert_eq!(ratios["per_class"]["Talker"]["tasks"], serde_json::json!({"echo": {"ratio": 1.0}}));
     for (arguments, problem) in [
-        (&["-f", "scenario.yml"][..], "--locustfile: this program brings its own users"),
+        (&["-f", "scenario.yml"][..], "--locustfile: this program has its own users"),
         (&["-H", "localhost:7000"], "has no scheme"),
         (&["-H", "tcp://a.test:7000", "--allow-host", "b.test"], "host not allowed: a.test; --allow-host names b.test"),
         (&["Tolker"], "did you mean \"Talker\"?"),

@@ -41,7 +41,7 @@ fn runs_are_started_from_outside_and_count_what_the_target_got() {
     assert_eq!(requests.sum::<u64>(), target.received(), "{runs}");
     assert_eq!(akrida.end(Signal::SIGTERM), Some(0), "{}", akrida.log());
     assert_eq!(Some(exchanges(&akrida.summary())), runs[0]["requests"].as_u64(), "{}", akrida.log());
-    assert!(akrida.log().contains("Aggregated") && akrida.log().contains("a run goes on"), "{}", akrida.log());
+    assert!(akrida.log().contains("Aggregated") && akrida.log().contains("a run is active"), "{}", akrida.log());
     assert_eq!(akrida.left_behind().len(), 0, "{:?}", akrida.left_behind());
 }
 

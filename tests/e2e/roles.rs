@@ -432,5 +432,5 @@ fn a_worker_without_the_code_of_the_users_is_left_out() {
     assert_eq!(master.ended(), Some(1), "{}", master.log());
     assert_eq!(target.received(), 0);
     assert!(other_program.log().contains("no user class Visitor, Customer"), "{}", other_program.log());
-    assert!(no_program.log().contains("are code of that program"), "{}", no_program.log());
+    assert!(no_program.log().contains("are compiled into that program"), "{}", no_program.log());
 }

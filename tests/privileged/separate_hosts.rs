@@ -86,7 +86,7 @@ fn a_rolling_restart_finds_the_masters_under_other_addresses_than_the_configured
     let drills = format!("{REFERENCE}\n  drills: {{ enabled: true, supervised: true }}\n");
     fs::write(directory.path().join("masters.yml"), drills).unwrap();
     let mut masters = [0, 1, 2].map(|host| start_master(&network, host, directory.path()));
-    await_log(directory.path(), "master-1", "this master leads");
+    await_log(directory.path(), "master-1", "this master is the leader");
     let addresses = [1, 2, 0].map(|host| format!("[::ffff:{}]", network.host(host))).join(",");
     let mut drill = program();
     drill.args(["drill", "rolling-restart", "--masters", &addresses]);

@@ -30,7 +30,7 @@ impl Feed {
             request.headers_mut().insert(*name, value.parse().expect("a value"));
         }
         let stream = TcpStream::connect(place).expect("a master that listens");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a time-out");
+        stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
         match tungstenite::client(request, stream) {
             Ok((socket, _)) => Ok(Self(socket)),
             Err(tungstenite::HandshakeError::Failure(Error::Http(answer))) => Err(answer.status().as_u16()),

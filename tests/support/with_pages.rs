@@ -13,7 +13,7 @@ use super::raw_http;
 use super::waiting::{eventually, gets_to};
 
 /// What the program says last when its web UI is there.
-const IS_THERE: &str = "Ctrl-C ends the program.";
+const IS_THERE: &str = "Ctrl-C exits.";
 
 /// The program in a folder of its own. It is killed when this is dropped.
 #[derive(Debug)]

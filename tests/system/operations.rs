@@ -174,7 +174,7 @@ fn a_port_that_another_program_has_is_named() {
     let bridge = ["bridge", "--master-host", "127.0.0.1", "--listen", &address];
     let output = program().args(bridge).output().expect("it starts");
     assert_eq!(output.status.code(), Some(1), "{}", text(&output));
-    let refused = format!("{address} cannot be listened on: Address already in use");
+    let refused = format!("{address} cannot be bound: Address already in use");
     assert!(text(&output).contains(&refused), "{}", text(&output));
 }
 

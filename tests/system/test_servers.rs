@@ -111,7 +111,7 @@ fn a_bad_server_that_goes_on_gives_what_it_promises() {
         if silent == Misbehaviour::StallsAfterHeaders {
             read_head(&mut stream);
         }
-        stream.set_read_timeout(Some(Duration::from_millis(100))).expect("a time-out");
+        stream.set_read_timeout(Some(Duration::from_millis(100))).expect("a timeout");
         let end = stream.read(&mut [0; 100]).expect_err("silence");
         assert_eq!(end.kind(), ErrorKind::WouldBlock, "{silent:?}");
         assert_eq!(server.requests(), 1);

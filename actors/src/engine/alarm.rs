@@ -20,7 +20,7 @@ impl Alarm {
     pub(super) async fn wait_until(&self, due: Instant) {
         let timer = self.0.get_or_init(|| {
             let opened = SystemTimer::open();
-            opened.inspect_err(|error| tracing::warn!(%error, "arrivals may be two milliseconds late")).ok()
+            opened.inspect_err(|error| tracing::warn!(%error, "no precise timer: arrivals may be up to 2 ms late")).ok()
         });
         let is_over = match timer {
             Some(timer) => timer.wait_until(due).await.is_ok(),

@@ -70,7 +70,7 @@ impl Engine {
             });
             let outcome = outcome.await;
             arbiter.stop();
-            outcome.unwrap_or_else(|_| HookEnd::Failed("its thread has died".into()).into())
+            outcome.unwrap_or_else(|_| HookEnd::Failed("its thread panicked".into()).into())
         })
     }
 }

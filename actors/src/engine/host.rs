@@ -110,7 +110,7 @@ impl UserHost {
 
     pub(super) fn stop(user: &Addr<UserActor>, mode: StopMode) {
         if let Err(error) = user.try_send(Stop(mode)) {
-            tracing::debug!(%error, "user is ending already");
+            tracing::debug!(%error, "the user is already stopping");
         }
     }
 

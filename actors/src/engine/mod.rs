@@ -179,7 +179,7 @@ impl Preparation {
             self.clone().on(arbiter, place)
         }));
         let actors: Vec<_> = ready.await.into_iter().flatten().collect();
-        if actors.is_empty() { Err("no arbiter is left".into()) } else { Ok(actors) }
+        if actors.is_empty() { Err("no event loop is running".into()) } else { Ok(actors) }
     }
 
     /// Gets an arbiter ready, on its thread.
@@ -190,7 +190,7 @@ impl Preparation {
             let _ = sender.send(self.start(place));
         });
         if !spawned {
-            tracing::error!("an arbiter has died");
+            tracing::error!("an event loop panicked");
         }
         ready
     }

@@ -85,7 +85,7 @@ impl EngineOptions {
             };
         }
         let (http, external_runner) = (self.http.clone(), self.external_runner.clone());
-        let scenario = self.scenario.clone().ok_or("the run brings no scenario that this worker can run")?;
+        let scenario = self.scenario.clone().ok_or("the run has no scenario that this worker can run")?;
         Ok(Prepared { scenario, http, external_runner, warnings: Vec::new() })
     }
 }

@@ -109,7 +109,7 @@ impl UserPool for RunningUsers {
             let mut sealed = Sealed::default();
             for drained in drained.await {
                 let Ok(drained) = drained else {
-                    tracing::error!("a stats collector has died");
+                    tracing::error!("a stats collector panicked");
                     continue;
                 };
                 sealed.measurements.merge(&drained.measurements);
@@ -134,7 +134,7 @@ where
     Box::pin(async move {
         for outcome in sent.await {
             if let Err(error) = outcome {
-                tracing::error!(%error, "an arbiter does not take orders");
+                tracing::error!(%error, "an event loop does not accept commands");
             }
         }
     })

@@ -40,7 +40,7 @@ impl EngineServices {
         let preparation = Preparation { remote_users: Some(users), ..self.preparation };
         let actors = preparation.on(&self.arbiter, ArbiterPosition { arbiter: 0, arbiters: 1 }).await;
         // The runner's own pool leases and reports the rows.
-        Ok(Box::new(RunningUsers::new(vec![actors.map_err(|_| "no arbiter is left")?], Arc::default(), slots)))
+        Ok(Box::new(RunningUsers::new(vec![actors.map_err(|_| "no event loop is running")?], Arc::default(), slots)))
     }
 }
 

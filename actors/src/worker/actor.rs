@@ -208,9 +208,9 @@ impl WorkerActor {
         }
         let (used, limit) = (vitals.memory_bytes, vitals.memory_limit_bytes.unwrap_or(0));
         if may_start {
-            tracing::info!("there is memory for more users again: {used} bytes are used, and {limit} may be");
+            tracing::info!("memory is available for more users again: {used} bytes used, limit {limit}");
         } else {
-            tracing::warn!("no memory left for more users: {used} bytes are used, and {limit} may be");
+            tracing::warn!("no memory left for more users: {used} bytes used, limit {limit}");
         }
         self.permit.set_may_start(may_start);
         self.step(Input::MayStart(may_start), context);
@@ -230,7 +230,7 @@ impl WorkerActor {
             Output::Prepare(assignment) => self.prepare(*assignment, context),
             Output::Hook(action) => self.carry_out_hook(action, context),
             Output::Finished(run) => {
-                tracing::debug!(%run, "everything of the run is safe");
+                tracing::debug!(%run, "all statistics of the run are acknowledged");
                 self.forget_load();
             }
             Output::Abandon { run, lost_deltas } => self.abandon(run, lost_deltas, context),
@@ -238,7 +238,7 @@ impl WorkerActor {
             Output::PutOff { reason } => self.log_put_off(reason),
             Output::Die => akrida_os::die("a drill"),
             Output::Rejected { reason } => {
-                tracing::error!(%reason, "this worker cannot go on");
+                tracing::error!(%reason, "this worker cannot continue");
                 self.end_with(WorkerEnd::Rejected { reason }, context);
             }
             of_users => self.carry_out_on_users(of_users, context),
@@ -267,9 +267,9 @@ impl WorkerActor {
     /// The same reason again and again is said once, until a run begins.
     fn log_put_off(&mut self, reason: Arc<str>) {
         if self.put_off.as_ref() == Some(&reason) {
-            tracing::debug!(%reason, "this worker is not taken yet");
+            tracing::debug!(%reason, "the leader has not accepted this worker yet");
         } else {
-            tracing::warn!("this worker is not taken: {reason}; it asks again every {:?}", NOT_NOW_RETRY);
+            tracing::warn!("the leader rejected this worker: {reason}; retrying every {:?}", NOT_NOW_RETRY);
             self.put_off = Some(reason);
         }
     }
@@ -292,7 +292,7 @@ impl WorkerActor {
                 Self::then(run, moved, move |()| RunEvent::SlotsLeft { epoch }, context);
             }
             Output::Drain { within_us } => {
-                tracing::warn!("no leader has answered for too long: users stop until one does");
+                tracing::warn!("lease expired: users stop until a leader responds");
                 Self::then(load.run, load.suspend(within_us), |()| RunEvent::Drained, context);
             }
             Output::EndLoad { within_us } => {
@@ -398,9 +398,9 @@ impl WorkerActor {
 
     fn abandon(&mut self, run: RunId, lost_deltas: usize, context: &mut Context<Self>) {
         if lost_deltas > 0 {
-            tracing::warn!(%run, lost_deltas, "a run is given up; what was not merged of it is lost");
+            tracing::warn!(%run, lost_deltas, "run abandoned; its unacknowledged statistics are lost");
         } else {
-            tracing::info!(%run, "a run is given up");
+            tracing::info!(%run, "run abandoned");
         }
         let Some(load) = self.forget_load() else { return };
         self.leaving.send_modify(|runs| *runs += 1);

@@ -69,7 +69,7 @@ impl Masters {
             LinkEvent::Says(Downlink::Message(message)) => {
                 let leads = self.leader.is(link);
                 if !leads {
-                    tracing::debug!(link = link.0, "a master that does not lead says something");
+                    tracing::debug!(link = link.0, "ignoring a message from a follower");
                 }
                 leads.then_some(Input::Message(message)).into_iter().collect()
             }
@@ -124,7 +124,7 @@ impl Masters {
             }
         };
         if let Err(error) = sent {
-            tracing::debug!(%error, "the link to the leader takes no messages");
+            tracing::debug!(%error, "the connection to the leader does not accept messages");
         }
     }
 
@@ -134,7 +134,7 @@ impl Masters {
     }
 
     fn give_up(&mut self, link: LinkId, reason: Arc<str>) -> Vec<Input> {
-        tracing::error!(link = link.0, %reason, "a link to a master was given up");
+        tracing::error!(link = link.0, %reason, "gave up connecting to a master");
         self.links.insert(link, Link { is_given_up: true, ..Link::default() });
         let given_up = self.links.values().filter(|link| link.is_given_up).count();
         let none_left = given_up >= self.count && given_up == self.links.len();

@@ -31,8 +31,8 @@ impl ClassConfig {
         let number = |value: &Value| match value {
             Value::Null => Ok(None),
             Value::String(text) if text.trim().is_empty() => Ok(None),
-            Value::String(text) => text.trim().parse().map(Some).map_err(|_| format!("{text:?} is no number")),
-            other => other.as_f64().map(Some).ok_or_else(|| format!("{other} is no number")),
+            Value::String(text) => text.trim().parse().map(Some).map_err(|_| format!("{text:?} is not a number")),
+            other => other.as_f64().map(Some).ok_or_else(|| format!("{other} is not a number")),
         };
         let mut change = ClassChange {
             class: self.user_class_name,
@@ -46,7 +46,7 @@ impl ClassConfig {
         }
         if let Some(count) = number(&self.fixed_count)? {
             if count < 0.0 || count.fract() != 0.0 || count > limits::USERS_MAX as f64 {
-                return Err(format!("fixed_count: {count} is no number of users"));
+                return Err(format!("fixed_count: {count} is not a number of users"));
             }
             change.fixed_count = Some(count as u64);
         }

@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 use crate::{QueueEntry, RunListed};
 
 /// How the warning of a master begins that does not hear a leader. Another one may lead all the same.
+/// Released clients match this text.
 pub const HEARS_NO_LEADER: &str = "this master hears no leader";
 
 /// The state of a cluster as one master knows it.

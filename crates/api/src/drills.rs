@@ -64,7 +64,7 @@ impl FromStr for Drill {
     fn from_str(text: &str) -> Result<Self, String> {
         Self::ALL.into_iter().find(|drill| drill.as_str() == text).ok_or_else(|| {
             let names: Vec<_> = Self::ALL.iter().map(|drill| drill.as_str()).collect();
-            format!("there is no such drill; allowed: {}", names.join(", "))
+            format!("unknown drill; allowed: {}", names.join(", "))
         })
     }
 }

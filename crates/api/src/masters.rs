@@ -73,7 +73,7 @@ impl Authorization {
     /// When it cannot be one, without the text.
     pub fn of_token(token: &str) -> Result<Self, String> {
         if token.is_empty() || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err("this is no API token; allowed: visible ASCII characters".to_owned());
+            return Err("invalid API token; allowed: visible ASCII characters".to_owned());
         }
         Ok(Self(format!("Bearer {token}").into()))
     }
@@ -87,7 +87,7 @@ impl Authorization {
             Some((user, password)) if !user.is_empty() && !password.is_empty() => {
                 Ok(Self(format!("Basic {}", BASE64_STANDARD.encode(text)).into()))
             }
-            _ => Err("this is not a user and a password, expected `user:password`".to_owned()),
+            _ => Err("invalid credentials, expected `user:password`".to_owned()),
         }
     }
 
@@ -175,7 +175,7 @@ impl FromStr for MasterUrl {
         let authorization = login.map(Authorization::of_login).transpose()?;
         let text = if scheme.is_empty() { place.to_owned() } else { format!("{scheme}://{place}") };
         let text = text.as_str();
-        let wrong = || format!("\"{text}\" is not a master; allowed: HOST or HOST:PORT, such as m1:{WEB_PORT}");
+        let wrong = || format!("invalid master address \"{text}\"; allowed: HOST or HOST:PORT, such as m1:{WEB_PORT}");
         let is_https = scheme == "https";
         let place = text.strip_prefix(if is_https { "https://" } else { "http://" }).unwrap_or(text);
         let place = place.strip_suffix('/').unwrap_or(place);
@@ -213,9 +213,9 @@ pub fn parse_list(text: &str) -> Result<Vec<MasterUrl>, String> {
     let parts = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|part| !part.is_empty());
     let masters: Vec<MasterUrl> = parts.map(str::parse).collect::<Result<_, _>>()?;
     match masters.len() {
-        0 => Err("no master is named".to_owned()),
+        0 => Err("no master is specified".to_owned()),
         count if count > limits::CLIENT_MASTERS_MAX => {
-            Err(format!("{count} masters are named; allowed: up to {}", limits::CLIENT_MASTERS_MAX))
+            Err(format!("{count} masters are specified; allowed: up to {}", limits::CLIENT_MASTERS_MAX))
         }
         _ => Ok(masters),
     }

@@ -67,7 +67,7 @@ fn are_one(host: &str, other: &str) -> bool {
 fn with_text(bundle: Option<&Arc<Bundle>>, text: &str) -> Result<Arc<Bundle>, String> {
     let Some(bundle) = bundle else { return Ok(Arc::new(new(text))) };
     if !matches!(bundle.kind, BundleKind::Scenario(_)) {
-        return Err(format!("the users of {} are code of that program, not a text", bundle.name));
+        return Err(format!("the users of {} are compiled into that program and have no scenario text", bundle.name));
     }
     if *bundle.text == *text {
         return Ok(Arc::clone(bundle));

@@ -325,8 +325,8 @@ fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
     let ClusterStatus { name, cluster_id, warnings, .. } = other;
     if !cluster_id.is_empty() && !best.cluster_id.is_empty() && cluster_id != best.cluster_id {
         return vec![format!(
-            "{name} belongs to another cluster: {cluster_id}; to have it in this one, start it with an empty data folder and \
-             run 'akrida cluster replace {name}'"
+            "{name} belongs to another cluster: {cluster_id}; to add it to this one, start it with an empty data \
+             directory and run 'akrida cluster replace {name}'"
         )];
     }
     // What it says of itself would read as if nobody led.

@@ -10,7 +10,7 @@ use akrida_api::{ApiError, FILES_LACKING};
 pub enum ClientError {
     /// No master answered, or none that could act, for as long as the client was patient. What was asked may have been
     /// done all the same.
-    #[error("no master of {masters} could act for {} s: {last}", .waited.as_secs())]
+    #[error("no master of {masters} was available for {} s: {last}", .waited.as_secs())]
     Unreachable {
         /// Who was asked.
         masters: String,
@@ -34,7 +34,7 @@ pub enum ClientError {
     #[error("{0}")]
     File(std::io::Error),
     /// The answer is none of a master of Akrida.
-    #[error("{master} gave an answer that is none of Akrida's: {reason}")]
+    #[error("{master} sent a response that is not from Akrida: {reason}")]
     Malformed {
         /// Who answered.
         master: String,

@@ -99,7 +99,7 @@ impl Masters {
             if rounds == 1 {
                 let total_s = self.patience.total.as_secs();
                 tracing::warn!(
-                    "no master can act at the moment ({last}); trying again for {total_s} s (--masters or AKRIDA_MASTERS \
+                    "no master is available ({last}); retrying for {total_s} s (--masters or AKRIDA_MASTERS \
                      names others)"
                 );
             }

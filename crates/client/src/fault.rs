@@ -26,7 +26,7 @@ impl Fault {
             }
             // It stands for a connection that has ended before the answer.
             SendRequestError::Connect(ConnectError::Disconnected) => {
-                Self::passing("the connection was closed without an answer: the master ended, or this is no web port")
+                Self::passing("connection closed without a response: the master exited, or this is not a web port")
             }
             _ => Self::passing(error.to_string()),
         }
@@ -37,12 +37,12 @@ impl Fault {
             Error::InvalidMessage(_) => "leave out https:// before its address",
             Error::InvalidCertificate(reason) => match reason {
                 CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_) => {
-                    "name who signed it, or the certificate itself, with --masters-ca"
+                    "pass its CA, or the certificate itself, with --masters-ca"
                 }
                 CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                    "call the master by a name that is on it"
+                    "use a host name that the certificate lists"
                 }
-                _ => "renew it, and see whether the clocks are right",
+                _ => "renew it, and check the clocks",
             },
             _ => return Self::passing(fault::text(fault)),
         };

@@ -63,7 +63,7 @@ impl FollowedRun {
     /// When too many orders wait.
     pub fn order(&self, order: OperatorCommand) -> Result<(), String> {
         let is_stop = matches!(order, OperatorCommand::Stop);
-        self.orders.try_send(order).map_err(|_| "too many orders wait for the cluster".to_owned())?;
+        self.orders.try_send(order).map_err(|_| "too many commands are pending".to_owned())?;
         self.is_stopped_from_here.set(is_stop || self.is_stopped_from_here.get());
         Ok(())
     }
@@ -102,7 +102,7 @@ async fn publish(
                 }
             }
             Err(ClientError::Unreachable { last, .. }) if heard.elapsed() < limits::CLIENT_RUN_LOST_AFTER => {
-                tracing::warn!("no master tells of the run ({last}); it goes on without them, and is still followed");
+                tracing::warn!("no master reports on the run ({last}); the load continues, retrying");
             }
             Err(error) if error.is_no_such_run() => return Err(format!("the cluster no longer knows run {run}")),
             Err(error) => return Err(error.to_string()),

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
     use crate::http_client;
 
-    const SIGN_IN: &str = r#"{"error":"not_let_in","reason":"this needs somebody who has signed in"}"#;
+    const SIGN_IN: &str = r#"{"error":"not_let_in","reason":"authentication required"}"#;
     const FOREIGN: &str = r#"{"error":"unauthorized","reason":"authentication required"}"#;
 
     #[test]

@@ -12,7 +12,7 @@ pub fn base_path(text: &str) -> Result<String, String> {
     match bare.strip_prefix('/') {
         None if bare.is_empty() => Ok(String::new()),
         Some(names) if names.split('/').all(is_name) => Ok(bare.to_owned()),
-        _ => Err(format!("{text:?} is no path; {allowed}")),
+        _ => Err(format!("invalid path {text:?}; {allowed}")),
     }
 }
 

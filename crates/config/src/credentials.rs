@@ -78,7 +78,7 @@ pub fn user_name(text: &str) -> Result<String, String> {
     if is_short && text.trim() == text && !text.contains(|c: char| c == ':' || c.is_control()) {
         return Ok(text.to_owned());
     }
-    Err(format!("this is no name of a user; allowed: 1 to {} characters, no colon", limits::USER_NAME_CHARS_MAX))
+    Err(format!("invalid user name; allowed: 1 to {} characters, no colon", limits::USER_NAME_CHARS_MAX))
 }
 
 impl Credentials {
@@ -109,7 +109,7 @@ fn user_and_rest<'t>(text: &'t str, rest_name: &str) -> Result<(&'t str, &'t str
             user_name(user)?;
             Ok((user, rest))
         }
-        _ => Err(format!("this is not a user and a {rest_name}, expected `user:{rest_name}`")),
+        _ => Err(format!("invalid credentials, expected `user:{rest_name}`")),
     }
 }
 

@@ -67,7 +67,7 @@ fn expanded(text: &str, surroundings: &ConfigContext<'_>) -> Result<Option<Strin
 /// What stands for the inside of one `${...}`. An empty variable counts as not set.
 fn value(inside: &str, surroundings: &ConfigContext<'_>) -> Result<String, String> {
     let Some(EnvironmentVariable { name, default }) = EnvironmentVariable::named(inside) else {
-        return Err("between `${` and `}` stands no name of a variable; write `$${` for the characters".to_owned());
+        return Err("invalid variable name between `${` and `}`; write `$${` for the characters".to_owned());
     };
     if default.is_some_and(|default| default.contains("${")) {
         return Err(format!("the default of `${{{name}}}` cannot hold a variable itself"));

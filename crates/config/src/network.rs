@@ -83,7 +83,7 @@ pub fn host_name(text: &str) -> Result<String, String> {
     if !bare.is_empty() && bare.len() <= HOST_NAME_CHARS_MAX && (is_address || is_name(bare)) {
         return Ok(bare.to_owned());
     }
-    Err(format!("{:?} is no host name or address", shown(text)))
+    Err(format!("invalid host name or address {:?}", shown(text)))
 }
 
 /// An address to listen on; `*` is all of them.
@@ -143,7 +143,7 @@ impl FromStr for TrustedProxy {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || {
             let expected = "one such as `10.0.0.1` or `10.0.0.0/8`";
-            format!("{:?} is no IP address or network, expected {expected}", shown(text))
+            format!("invalid IP address or network {:?}, expected {expected}", shown(text))
         };
         let (address, bits) = match text.split_once('/') {
             Some((address, bits)) => (address, Some(bits)),

@@ -51,7 +51,7 @@ pub fn bytes_of(text: &str) -> Result<u64, String> {
         .and_then(|bytes| thousandths_of(number)?.checked_mul(u128::from(bytes)))
         .and_then(|thousandths| u64::try_from(thousandths / 1_000).ok())
         .filter(|bytes| *bytes > 0)
-        .ok_or_else(|| format!("{:?} is no size, expected {SIZE}", shown(text)))
+        .ok_or_else(|| format!("invalid size {:?}, expected {SIZE}", shown(text)))
 }
 
 /// Reads a share of a processor in thousandths of a core.
@@ -68,7 +68,7 @@ pub fn cpu_millis_of(text: &str) -> Result<u32, String> {
     millis
         .and_then(|millis| u32::try_from(millis).ok())
         .filter(|millis| *millis > 0)
-        .ok_or_else(|| format!("{:?} is no share of a processor, expected {CPU}", shown(text)))
+        .ok_or_else(|| format!("invalid CPU limit {:?}, expected {CPU}", shown(text)))
 }
 
 /// Reads a percentage.
@@ -79,7 +79,7 @@ pub fn percent_of(text: &str) -> Result<u8, String> {
     text.strip_suffix('%')
         .and_then(|number| number.trim_end().parse::<u8>().ok())
         .filter(|percent| (1..=100).contains(percent))
-        .ok_or_else(|| format!("{:?} is no percentage, expected {PERCENT}", shown(text)))
+        .ok_or_else(|| format!("invalid percentage {:?}, expected {PERCENT}", shown(text)))
 }
 
 fn number_and_unit(text: &str) -> (&str, &str) {

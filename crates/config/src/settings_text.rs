@@ -55,7 +55,7 @@ impl MasterConfig {
             yaml.logging(&self.logging);
             yaml.section("drills", |yaml| {
                 yaml.plain("enabled", self.drills.is_enabled);
-                yaml.or("supervised", self.drills.is_supervised, "found out by each master");
+                yaml.or("supervised", self.drills.is_supervised, "detected by each master");
             });
             match &self.webhooks[..] {
                 [] => yaml.comment("webhooks: none"),
@@ -73,13 +73,13 @@ impl MasterConfig {
                 yaml.text("base_path", &self.web.base_path);
             }
             match &self.web.users[..] {
-                [] => yaml.comment("auth_users: everybody is let in"),
+                [] => yaml.comment("auth_users: none, no authentication"),
                 users => yaml.section("auth_users", |yaml| users.iter().for_each(|user| yaml.user(user))),
             }
             let proxies: Vec<String> = self.web.trusted_proxies.iter().map(ToString::to_string).collect();
             yaml.texts("trusted_proxies", &proxies);
             match &self.web.tls {
-                None => yaml.comment("tls: none, it speaks HTTP"),
+                None => yaml.comment("tls: none, plain HTTP"),
                 Some(WebTlsFiles { certificate, key }) => yaml.section("tls", |yaml| {
                     yaml.text("certificate", &certificate.display().to_string());
                     yaml.text("key", &key.display().to_string());

@@ -94,7 +94,7 @@ pub struct WorkerOverrides {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WorkerError {
     /// Two things would listen on the same port.
-    #[error("port {port} is taken twice, by metrics and by health checks")]
+    #[error("port {port} is used twice, by metrics and by health checks")]
     PortTakenTwice {
         /// The port.
         port: u16,

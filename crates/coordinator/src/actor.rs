@@ -57,14 +57,14 @@ impl CoordinatorActor {
 
     pub(super) fn receive_log(&mut self, event: LogEvent) {
         match event {
-            LogEvent::Leads { term } => tracing::debug!(term, "this master leads"),
+            LogEvent::Leads { term } => tracing::debug!(term, "this master is the leader"),
             LogEvent::Follows { term, .. } if self.master().coordinator().is_some() => {
-                tracing::info!(term, "this master no longer leads");
+                tracing::info!(term, "this master is no longer the leader");
             }
             _ => {}
         }
         if let Err(divergence) = self.wiring.receive_log(&mut self.host, event) {
-            tracing::error!("{divergence}; this master ends, so that it never shows another state than the others");
+            tracing::error!("{divergence}; this master exits, so that its state cannot diverge from the others'");
             std::process::abort()
         }
     }

@@ -8,20 +8,20 @@ use akrida_state::worker::LossReason;
 pub(super) fn log(command: &Command) {
     match command {
         Command::ExcludeWorker { run, worker, reason } => {
-            tracing::warn!(%run, %worker, "a worker is left out of the run: {}", summary(reason));
+            tracing::warn!(%run, %worker, "a worker is excluded from the run: {}", summary(reason));
         }
         Command::LoseWorker { worker, reason, .. } => match reason {
-            LossReason::Goodbye => tracing::debug!(%worker, "a worker has said goodbye"),
-            LossReason::Silence => tracing::warn!(%worker, "a worker is lost: it was not heard of for too long"),
+            LossReason::Goodbye => tracing::debug!(%worker, "a worker has deregistered"),
+            LossReason::Silence => tracing::warn!(%worker, "a worker is lost: heartbeat timeout"),
             LossReason::Died => tracing::warn!(%worker, "a worker is lost: its process is gone"),
         },
         Command::Dequeue { run, reason } => tracing::info!(%run, "a queued run will not start: {reason}"),
-        Command::ReadmitWorker { worker } => tracing::info!(%worker, "a worker that was lost too often may come back"),
+        Command::ReadmitWorker { worker } => tracing::info!(%worker, "a worker is released from quarantine"),
         Command::ClaimHost { run, host, after_epoch: 1.., .. } => {
             tracing::info!(%run, host = %host.name, "another host has taken over the master-side code");
         }
         Command::LoseHost { run, epoch, .. } => {
-            tracing::warn!(%run, epoch, "the host of the master-side code is lost: it was silent for too long");
+            tracing::warn!(%run, epoch, "the host of the master-side code is lost: heartbeat timeout");
         }
         _ => {}
     }

@@ -16,7 +16,7 @@ static APPLIED: LazyLock<Histogram> = LazyLock::new(|| {
 });
 
 static REPEATED: LazyLock<IntCounter> = LazyLock::new(|| {
-    let help = "Orders that came once more with the same key, and were answered as the first time.";
+    let help = "Commands that were retried with the same idempotency key.";
     register_int_counter!("locust_idempotent_replays_total", help).expect(ONCE)
 });
 

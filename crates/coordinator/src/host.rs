@@ -102,7 +102,7 @@ impl ProcessHost {
     fn log_refusal(&mut self, worker: &WorkerId, message: &ToWorker) {
         let (ToWorker::NotNow { reason } | ToWorker::Refused { reason }) = message else { return };
         if let Some(times) = self.refused.note(&worker.0, reason, self.clock.elapsed()) {
-            tracing::warn!(%worker, times, "worker is not taken: {reason}");
+            tracing::warn!(%worker, times, "worker rejected: {reason}");
         }
     }
 }
@@ -138,7 +138,7 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
         };
         // A worker that does not take its messages is as good as gone: its link notices that itself.
         if let Err(error) = link.try_send(message) {
-            tracing::warn!(%worker, %error, "worker does not take messages");
+            tracing::warn!(%worker, %error, "worker does not accept messages");
         }
     }
 

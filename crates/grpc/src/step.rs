@@ -247,7 +247,7 @@ fn protos<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<Opti
     let (files, import_paths) = (files?, import_paths?);
     let Some(at) = step.get("proto") else {
         let Some(at) = step.get("import_paths") else { return Some(None) };
-        reader.problem(&at, "`import_paths` has a meaning only beside `proto`");
+        reader.problem(&at, "`import_paths` applies only with `proto`");
         return None;
     };
     let key = [&files, &import_paths].map(|names| names.iter().map(|name| (*name).to_owned()).collect());

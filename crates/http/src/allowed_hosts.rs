@@ -35,7 +35,8 @@ impl FromStr for AllowedHost {
 
     /// Reads `HOST` or `HOST:PORT`, without a scheme and a path.
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || format!("\"{text}\" is no host; allowed: HOST or HOST:PORT, such as shop.test or 10.0.0.5:8080");
+        let wrong =
+            || format!("invalid host \"{text}\"; allowed: HOST or HOST:PORT, such as shop.test or 10.0.0.5:8080");
         let is_bare_v6 = text.parse::<Ipv6Addr>().is_ok();
         let (host, port) = match text.rsplit_once(':') {
             Some((host, port)) if !is_bare_v6 && !port.ends_with(']') => {

@@ -96,7 +96,7 @@ mod tests {
         assert_eq!(watchdog.watch(soon, pin!(ready(3))).await, Ok(3));
         let later = soon + Duration::from_millis(10);
         assert_eq!(watchdog.watch(later, pin!(pending::<()>())).await, Err(Elapsed));
-        assert!(Instant::now() >= later, "an early alarm is not a time-out");
+        assert!(Instant::now() >= later, "an early alarm is not a timeout");
     }
 
     #[actix_rt::test]

@@ -41,7 +41,7 @@ pub(crate) fn of(document: &Node) -> Result<Tool, String> {
     } else if has("info") && has("item") {
         Ok(Tool::Postman)
     } else if document.path(&["collection", "item"]).is_some() {
-        Err("this is an answer of Postman's API: the collection is what stands under `collection`".into())
+        Err("this is a response of Postman's API: the collection is under `collection`".into())
     } else if has("requests") && has("order") {
         Err("this is a Postman collection of format 1: export it as v2.1".into())
     } else if has("_postman_variable_scope") {

@@ -224,7 +224,7 @@ where
     let told = bridge.send(message);
     Box::pin(async move {
         if let Err(error) = told.await {
-            tracing::error!(%error, "the bridge to Locust takes no orders");
+            tracing::error!(%error, "the bridge to Locust does not accept commands");
         }
     })
 }
@@ -289,7 +289,7 @@ impl UserPool for LocustUsers {
         let drained = self.bridge.send(Drain);
         Box::pin(async move {
             drained.await.unwrap_or_else(|error| {
-                tracing::error!(%error, "the bridge to Locust has ended: what it had measured is lost");
+                tracing::error!(%error, "the bridge to Locust has ended: its unreported statistics are lost");
                 Sealed::default()
             })
         })

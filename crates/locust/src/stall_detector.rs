@@ -6,7 +6,7 @@ use crate::limits;
 use crate::message::from_worker::Report;
 
 /// What the report of a run calls requests that were not sent for that reason.
-const STOOD_STILL: &str = "a Locust process stood still";
+const STOOD_STILL: &str = "a Locust process stalled";
 
 /// Watches the reports of one process.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,8 +32,8 @@ impl StallDetector {
         }
         tracing::warn!(
             node,
-            "a Locust process reported nothing for {pause_s:.0} s, and its users stood still: code of the locustfile may wait \
-             without letting others run, or the machine was too busy"
+            "a Locust process reported nothing for {pause_s:.0} s, and its users stalled: the locustfile may block \
+             without yielding to gevent, or the machine was overloaded"
         );
         measured.generator_errors.insert(STOOD_STILL.into(), unsent);
     }

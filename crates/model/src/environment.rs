@@ -55,7 +55,8 @@ impl<'t> EnvironmentVariable<'t> {
     /// # Errors
     /// Says why it has neither.
     pub fn value(&self, read: io::Result<Vec<u8>>) -> Result<String, String> {
-        let text = read.and_then(|bytes| String::from_utf8(bytes).map_err(|_| io::Error::other("it is no UTF-8 text")));
+        let text =
+            read.and_then(|bytes| String::from_utf8(bytes).map_err(|_| io::Error::other("it is not valid UTF-8")));
         let reason = match text.as_deref().map(without_line_break) {
             Ok("") => "it is empty".to_owned(),
             Ok(value) => return Ok(value.to_owned()),

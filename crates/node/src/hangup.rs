@@ -32,11 +32,11 @@ pub(crate) fn listen(https: Option<Https>) -> io::Result<()> {
     actix_rt::spawn(async move {
         while hangups.recv().await.is_some() {
             if !reads_something {
-                tracing::warn!("SIGHUP changes nothing here: restart this process to have it read its configuration");
+                tracing::warn!("SIGHUP does not reload the configuration; restart this process to apply changes");
             }
             logging::reopen_file();
             match https.as_ref().map(Https::renew) {
-                Some(Ok(())) => tracing::info!("the certificate of the web port was read again"),
+                Some(Ok(())) => tracing::info!("reloaded the certificate of the web port"),
                 Some(Err(error)) => tracing::error!("the web port keeps its old certificate: {error}"),
                 None => {}
             }

@@ -37,5 +37,5 @@ pub(crate) fn tls(files: Option<&TlsFiles>) -> anyhow::Result<Option<LinkTls>> {
 pub(crate) fn https(config: &MasterConfig) -> anyhow::Result<Option<Https>> {
     let Some(files) = &config.web.tls else { return Ok(None) };
     let authority = config.tls.as_ref().map(|tls| tls.ca.as_path());
-    Https::load(files, authority).context("the web port cannot speak HTTPS").map(Some)
+    Https::load(files, authority).context("cannot enable HTTPS on the web port").map(Some)
 }

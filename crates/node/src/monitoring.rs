@@ -33,7 +33,7 @@ pub(crate) fn start(name: &str, config: &MonitoringConfig, watched: &Arc<dyn Wat
                 "{error}; this process serves no metrics there: set monitoring.metrics_port to a free port, or \
                  monitoring.metrics_enabled to false"
             ),
-            Err(error) => return Err(error).context(TransientError::new("monitoring does not start")),
+            Err(error) => return Err(error).context(TransientError::new("cannot start monitoring")),
         }
     }
     Ok(Monitoring { _ports: ports, _reports: ServiceReports::start(Arc::clone(watched)) })

@@ -17,6 +17,6 @@ const KILLED: i32 = 128 + 9;
 
 /// Ends the process at once, as if it had been killed: nobody is told, and nothing more is sent or written.
 pub fn die(why: &str) -> ! {
-    tracing::error!("this process dies at once: {why}");
+    tracing::error!("this process exits immediately: {why}");
     std::process::exit(KILLED)
 }

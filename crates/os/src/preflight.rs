@@ -30,7 +30,7 @@ pub fn raise_descriptor_limit() -> io::Result<u64> {
 /// Does so for those that need not know the limit.
 pub fn allow_many_descriptors() {
     if let Err(error) = raise_descriptor_limit() {
-        tracing::warn!(%error, "the limit of open files is not known");
+        tracing::warn!(%error, "cannot read the limit of open files");
     }
 }
 

@@ -24,16 +24,16 @@ pub struct MemberChange {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeRefused {
     /// Only the leader changes members.
-    #[error("this master does not lead")]
+    #[error("this master is not the leader")]
     NotLeader,
     /// The leader would be removed. It is giving the lead to another master, which must be asked again.
-    #[error("this master leads; the lead goes to another one first")]
+    #[error("this master is the leader; leadership must be transferred first")]
     RemovesLeader,
     /// The one before is not finished.
-    #[error("the members are being changed already")]
+    #[error("a membership change is already in progress")]
     UnderWay,
     /// It changes nothing, contradicts itself, or leaves nobody.
-    #[error("the change makes no sense: {0}")]
+    #[error("invalid membership change: {0}")]
     Senseless(&'static str),
 }
 
@@ -139,9 +139,9 @@ fn makes_sense(change: &MemberChange, conf: &ConfState) -> Result<(), ChangeRefu
     let problem = if added.contains(&0) {
         "an id of 0"
     } else if added.iter().any(|id| removed.contains(id)) {
-        "a member both comes and goes"
+        "a member is both added and removed"
     } else if left == 0 {
-        "nobody would be left"
+        "no member would be left"
     } else if left > limits::MASTERS_MAX {
         "too many masters"
     } else if swap(change, conf).is_empty() {

@@ -77,6 +77,6 @@ pub enum ReplicaError {
     #[error("the Raft group is not configured correctly: {0}")]
     Config(String),
     /// What was stored does not fit together.
-    #[error("the stored log does not fit together: {0}")]
+    #[error("the stored log is inconsistent: {0}")]
     Inconsistent(String),
 }

@@ -52,7 +52,7 @@ pub enum FormationMessage {
 
 /// Bytes that are no message of formation.
 #[derive(Debug, thiserror::Error)]
-#[error("the message about forming a cluster cannot be read")]
+#[error("invalid bootstrap message")]
 pub struct FormationMalformed(#[from] rmp_serde::decode::Error);
 
 impl FormationMessage {
@@ -113,9 +113,9 @@ pub enum FormationOutput {
 pub enum Waiting {
     /// Not everybody has answered.
     #[error(
-        "waiting for {} to answer: a cluster is founded only when every configured master does; if there is a cluster \
-         already and this master is new to it, run `akrida cluster add {name} HOST`; if it has moved, the configuration of \
-         the others must have its new address", .masters.join(", ")
+        "waiting for {} to answer: a cluster is bootstrapped only when every configured master does; if there is a \
+         cluster already and this master is new to it, run `akrida cluster add {name} HOST`; if it has moved, the \
+         configuration of the others must have its new address", .masters.join(", ")
     )]
     Unanswered {
         /// Who is awaited.
@@ -124,13 +124,13 @@ pub enum Waiting {
         name: Arc<str>,
     },
     /// Everybody is there; the first master founds the cluster.
-    #[error("waiting for {0} to found the cluster")]
+    #[error("waiting for {0} to bootstrap the cluster")]
     Founder(Arc<str>),
     /// There is a cluster.
     #[error(
-        "cluster {cluster} exists ({master} belongs to it) but this data folder is empty: if this master lost its \
-         disk, run `akrida cluster replace {name}`; if it is new, run `akrida cluster add {name} HOST`; if most masters have \
-         lost theirs, begin a new cluster with `akrida cluster restore`"
+        "cluster {cluster} exists ({master} belongs to it) but this data directory is empty: if this master lost its \
+         disk, run `akrida cluster replace {name}`; if it is new, run `akrida cluster add {name} HOST`; if most \
+         masters have lost theirs, begin a new cluster with `akrida cluster restore`"
     )]
     ClusterExists {
         /// Which.

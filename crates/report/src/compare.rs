@@ -105,8 +105,8 @@ impl Comparison {
         let _ = match worse {
             _ if self.has_no_base() => writeln!(text, "\nA has no requests: there is nothing to compare B with"),
             0 => writeln!(text, "\nNothing is worse by more than {percent} %"),
-            1 => writeln!(text, "\n1 figure is worse by more than {percent} %"),
-            count => writeln!(text, "\n{count} figures are worse by more than {percent} %"),
+            1 => writeln!(text, "\n1 metric is worse by more than {percent} %"),
+            count => writeln!(text, "\n{count} metrics are worse by more than {percent} %"),
         };
         text
     }

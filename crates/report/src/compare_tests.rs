@@ -117,7 +117,7 @@ POST /basket  p50                  -      2.50 ms        new
               failed               -       0.00 %        new
               requests             -        1.7/s        new
 
-8 figures are worse by more than 10 %
+8 metrics are worse by more than 10 %
 "
     );
     assert_eq!(comparison.to_json()["regressed"], true);

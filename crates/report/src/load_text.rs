@@ -60,7 +60,7 @@ pub fn warm_up(view: &RunView) -> Option<String> {
     let warm_up_s = Some(finite(run.warm_up_s)).filter(|seconds| *seconds > 0.0)?;
     let length = seconds(warm_up_s);
     if run.is_warming_up {
-        return Some(format!("not over when the run ended: these are figures of the warm-up of {length}"));
+        return Some(format!("not over when the run ended: these are results of the warm-up of {length}"));
     }
     let early = view.history.iter().filter(|point| point.unix_ms < run.statistics_since_unix_ms);
     let (requests, failures) = early

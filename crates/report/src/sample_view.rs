@@ -54,7 +54,7 @@ pub(crate) fn small() -> RunView {
         endpoints,
         errors: vec![
             error("GET", "/", "status 503 is not 200", 1),
-            error("POST", "/slow/endpoint", "time-out after 330 ms", 2),
+            error("POST", "/slow/endpoint", "timeout after 330 ms", 2),
         ],
         http_exchanges: 9,
         user_count: 2,

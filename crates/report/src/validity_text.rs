@@ -6,8 +6,14 @@ use akrida_state::view::validity::Verdict;
 #[must_use]
 pub fn meaning(verdict: Verdict) -> &'static str {
     match verdict {
-        Verdict::Valid => "the figures describe the target",
-        Verdict::Degraded => "something disturbed the run: compare the figures with care",
-        Verdict::Invalid => "the figures do not describe the target",
+        Verdict::Valid => "the results describe the target",
+        Verdict::Degraded => "the run was disturbed: compare the results with care",
+        Verdict::Invalid => "the results do not describe the target",
     }
+}
+
+/// The label of a reason. One that does not lower the validity is a note.
+#[must_use]
+pub fn label(verdict: Verdict) -> &'static str {
+    if verdict == Verdict::Valid { "Note" } else { verdict.as_str() }
 }

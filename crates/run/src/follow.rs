@@ -83,7 +83,7 @@ pub async fn follow(
                 OperatorRequest::Stop if stopping => break None,
                 OperatorRequest::Stop => {
                     stopping = true;
-                    tracing::info!("stopping the run; once more leaves at once");
+                    tracing::info!("stopping the run; interrupt again to exit immediately");
                     give(group, OperatorCommand::Stop).await?;
                 }
                 OperatorRequest::AddUsers(delta) => add_users(group, &views, &display, delta).await?,
@@ -118,7 +118,7 @@ pub async fn watch(mut views: ViewReceiver, prints_tables: bool) -> anyhow::Resu
 fn warn_of_excluded(view: &RunView, known: &mut BTreeSet<WorkerId>) {
     for (worker, reason) in view.incidents.excluded_workers.iter().filter(|_| view.status != Status::Stopped) {
         if known.insert(worker.clone()) {
-            tracing::warn!("worker {worker} is left out of the run: {}", summary(reason));
+            tracing::warn!("worker {worker} is excluded from the run: {}", summary(reason));
         }
     }
 }
@@ -132,7 +132,7 @@ fn warn_of_failed_refresh(view: &RunView, known: &mut u64) {
 
 async fn ended(views: &mut ViewReceiver) -> anyhow::Result<Arc<RunView>> {
     let is_over = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| view.status == Status::Stopped);
-    let view = views.wait_for(is_over).await.context("the run is no longer heard of")?;
+    let view = views.wait_for(is_over).await.context("lost contact with the run")?;
     view.clone().context("a run that has ended has a view")
 }
 
@@ -147,7 +147,7 @@ async fn next_wish(signals: &mut Signals, display: &mut Display) -> OperatorRequ
             Some(KeyAction::AddUsers(delta)) => return OperatorRequest::AddUsers(delta),
             Some(KeyAction::Stop) => return OperatorRequest::Stop,
             Some(KeyAction::Quit) => return OperatorRequest::LeaveAtOnce,
-            None => tracing::warn!("the live view has ended; the run goes on without it"),
+            None => tracing::warn!("the live view has ended; the run continues without it"),
         }
         *display = Display::Nothing;
     }
@@ -166,7 +166,7 @@ async fn give(group: &impl RunGroup, order: OperatorCommand) -> anyhow::Result<(
 /// Changes the users of a run, unless it follows a load shape: that would cut off the rest of it.
 async fn add_users(group: &impl RunGroup, views: &ViewReceiver, display: &Display, delta: i64) -> anyhow::Result<()> {
     if let Display::Live { shape: Some(shape), .. } = display {
-        tracing::warn!("the run follows the load shape {shape}, and its load is not edited");
+        tracing::warn!("the run follows the load shape {shape}, and its load cannot be edited");
         return Ok(());
     }
     let Some(view) = latest(views) else { return Ok(()) };

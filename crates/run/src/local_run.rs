@@ -43,7 +43,7 @@ pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
         let hosting = loaded.map(|loaded| Hosting::start(loaded, &options, (HostKind::Client, "this machine"), None));
         let exit = run_scenario(&runnable, hosting.as_ref(), &options).await?;
         Ok(exit.unwrap_or_else(|| {
-            print_to_stderr("akrida: left before the run had ended: there is no result\n");
+            print_to_stderr("akrida: interrupted before the run ended: there is no result\n");
             Exit::Failed { code: 1 }
         }))
     })
@@ -137,6 +137,6 @@ fn warn_of_limits(users: u64) {
         Ok(descriptors) => preflight::warnings(users, descriptors, preflight::local_ports())
             .iter()
             .for_each(|warning| tracing::warn!("{warning}")),
-        Err(error) => tracing::warn!(%error, "the limit of open files is not known"),
+        Err(error) => tracing::warn!(%error, "cannot read the limit of open files"),
     }
 }

@@ -23,7 +23,7 @@ pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result
     let is_quiet = log.is_for_one_machine && log.config.level == LogLevel::Info;
     let started = logging::start(&log.config, if is_quiet { &OF_ONE_MACHINE[..] } else { &[] }, fallback);
     started.map_err(|error| match error {
-        LoggingError::Thread(_) => anyhow::Error::from(error).context(TransientError::new("logging does not start")),
+        LoggingError::Thread(_) => anyhow::Error::from(error).context(TransientError::new("cannot start logging")),
         LoggingError::File { .. } | LoggingError::Started(_) => error.into(),
     })
 }

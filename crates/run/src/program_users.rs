@@ -114,8 +114,8 @@ pub fn bundled(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Sc
 
 fn outline_in(bundle: &Bundle) -> anyhow::Result<ProgramOutline> {
     let Bundle { name, text, .. } = bundle;
-    ensure!(text.len() <= limits::SCENARIO_BYTES_MAX, "{name} says too much of its users");
-    serde_json::from_str(text).with_context(|| format!("{name}: not understood"))
+    ensure!(text.len() <= limits::SCENARIO_BYTES_MAX, "{name} describes its users in too many bytes");
+    serde_json::from_str(text).with_context(|| format!("{name}: invalid description"))
 }
 
 impl ProgramOutline {

@@ -106,14 +106,14 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> 
     let mut warnings = scenario.remarks.clone();
     let most = classes::users_max(&scenario.shared_shares());
     if let Some(most) = most.filter(|most| *most < params.users && scenario.has_shared_load()) {
-        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were asked for", params.users));
+        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were requested", params.users));
     }
     if params.arrival_rate_per_s.is_some() {
         let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
-        warnings.extend(has_spawn_rate.then(|| "no effect of --spawn-rate: arrivals start the users".to_owned()));
+        warnings.extend(has_spawn_rate.then(|| "--spawn-rate has no effect: arrivals start the users".to_owned()));
     } else if !scenario.takes_users() && !heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
-        warnings.push(format!("no effect of {flags}: the scenario says itself how much load it makes"));
+        warnings.push(format!("{flags} ignored: the scenario defines its own load"));
     } else if scenario.takes_users() {
         let users = most.map_or(params.users, |most| most.min(params.users));
         warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
@@ -209,7 +209,7 @@ fn check_ranges(params: &RunParams) -> anyhow::Result<()> {
         "max_names is out of range; allowed: 1 to {}",
         limits::ENDPOINTS_MAX
     );
-    ensure!(params.stop_timeout <= SPAN_MAX, "the stop time-out is out of range");
+    ensure!(params.stop_timeout <= SPAN_MAX, "the stop timeout is out of range");
     Ok(())
 }
 
@@ -235,7 +235,7 @@ pub fn selected(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Scen
     let wanted = &bundle.selection;
     if let Some(host) = &wanted.host {
         let scheme = url::Url::parse(host).map(|url| url.scheme().to_owned()).unwrap_or_default();
-        ensure!(["http", "https"].contains(&scheme.as_str()), "the host {host:?} is no base URL of HTTP");
+        ensure!(["http", "https"].contains(&scheme.as_str()), "invalid host {host:?}: expected an HTTP base URL");
     }
     let selected = select(scenario, wanted).map_err(|error| anyhow!("{}: {error}", bundle.name))?;
     Ok(Arc::new(selected.scenario))

@@ -118,7 +118,7 @@ impl Origin {
         }
         let Self::Program(users) = self else {
             let name = &bundle.name;
-            bail!("the users of {name} are code of that program: its workers are started by '{name} --worker'");
+            bail!("the users of {name} are compiled into that program: start its workers with '{name} --worker'");
         };
         users.runnable(bundle, read_large)
     }

@@ -43,13 +43,13 @@ impl Standalone {
         let attach = Attach { worker: id, incarnation, downlink: worker.clone().recipient() };
         coordinator.send(attach).await.context("the coordinator did not start")?;
         worker.send(Connect(coordinator.clone().recipient())).await.context("the worker did not start")?;
-        workers.wait_for(|registered| *registered > 0).await.context("the coordinator has ended")?;
+        workers.wait_for(|registered| *registered > 0).await.context("the coordinator has stopped")?;
         Ok(Self { coordinator, views })
     }
 
     /// Gives an order and waits until it is applied or refused.
     pub(crate) async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<Reply, CommandError>> {
-        self.coordinator.send(Submit { order, request: None }).await.context("the coordinator has ended")
+        self.coordinator.send(Submit { order, request: None }).await.context("the coordinator has stopped")
     }
 
     /// A link for a host of master-side code.

@@ -82,7 +82,7 @@ impl Proxy {
     pub fn parse(text: &str) -> Result<Self, String> {
         let url = Url::parse(text).map_err(|error| error.to_string())?;
         if url.scheme() != "http" {
-            return Err("a proxy is spoken to over http://".to_owned());
+            return Err("a proxy URL must begin with http://".to_owned());
         }
         if !matches!(url.path(), "" | "/") || url.query().is_some() || url.fragment().is_some() {
             return Err("a proxy has neither a path nor a query".to_owned());

@@ -31,7 +31,7 @@ impl DnsPolicy {
             _ => {}
         }
         match duration_of(text) {
-            Ok(Duration::ZERO) => Err("an answer is kept for longer than nothing; `connection` keeps none".to_owned()),
+            Ok(Duration::ZERO) => Err("the duration must be greater than 0; `connection` disables caching".to_owned()),
             Ok(kept) if kept > CONNECTION_AGE_MAX => Err(format!("{:?} is too long", shown(text))),
             Ok(kept) => Ok(Self::Ttl(kept)),
             Err(_) => Err(format!("found {:?}", shown(text))),

@@ -120,7 +120,7 @@ fn check_start(load: &Load, shared: &Load, classes: &[UserClass]) -> Result<(), 
         let names = || classes.iter().map(|class| &*class.name);
         let meant = closest(name, names()).map(|meant| format!(", did you mean `{meant}`?")).unwrap_or_default();
         let names = names().collect::<Vec<_>>().join(", ");
-        return Err(format!("found {name:?}, expected a time such as `1m` or a user class ({names}){meant}"));
+        return Err(format!("found {name:?}, expected a duration such as `1m` or a user class ({names}){meant}"));
     };
     let earlier = std::iter::successors(Some(first), |earlier| match &earlier.start_after {
         Some(StartAfter::Class(name)) => load_of(name),

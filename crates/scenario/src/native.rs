@@ -305,7 +305,7 @@ mod tests {
         };
         let problems = build(&[wrong, class("B"), class("B")]).expect_err("refused");
         let expected = [
-            "user class A: \"localhost:1\" is no URL with a host, expected one such as `tcp://127.0.0.1:7000`",
+            "user class A: invalid URL \"localhost:1\": no host, expected one such as `tcp://127.0.0.1:7000`",
             "user class A: the wait of 2s to 1s ends before it begins",
             "user class A: every task has weight 0, so there is none to run",
             "user class A: a task has an empty name",
@@ -317,7 +317,7 @@ mod tests {
         assert_eq!(build(&[]).expect_err("refused"), ["expected at least one user class"]);
         let without_scheme = Settings { host: Some("x:1".into()), ..Settings::default() };
         let problems = scenario("program", without_scheme, &[class("A")], |_| ()).expect_err("refused");
-        assert!(problems[0].starts_with("host: \"x:1\" is no URL"), "{problems:?}");
+        assert!(problems[0].starts_with("host: invalid URL \"x:1\""), "{problems:?}");
         let idle = NativeClass { weight: 0.0, ..class("A") };
         assert!(build(&[idle]).expect_err("refused")[0].contains("no user to spawn"));
     }

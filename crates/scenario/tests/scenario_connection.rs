@@ -52,20 +52,21 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
     for (text, problem) in [
         (
             "max_age: 0s",
-            "f:1:24: connection.max_age: an age is longer than nothing; `max_requests: 1` keeps no connection",
+            "f:1:24: connection.max_age: the age must be greater than 0; `max_requests: 1` keeps no connection",
         ),
         ("max_requests: 0", "f:1:29: connection.max_requests: "),
         ("source: []", "f:1:23: connection.source: expected 1 to 4096 IP addresses"),
-        ("source: localhost", "f:1:23: connection.source: \"localhost\" is no IP address"),
-        ("proxy: 'socks5://a:1'", "f:1:22: connection.proxy: no proxy: a proxy is spoken to over http://, expected "),
+        ("source: localhost", "f:1:23: connection.source: invalid IP address \"localhost\""),
+        ("proxy: 'socks5://a:1'", "f:1:22: connection.proxy: no proxy: a proxy URL must begin with http://, expected "),
         ("http2: yes please", "f:1:22: connection.http2: found \"yes please\", expected `auto`, `always` or `never`"),
         (
             "dns: 0s",
-            "f:1:20: connection.dns: an answer is kept for longer than nothing; `connection` keeps none, expected `once`",
+            "f:1:20: connection.dns: the duration must be greater than 0; `connection` disables caching, expected \
+             `once`",
         ),
         (
             "dns: never",
-            "f:1:20: connection.dns: found \"never\", expected `once`, `connection` or a time such as `30s`",
+            "f:1:20: connection.dns: found \"never\", expected `once`, `connection` or a duration such as `30s`",
         ),
         ("client: curl", "f:1:23: connection.client: found \"curl\", expected `builtin` or `awc`"),
         ("client: awc, http2: always", "f:1:13: connection: `client: awc` cannot be combined with `http2: always`"),

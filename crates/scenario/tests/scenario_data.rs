@@ -121,7 +121,7 @@ fn what_is_wrong_with_data_says_where() {
         ("a: none.csv", r#"f:1:12: data.a: cannot read "none.csv": no such file"#),
         (
             "a: semi.txt",
-            r#"f:1:12: data.a: the ending of "semi.txt" does not say its format, expected .csv, .tsv, .json, .jsonl, .ndjson or the key `format`"#,
+            r#"f:1:12: data.a: the extension of "semi.txt" does not identify its format, expected .csv, .tsv, .json, .jsonl, .ndjson or the key `format`"#,
         ),
         (
             "a: [users.csv]",
@@ -138,17 +138,20 @@ fn what_is_wrong_with_data_says_where() {
         ),
         (
             "a: { file: users.csv, on_exhausted: recycle }",
-            "f:1:45: data.a.on_exhausted: `on_exhausted` has a meaning only with `pick: unique`, as other rows never run out",
+            "f:1:45: data.a.on_exhausted: `on_exhausted` applies only with `pick: unique`, as other rows never run \
+             out",
         ),
         ("a: { file: words.json, delimiter: ';' }", "f:1:20: data.a.file: a JSON file has no delimiter"),
         (
             "a: { file: users.csv, delimiter: '::' }",
-            "f:1:42: data.a.delimiter: found the text \"::\", expected a delimiter: one ASCII character such as `;`, or `tab`",
+            "f:1:42: data.a.delimiter: found the string \"::\", expected a delimiter: one ASCII character such as \
+             `;`, or `tab`",
         ),
-        ("user: users.csv", "f:1:15: data.user: `user` has a meaning of its own and cannot be set"),
+        ("user: users.csv", "f:1:15: data.user: `user` is reserved and cannot be set"),
         (
             "a-b: users.csv",
-            "f:1:14: data.a-b: `a-b` is no name for a variable: letters from a to z, digits and `_`, no digit first",
+            "f:1:14: data.a-b: invalid variable name `a-b`; allowed: letters from a to z, digits and `_`, no digit \
+             first",
         ),
         ("[users.csv]", "f:1:7: data: found a list, expected an object of data feeders"),
     ] {

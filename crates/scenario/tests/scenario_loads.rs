@@ -59,7 +59,7 @@ fn contradictions_are_reported_where_they_stand() {
         ("{}", "", "load: { start_after: 1s }", 4, "expected `users`"),
         ("{}", "", "load: { users: 1, warm_up: 1s }", 4, "unknown key `warm_up`"),
         ("{}", "", &after("C"), 4, "or a user class (A, B)"),
-        ("{}", "", &after("-1s"), 4, "expected a time such as"),
+        ("{}", "", &after("-1s"), 4, "expected a duration such as"),
         ("{}", one, &after("A"), 4, "the load of A never ends"),
         ("{}", &after("B"), &after("A"), 3, "its own end"),
         ("{ iterations: 1, start_after: A }", "", "", 1, "its own end"),

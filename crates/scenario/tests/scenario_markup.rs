@@ -117,7 +117,7 @@ fn an_xpath_that_cannot_work_is_a_problem_of_the_file() {
         ("extract: { v: { xpath: '//a[. = \"{{ id }}\"]' } }".to_owned(), "templates"),
         ("extract: { v: { xpath: '//a[. = 89000000001234567891]' } }".to_owned(), "in quotes"),
         (format!("extract: {{ v: {{ xpath: '{}1' }} }}", "(".repeat(500)), "brackets"),
-        ("extract: { v: { header: link, all: true } }".to_owned(), "`all` has a meaning only"),
+        ("extract: { v: { header: link, all: true } }".to_owned(), "`all` applies only"),
         ("check: { xpath: { 'count(//a)': { exists: true } } }".to_owned(), "`exists` needs nodes"),
     ] {
         let text = format!("users: {{ A: {{ tasks: {{ t: [ {{ get: /, {options} }} ] }} }} }}");

@@ -50,11 +50,11 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
         ),
         (
             "invalid_lost_arrivals: 500%",
-            "f:1:36: validity.invalid_lost_arrivals: \"500%\" is more than the whole, expected at most 100%",
+            "f:1:36: validity.invalid_lost_arrivals: \"500%\" is out of range, expected at most 100%",
         ),
     ] {
         assert_eq!(limits(text), Err(vec![problem.to_owned()]), "{text}");
     }
     let problems = limits("invalid_lag: soon").unwrap_err();
-    assert!(problems.len() == 1 && problems[0].ends_with("expected a time such as `10ms`"), "{problems:?}");
+    assert!(problems.len() == 1 && problems[0].ends_with("expected a duration such as `10ms`"), "{problems:?}");
 }

@@ -89,7 +89,7 @@ fn what_is_wrong_is_said_where_it_is() {
         (
             "websocket: /x, steps: [ hello ]",
             ".steps[0]",
-            "found the text \"hello\", expected a step: an object such as",
+            "found the string \"hello\", expected a step: an object such as",
         ),
         (
             "websocket: /x, steps: [ { timeout: 1s } ]",
@@ -120,7 +120,7 @@ fn what_is_wrong_is_said_where_it_is() {
         (
             "websocket: /x, steps: [ { expect: { regex: '(' } } ]",
             ".steps[0].expect.regex",
-            "\"(\" is no regular expression",
+            "invalid regular expression \"(\"",
         ),
         (
             "websocket: /x, steps: [ { expect: a, extract: { b: { header: c } } } ]",

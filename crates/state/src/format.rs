@@ -15,7 +15,7 @@ pub(super) struct Format {
 #[derive(Debug, thiserror::Error)]
 pub enum FormatError {
     /// The version is another one.
-    #[error("{what} of format {found}; this program knows format {known}")]
+    #[error("{what} of format {found}; this program supports format {known}")]
     Version {
         /// What should have been read.
         what: &'static str,

@@ -103,7 +103,7 @@ impl ClusterState {
             }
         }
         let fate = match active.first() {
-            Some(other) => IntentStatus::Cancelled { reason: format!("run {other} goes on in this cluster").into() },
+            Some(other) => IntentStatus::Cancelled { reason: format!("run {other} is active in this cluster").into() },
             None => IntentStatus::Waiting,
         };
         self.intended = Some(IntendedRun { run, command, fate, present: present.clone() });

@@ -43,7 +43,7 @@ pub enum Refusal {
     #[error("this idempotency key was used for another request")]
     KeyReused,
     /// The worker is not registered in this life, or not part of the run.
-    #[error("worker {worker} is not known in this life")]
+    #[error("worker {worker} is not registered with this incarnation")]
     UnknownWorker {
         /// The worker.
         worker: WorkerId,
@@ -63,7 +63,7 @@ pub enum Refusal {
     #[error(transparent)]
     NotLeased(#[from] akrida_model::rows::leases::NotLeased),
     /// Somebody else has changed what is said of the masters.
-    #[error("the masters were changed by somebody else meanwhile")]
+    #[error("the membership was changed concurrently")]
     MembersHaveChanged,
     /// A tester's change of what is not theirs.
     #[error("{subject} belongs to {owner}; a tester may change only their own")]
@@ -107,19 +107,19 @@ pub enum Refusal {
     )]
     TooManyBaselines,
     /// An API token of that name exists.
-    #[error("there is an API token of this name")]
+    #[error("an API token with this name already exists")]
     TokenExists,
     /// No more API tokens are kept.
     #[error("there are too many API tokens; revoke one first")]
     TooManyTokens,
     /// There is no API token of that name.
-    #[error("there is no API token of this name")]
+    #[error("no API token has this name")]
     NoSuchToken,
     /// Somebody did not prove who they are.
-    #[error("not let in")]
+    #[error("not authenticated")]
     NotLetIn,
     /// Masters of an earlier version do not know the command.
-    #[error("not all masters know how to do this yet: it can be done when all are upgraded")]
+    #[error("not all masters support this; upgrade all masters first")]
     NotKnownToAll,
     /// No worker of that name has ever registered, or it is forgotten.
     #[error("there is no worker {worker}")]
@@ -128,7 +128,7 @@ pub enum Refusal {
         worker: WorkerId,
     },
     /// Workers are connected, and none has all tags that the run selects by. Never in the log: only who leads says so.
-    #[error("no connected worker has the tags that were asked for: {tags} ({connected} connected)")]
+    #[error("no connected worker has the requested tags: {tags} ({connected} connected)")]
     NoWorkerHasTags {
         /// The tags.
         tags: String,

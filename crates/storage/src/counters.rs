@@ -11,12 +11,12 @@ const ONCE: &str = "a valid name that is taken once";
 static FSYNC: LazyLock<Histogram> = LazyLock::new(|| {
     // 0.1 ms to 3.3 s.
     let buckets = exponential_buckets(0.000_1, 2.0, 16).expect("they grow");
-    let help = "Time until new entries of the log were safe on disk.";
+    let help = "Time until new log entries were durable on disk.";
     register_histogram!("locust_raft_wal_fsync_duration_seconds", help, buckets).expect(ONCE)
 });
 
 static PROPOSALS: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help = "Entries that this master proposed as the leader, and those of them that were not taken.";
+    let help = "Entries that this master proposed as the leader, and those that were rejected.";
     register_int_counter_vec!("locust_raft_proposals_total", help, &["result"]).expect(ONCE)
 });
 
@@ -26,7 +26,7 @@ static SNAPSHOTS: LazyLock<IntCounterVec> = LazyLock::new(|| {
 });
 
 static MESSAGES: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help = "Messages with other masters; dropped ones found no room or no link.";
+    let help = "Messages with other masters; dropped ones met a full queue or no connection.";
     register_int_counter_vec!("locust_raft_messages_total", help, &["peer", "direction"]).expect(ONCE)
 });
 

@@ -151,7 +151,7 @@ impl Driver {
         let is_stuck = waits >= RAFT_DISK_PATIENCE;
         if is_stuck && !self.is_disk_stuck {
             let leads = self.replica.leads();
-            tracing::warn!(leads, "the disk does not answer; a master that leads gives the lead to another one");
+            tracing::warn!(leads, "the disk is stalled; a leader transfers leadership to another master");
         }
         self.is_disk_stuck = is_stuck;
     }
@@ -185,7 +185,7 @@ impl Driver {
         let leader = self.replica.status().leader;
         let Some(leader) = leader.filter(|leader| self.name_of(*leader).as_deref() == Some(name)) else { return };
         if self.replica.ended(leader) {
-            tracing::warn!(master = name, "the process of the leader has ended; another one is elected at once");
+            tracing::warn!(master = name, "the leader's process has exited; starting an election");
         }
     }
 
@@ -259,7 +259,7 @@ impl Driver {
         let change = plan_replacement(&name, joiner, &self.replica.status().members);
         let change = change.ok_or_else(|| ReplaceRefused::NobodyWaits(name.clone()))?;
         let id = change.add[0].id;
-        tracing::info!(%name, %id, "a master with an empty data folder takes the place of the one that it was");
+        tracing::info!(%name, %id, "a master with an empty data directory replaces its earlier self");
         Ok(self.replica.change(change)?)
     }
 
@@ -292,10 +292,10 @@ impl Driver {
     /// Logs who leads, and has it shown soon.
     fn note(&mut self, event: &LogEvent) {
         match event {
-            LogEvent::Leads { term } => tracing::info!(term, "this master leads"),
+            LogEvent::Leads { term } => tracing::info!(term, "this master is the leader"),
             LogEvent::Follows { term, leader } => {
                 let name = leader.and_then(|leader| self.name_of(leader));
-                tracing::info!(term, leader = name.as_deref().unwrap_or("nobody known"), "this master follows");
+                tracing::info!(term, leader = name.as_deref().unwrap_or("nobody known"), "this master is a follower");
             }
             LogEvent::Dropped(_) => return counters::dropped(),
             _ => return,
@@ -365,15 +365,15 @@ impl Driver {
 
 fn forgetful_text(name: &str, leader: &str, commit: u64, last: u64) -> String {
     format!(
-        "the data folder of {name} is an old copy, or its disk has lost writes: the log ends with entry {last}, and {leader} \
-         knows that it had entry {commit}; {name} takes no part any more: stop it, move its data folder away, start it \
-         with an empty one, and run `akrida cluster replace {name}`"
+        "the data directory of {name} is an old copy, or its disk has lost writes: the log ends with entry {last}, \
+         and {leader} knows that it had entry {commit}; {name} no longer participates: stop it, move its data \
+         directory away, start it with an empty one, and run `akrida cluster replace {name}`"
     )
 }
 
 fn excluded_text(leader: &str, cluster: ClusterId) -> String {
     format!(
-        "{leader} leads cluster {cluster} and says that this master is no member of it any more: it was removed while it \
-         was away; stop it, and delete its data folder before it is added again"
+        "{leader} is the leader of cluster {cluster} and reports that this master is no longer a member: it was \
+         removed while it was offline; stop it, and delete its data directory before it is added again"
     )
 }

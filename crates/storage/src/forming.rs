@@ -22,7 +22,7 @@ use crate::thread::{RaftOptions, Show};
 pub(super) fn identify(store: &mut dyn LogStore, name: &Arc<str>) -> Result<Identity, StoreError> {
     if let Some(identity) = store.identity() {
         if identity.name != *name {
-            tracing::warn!(was = %identity.name, is = %name, "this data folder belonged to a master of another name");
+            tracing::warn!(was = %identity.name, is = %name, "this data directory belonged to a master of another name");
         }
         return Ok(identity);
     }
@@ -109,7 +109,7 @@ impl Forming<'_> {
                     self.peers.send(&to, PeerFrame::Formation, message.to_bytes().into());
                 }
                 FormationOutput::Founded { cluster, voters } => {
-                    tracing::info!(%cluster, masters = voters.len(), "the cluster is founded");
+                    tracing::info!(%cluster, masters = voters.len(), "the cluster is bootstrapped");
                     belongs = Some(self.write(cluster, &Stored::founded(&voters))?);
                 }
                 FormationOutput::Joined { cluster } => {

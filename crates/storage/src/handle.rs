@@ -43,7 +43,7 @@ pub enum ReplaceRefused {
     #[error(transparent)]
     Change(#[from] ChangeRefused),
     /// No master of that name waits.
-    #[error("no master named {0} with an empty data folder is asking to join")]
+    #[error("no master named {0} with an empty data directory is waiting to join")]
     NobodyWaits(Arc<str>),
 }
 

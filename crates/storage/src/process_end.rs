@@ -12,8 +12,8 @@ const EXIT_INTERNAL: i32 = 70;
 
 /// Ends the process: the disk holds everything that others rely on, and what is in memory may be ahead of it.
 pub(super) fn end_process(reason: &str) -> ! {
-    tracing::error!(reason, "the Raft log cannot go on; this process ends");
-    print(format!("akrida: the Raft log cannot go on: {reason}\n"));
+    tracing::error!(reason, "the Raft log has failed; this process exits");
+    print(format!("akrida: the Raft log has failed: {reason}\n"));
     std::process::exit(EXIT_INTERNAL)
 }
 

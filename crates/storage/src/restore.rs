@@ -12,8 +12,8 @@ use crate::store::{Identity, LogStore, StoreError};
 pub enum RestoreError {
     /// The folder is that of a master.
     #[error(
-        "the data folder belongs to {master} of cluster {cluster}: nothing is restored over it; stop that master and \
-         move its folder away first"
+        "the data directory belongs to {master} of cluster {cluster}: nothing is restored over it; stop that master \
+         and move its directory away first"
     )]
     NotEmpty {
         /// Whose it is.

@@ -202,7 +202,7 @@ impl ThreadContext {
         let write = move || or_end_process("raft-log", || write_all(store, &work, &shared, &inbox));
         let writer = match Builder::new().name("raft-log".to_owned()).spawn(write) {
             Ok(writer) => writer,
-            Err(error) => end_process(&format!("no thread for the log: {error}")),
+            Err(error) => end_process(&format!("cannot start the Raft log thread: {error}")),
         };
         let life = Driver::new(self, replica, cluster, jobs).run();
         // The last sender of jobs is gone, so the writer ends once it has written them.

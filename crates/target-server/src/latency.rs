@@ -41,7 +41,7 @@ pub enum LatencyProblem {
     #[error("latency \"{0}\" is none of 5ms, 5ms..20ms, normal 20ms 5ms (mean, deviation), exponential 10ms (mean)")]
     Form(String),
     /// A part of it is not a time.
-    #[error("\"{0}\" is not a time such as 5ms or 1s")]
+    #[error("invalid duration \"{0}\", expected one such as 5ms or 1s")]
     Time(String),
     /// A time is beyond what the target can wait.
     #[error("\"{0}\" is longer than 10m")]
@@ -195,7 +195,10 @@ mod tests {
         let malformed = ["", "s", "00", "1m30", "-1s", "+1s", ".5s", "5.s", "1.2.3s", "1e3s", "1H", "1S"];
         let inexact = ["1.0ns", "0.0001us", "0.001h", "99999999999999999999s", "99999999999999999ms"];
         for text in malformed.into_iter().chain(inexact) {
-            assert_eq!(time(text).unwrap_err().to_string(), format!("\"{text}\" is not a time such as 5ms or 1s"));
+            assert_eq!(
+                time(text).unwrap_err().to_string(),
+                format!("invalid duration \"{text}\", expected one such as 5ms or 1s")
+            );
         }
         for text in ["10m1ns", "1w", "1wk", "1wks", "1week", "1month", "1months", "1yr", "1yrs", "1year", "1years"] {
             assert_eq!(time(text).unwrap_err().to_string(), format!("\"{text}\" is longer than 10m"));

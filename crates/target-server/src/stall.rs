@@ -26,7 +26,7 @@ pub enum StallProblem {
     #[error("stall \"{0}\" is not of the form 1s every 10s")]
     Form(String),
     /// A part of it is not a time.
-    #[error("\"{0}\" is not a time such as 100ms or 1s")]
+    #[error("invalid duration \"{0}\", expected one such as 100ms or 1s")]
     Time(String),
     /// The lengths do not fit together.
     #[error("a stall is longer than 0s and shorter than its period, which is at most 10m, but it is {} every {}",
@@ -135,7 +135,7 @@ mod tests {
     #[test]
     fn errors_show_the_durations() {
         let message = |text: &str| text.parse::<Stall>().unwrap_err().to_string();
-        assert_eq!(message("1 every 2s"), "\"1\" is not a time such as 100ms or 1s");
+        assert_eq!(message("1 every 2s"), "invalid duration \"1\", expected one such as 100ms or 1s");
         for (text, shown) in [
             ("0 every 90 sec", "0s every 1m 30s"),
             ("1y1M1d every 2y 2M 2w 1001001ns", "1year 1month 1day every 2years 2months 14days 1ms 1us 1ns"),

@@ -85,7 +85,7 @@ impl Line {
         if ChunkHash::of(&content) == chunk {
             return Some(content.into_vec());
         }
-        tracing::warn!(%chunk, "a master gave another chunk than it was asked for; it is asked of the others");
+        tracing::warn!(%chunk, "a master returned the wrong chunk; retrying with the others");
         None
     }
 }

@@ -11,7 +11,7 @@ use crate::error::LinkError;
 const ONCE: &str = "a valid name that is taken once";
 
 static FRAMES_REJECTED: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help = "Frames of other masters and workers that were not taken; each ended its connection.";
+    let help = "Invalid frames from other masters and workers; each closed its connection.";
     register_int_counter_vec!("locust_frames_rejected_total", help, &["reason"]).expect(ONCE)
 });
 

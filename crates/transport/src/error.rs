@@ -27,9 +27,9 @@ pub(super) enum LinkError {
     Handshake(#[from] HandshakeError),
     #[error("the other side has closed the connection")]
     Closed,
-    #[error("nothing was heard for {0:?}")]
+    #[error("read timeout after {0:?}")]
     Silent(Duration),
-    #[error("nothing could be written for {0:?}")]
+    #[error("write timeout after {0:?}")]
     Stalled(Duration),
     #[error("no connection within {0:?}")]
     ConnectTimeout(Duration),
@@ -43,13 +43,13 @@ pub(super) enum LinkError {
     Unresolved(io::Error),
     #[error("every address of the name has a link already")]
     NoAddressLeft,
-    #[error("the other side is slower than what is sent to it")]
+    #[error("the send queue is full")]
     TooSlow,
-    #[error("who was to be told is gone")]
+    #[error("the receiver has stopped")]
     ListenerGone,
     #[error("no random numbers from the system")]
     NoRandom,
-    #[error("closed in good order")]
+    #[error("closed gracefully")]
     Finished,
     /// The worker greets a follower once more, to hear which cluster that is.
     #[error("the master belongs to a cluster by now")]

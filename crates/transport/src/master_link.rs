@@ -157,15 +157,15 @@ impl Keeper {
         let hint = if is_other_cluster { "; restart this worker if it is to join the other cluster" } else { "" };
         let error = format!("{error}{hint}");
         if told.as_ref() == Some(&error) {
-            tracing::debug!(master = %self.master, %error, "no link to a master");
+            tracing::debug!(master = %self.master, %error, "no connection to a master");
         } else {
-            tracing::warn!(master = %self.master, %error, "no link to a master");
+            tracing::warn!(master = %self.master, %error, "no connection to a master");
             *told = Some(error);
         }
     }
 
     async fn give_up(&self, error: &LinkError) {
-        tracing::error!(master = %self.master, %error, "link to a master is given up");
+        tracing::error!(master = %self.master, %error, "gave up connecting to a master");
         self.group.attempts.given_up(self.link);
         let reason = error.to_string().into();
         self.hear(LinkEvent::GivenUp { reason }).await;
@@ -245,7 +245,7 @@ impl Keeper {
         let (sender, waiting) = queue();
         let uplinker = Uplinker::open(sender.clone(), line.grant.protocol);
         let master = Arc::clone(&line.grant.master.name);
-        tracing::info!(address = %self.master, %master, "linked to a master");
+        tracing::info!(address = %self.master, %master, "connected to a master");
         self.group.attempts.up(self.link);
         if !self.hear(LinkEvent::Up { master, uplink: uplinker.clone().recipient() }).await {
             return LinkError::ListenerGone;

@@ -215,7 +215,7 @@ async fn take_in(listener: &TcpListener, admission: &Arc<Admission>) {
         match listener.accept().await {
             Ok((tcp, remote)) => admission.begin(turn, tcp, remote),
             Err(error) => {
-                admission.rejected_peers.note("whoever calls", &format!("cannot take a connection: {error}"));
+                admission.rejected_peers.note("whoever calls", &format!("cannot accept a connection: {error}"));
                 sleep(limits::ACCEPT_PAUSE).await;
             }
         }

@@ -140,7 +140,7 @@ async fn serve(
     // Its place is free before its end is known, so that a worker that comes back at once finds it.
     drop(place);
     if to.detach.send(Detach { worker: id, incarnation, downlink, died }).await.is_err() {
-        tracing::debug!("nobody is left who would hear of the end of a link");
+        tracing::debug!("a connection closed after the coordinator stopped");
     }
 }
 
@@ -172,7 +172,7 @@ async fn receive(
         if let FromWorker::Delta(delta) | FromWorker::PackedDelta(PackedDelta { delta, .. }) = &message
             && delta.worker != worker.id
         {
-            tracing::warn!(worker = %worker.id, of = %delta.worker, "a worker sends statistics of another one");
+            tracing::warn!(worker = %worker.id, of = %delta.worker, "a worker sent another worker's statistics");
             continue;
         }
         *goodbye |= message == FromWorker::Goodbye;

@@ -180,8 +180,8 @@ async fn a_master_must_be_configured_know_its_secret_and_be_wanted() {
     assert_eq!(call("b", "workers").await, Err(Refusal::WrongSecret { role: "master".into() }));
     assert_eq!(call("c", "masters").await, Err(Refusal::UnknownPeer { name: "c".into() }));
     assert_eq!(call("b", "masters").await, Ok(()));
-    inbox.refuse("its data folder is another one");
-    assert_eq!(call("b", "masters").await, Err(Refusal::Other("its data folder is another one".into())));
+    inbox.refuse("its data directory is another one");
+    assert_eq!(call("b", "masters").await, Err(Refusal::Other("its data directory is another one".into())));
     peers.stop();
     assert_eq!(call("b", "masters").await, Err(Refusal::UnknownPeer { name: "b".into() }));
 }

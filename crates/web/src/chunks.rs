@@ -25,7 +25,7 @@ pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<AppSta
     let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
     // Before it is read, so that there is memory for all that are.
     let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
-    let _turn = turn.map_err(|_| Failure::busy("too many chunks of files are being taken in at once"))?;
+    let _turn = turn.map_err(|_| Failure::busy("too many concurrent chunk uploads"))?;
     let content = body(payload, CHUNK_BYTES).await?;
     let kept = timeout(WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
     kept.unwrap_or(Err(ControlError::TimedOut))?;

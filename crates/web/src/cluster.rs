@@ -44,7 +44,7 @@ pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data
     let mut status = site.cluster().status().await?;
     if !is_leader && !scope.local {
         let name = &site.setup.name;
-        status.warnings.push(format!("no leader answers; this is what {name} knows, and it may be out of date"));
+        status.warnings.push(format!("no leader responds; this is the view of {name}, which may be stale"));
     }
     Ok(HttpResponse::Ok().json(status))
 }

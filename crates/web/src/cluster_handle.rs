@@ -126,12 +126,12 @@ pub trait MasterControl: Send + Sync + 'static {
 
     /// Has this master do something to itself, or as the leader a worker; answered before it begins.
     fn suffer(&self, _fault: Fault) -> Answering<'_, FaultBegins> {
-        Box::pin(async { Err(ControlError::Impossible("this master does no drills".to_owned())) })
+        Box::pin(async { Err(ControlError::Impossible("this master does not allow drills".to_owned())) })
     }
 
     /// Notes in a run what a drill has cost it, as the leader.
     fn note_drill(&self, _run: RunId, _drill: DrillNote, _key: Option<RequestKey>) -> Answering<'_, ()> {
-        Box::pin(async { Err(ControlError::Impossible("this master does no drills".to_owned())) })
+        Box::pin(async { Err(ControlError::Impossible("this master does not allow drills".to_owned())) })
     }
 
     /// A link to the leader for a host of master-side code; `None` if this master has none to give.
@@ -268,16 +268,16 @@ pub enum ControlError {
     #[error("{0}")]
     Impossible(String),
     /// Parts of the data files that a run needs are on no master that answers; nothing has changed.
-    #[error("the cluster lacks parts of the data files of this run: they have to be sent first")]
+    #[error("chunks of this run's data files are missing; upload them first")]
     FilesLacking,
     /// A part of a data file is another one than was said; nothing has changed.
-    #[error("the content is not the one whose hash was given")]
+    #[error("the content does not match its hash")]
     OtherContent,
     /// This master does not lead, or no longer. What was asked may have been done all the same.
-    #[error("this master does not lead")]
+    #[error("this master is not the leader")]
     NotLeader,
     /// The master cannot act now. What was asked may have been done all the same.
-    #[error("the cluster cannot act at the moment")]
+    #[error("the cluster is temporarily unavailable")]
     Unavailable,
     /// It took too long. What was asked may still be done.
     #[error("the cluster did not answer in time")]

@@ -40,7 +40,7 @@ impl Failure {
 
     /// Passwords were wrong too often; in so many seconds there is one more attempt.
     pub(super) fn too_many_attempts(seconds: u64) -> Self {
-        let reason = format!("there were too many wrong passwords; try again in {seconds} s");
+        let reason = format!("too many failed logins; retry in {seconds} s");
         let failure = Self::new(StatusCode::TOO_MANY_REQUESTS, "too_many_attempts", reason);
         Self { retry_after_s: Some(seconds), ..failure }
     }
@@ -126,7 +126,7 @@ fn refused(refusal: &Refusal) -> Failure {
     };
     let reason = match refusal {
         Refusal::TokenExists => {
-            format!("{refusal}; if an attempt to make it was not answered, revoke it and make it again")
+            format!("{refusal}; if an earlier request got no response, revoke the token and create it again")
         }
         Refusal::SeveralRuns { .. } => format!("{refusal}; add ?run=ID"),
         _ => refusal.to_string(),

@@ -49,7 +49,7 @@ pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed
         return Err(Unanswered::NotLeader);
     }
     let body = answer.body().limit(WEB_ANSWER_BYTES_MAX).await;
-    let body = body.map_err(|error| Unanswered::Lost(format!("the answer was cut off: {error}")))?;
+    let body = body.map_err(|error| Unanswered::Lost(format!("the response was truncated: {error}")))?;
     let status = StatusCode::from_u16(answer.status().as_u16()).map_err(|error| Unanswered::Lost(error.to_string()))?;
     let mut passed_on = HttpResponse::build(status);
     for name in [CONTENT_TYPE, CONTENT_DISPOSITION, RETRY_AFTER, WWW_AUTHENTICATE] {

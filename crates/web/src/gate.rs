@@ -67,7 +67,7 @@ fn say_the_rest(headers: &mut HeaderMap) {
 
 /// For paths that are none.
 pub(super) async fn not_found() -> Result<HttpResponse, Failure> {
-    Err(Failure::new(StatusCode::NOT_FOUND, "not_found", "there is nothing here"))
+    Err(Failure::new(StatusCode::NOT_FOUND, "not_found", "not found"))
 }
 
 #[cfg(test)]

@@ -40,7 +40,7 @@ const STARTED: &str = "Swarming started";
 const NO_SHAPE: &str = "Default";
 
 /// What an edit is answered that asks for more than an edit can do.
-const EDITED: &str = "Swarming started; the run that goes on keeps its host, run time, label, user classes and options";
+const EDITED: &str = "Swarming started; the active run keeps its host, run time, label, user classes and options";
 
 /// What a reset is answered once the run is over.
 const KEPT: &str = "the run is over, and its statistics are kept; the next run starts afresh";
@@ -326,7 +326,7 @@ fn started_with(shape: Option<&str>) -> String {
 
 /// What is answered while a run follows a load shape. As in Locust, its load is the shape's alone.
 fn goes_on_with(shape: &str) -> String {
-    format!("{}; the run that follows it is not edited", started_with(Some(shape)))
+    format!("{}; the run that follows it cannot be edited", started_with(Some(shape)))
 }
 
 /// A value as a form says it.

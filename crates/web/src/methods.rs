@@ -31,7 +31,7 @@ pub(super) async fn answer(
 
 /// The answer to a method that a path does not have, with those that have a route.
 fn not_allowed(routed: Option<&HeaderValue>, has_head: bool) -> HttpResponse {
-    let failure = Failure::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", "not with this method");
+    let failure = Failure::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", "method not allowed");
     let mut response = failure.error_response();
     if let Some(routed) = routed {
         let with_head = routed.to_str().ok().filter(|routed| has_head && routed.split(", ").any(|name| name == "GET"));

@@ -30,12 +30,12 @@ static DURATIONS: LazyLock<Histogram> = LazyLock::new(|| {
 });
 
 static FORWARDED: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help = "Requests that were passed on to the leader, by whether it answered.";
+    let help = "Requests that were forwarded to the leader, by whether it answered.";
     register_int_counter_vec!("locust_forwarded_requests_total", help, &["result"]).expect(ONCE)
 });
 
 static LOGINS: LazyLock<IntCounterVec> = LazyLock::new(|| {
-    let help = "Passwords that people and programs have signed in with, by what came of it.";
+    let help = "Password logins, by outcome.";
     register_int_counter_vec!("locust_logins_total", help, &["result"]).expect(ONCE)
 });
 

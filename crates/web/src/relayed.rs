@@ -108,7 +108,7 @@ impl Relayed {
         }
         // Else a list would be read as the fields in their order.
         if self.body.trim_ascii_start().first().is_some_and(|first| *first != b'{') {
-            return Err(Failure::bad_request("the body is no JSON object"));
+            return Err(Failure::bad_request("the body is not a JSON object"));
         }
         serde_json::from_slice(&self.body).map_err(|error| Failure::bad_request(error.to_string()))
     }
@@ -143,6 +143,6 @@ pub(super) async fn body(mut payload: web::Payload, bytes_max: usize) -> Result<
         Ok(body.freeze())
     };
     tokio::time::timeout(limits::WEB_BODY_WAIT, reading).await.unwrap_or_else(|_| {
-        Err(Failure::new(StatusCode::REQUEST_TIMEOUT, "body_timed_out", "the body did not come in time"))
+        Err(Failure::new(StatusCode::REQUEST_TIMEOUT, "body_timed_out", "timed out reading the body"))
     })
 }

@@ -87,7 +87,7 @@ impl AppState {
             start.basis.source = Source::Masters;
         }
         if start.bundle.is_none() && start.text.is_none() {
-            return Err(Failure::bad_request("the run has no scenario, and the masters were given none").into());
+            return Err(Failure::bad_request("the run has no scenario, and the masters have none").into());
         }
         if let Some(bundle) = &start.bundle {
             self.cluster().gather_files(Arc::clone(bundle)).await?;
@@ -169,7 +169,7 @@ pub(super) async fn compare(
 ) -> Answer {
     let tolerance = against.tolerance.unwrap_or(TOLERANCE);
     if !tolerance.is_finite() || tolerance < 0.0 {
-        return Err(Failure::bad_request("a tolerance is a share: 0.1 lets figures be a tenth worse"));
+        return Err(Failure::bad_request("invalid tolerance: expected a fraction, such as 0.1 for 10 %"));
     }
     let new = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let base =
@@ -256,7 +256,7 @@ pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String
         if view.is_some_and(|view| goes_on(view.status))
             && let Some(shape) = site.first_shape(site.cluster().scenario_of(run).await?).await?
         {
-            let reason = format!("the run follows the load shape {shape}, and its load is not edited");
+            let reason = format!("the run follows the load shape {shape}, and its load cannot be edited");
             return Err(Failure::new(StatusCode::CONFLICT, "follows_shape", reason).into());
         }
         site.order_done(&relayed, &order).await

@@ -32,7 +32,7 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> An
         Failure::new(
             StatusCode::NOT_FOUND,
             "no_scenario",
-            "the masters were given no scenario; write one on the page Scenario, or start them with -f",
+            "the masters have no scenario; write one on the Scenario page, or start them with -f",
         )
     };
     let bundle = site.cluster().scenario().await?.ok_or_else(none)?;
@@ -63,7 +63,7 @@ impl AppState {
         let asked: KeepScenario = relayed.parsed()?;
         let bundle = match asked {
             KeepScenario { bundle: None, text: None } => {
-                return Err(Failure::bad_request("there is no scenario: `text` has one").into());
+                return Err(Failure::bad_request("the scenario is missing: send it in `text`").into());
             }
             KeepScenario { bundle: None, text: Some(text) } => {
                 self.with_text(ScenarioText { text, name: None }).await?

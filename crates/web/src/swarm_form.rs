@@ -19,7 +19,7 @@ const OWN_FIELDS: [&str; 7] =
 pub(super) const NO_LOAD: &str = "Missing or invalid user_count or spawn_rate from /swarm request";
 
 /// What a form in parts is told that is none, or not a whole one.
-const NOT_IN_PARTS: &str = "this is no whole form: its parts do not begin and end as its content type says";
+const NOT_IN_PARTS: &str = "invalid multipart form: its boundaries do not match its content type";
 
 /// What a body is told that is JSON. Read as a form it would say nothing, and a scenario that says its load itself would
 /// start, maybe against another host than the body names.

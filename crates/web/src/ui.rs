@@ -124,7 +124,7 @@ fn tag(content: &[u8]) -> String {
 }
 
 fn no_such_file() -> Failure {
-    Failure::new(StatusCode::NOT_FOUND, "not_found", "there is nothing here")
+    Failure::new(StatusCode::NOT_FOUND, "not_found", "not found")
 }
 
 fn accepts(headers: &HeaderMap, encoding: &str) -> bool {

@@ -41,7 +41,7 @@ impl AppState {
     async fn change_class(&self, relayed: &Relayed, change: ClassChange) -> Local {
         let _turn = self.scenario_turn().await?;
         let bundle = self.cluster().scenario().await?;
-        let bundle = bundle.ok_or_else(|| Failure::bad_request("the masters were given no scenario"))?;
+        let bundle = bundle.ok_or_else(|| Failure::bad_request("the masters have no scenario"))?;
         let mut changed = Bundle::clone(&bundle);
         changed.selection.change(change);
         let changed = Arc::new(changed);
@@ -51,7 +51,7 @@ impl AppState {
         self.cluster().order(OperatorCommand::SetScenario(changed), relayed.request_key()).await?;
         let is_active = self.cluster().views().borrow().as_ref().is_some_and(|view| view.status != Status::Stopped);
         // Locust says nothing, and some of what is changed reaches the users that it has.
-        let message = "the run that goes on keeps its user classes as they are: the change holds from the next one on";
+        let message = "the active run keeps its user classes as they are: the change applies from the next run";
         Ok(HttpResponse::Created().json(if is_active { json!({"message": message}) } else { json!({}) }))
     }
 }

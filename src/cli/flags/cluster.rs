@@ -15,62 +15,62 @@ use crate::cli::{duration, values};
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Cluster")]
 pub struct ClusterFlags {
-    /// Be a master, to which workers connect
+    /// Run as a master, to which workers connect
     #[arg(long)]
     pub master: bool,
-    /// Be a worker, which connects to the masters
+    /// Run as a worker, which connects to the masters
     #[arg(long)]
     pub worker: bool,
-    /// Master: which one of the configuration this is [default: the only one, or the one named like this machine]
+    /// Master: its name in the configuration [default: the only one, or the one named like this machine]
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
     /// Master: address to listen on for masters and workers [default: 0.0.0.0]
     #[arg(long, value_name = "IP", value_parser = network::listen_host)]
     pub master_bind_host: Option<String>,
-    /// Master: port to listen on for masters and workers; 0 takes a free one [default: 5557]
+    /// Master: port to listen on for masters and workers; 0 picks a free one [default: 5557]
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub master_bind_port: Option<u16>,
-    /// Master: workers that a run waits for when it starts by itself [default: 1]
+    /// Master: number of workers to wait for before a headless or autostart run [default: 1]
     #[arg(long, value_name = "N", value_parser = values::expected_workers, allow_negative_numbers = true)]
     pub expect_workers: Option<u64>,
-    /// Master: how long it waits for them; 0 for ever [default: 0]
+    /// Master: how long to wait for them; 0 for no limit [default: 0]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse, allow_negative_numbers = true)]
     pub expect_workers_max_wait: Option<Duration>,
     /// Address that the web UI listens on [default: 0.0.0.0]
     #[arg(long, value_name = "IP", value_parser = network::listen_host)]
     pub web_host: Option<String>,
-    /// Port of the web UI; 0 takes a free one [default: 8089]
+    /// Port of the web UI; 0 picks a free one [default: 8089]
     #[arg(short = 'P', long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub web_port: Option<u16>,
-    /// URL of the web UI as it is printed [default: where it listens]
+    /// URL of the web UI to print [default: its listen address]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     pub web_host_display_name: Option<String>,
-    /// What stands before every path of the web UI, such as /locust
+    /// Path prefix of the web UI, such as /locust
     #[arg(long, value_name = "PATH", value_parser = base_path::base_path)]
     pub web_base_path: Option<String>,
-    /// Locust's switch for what is always on here
+    /// Accepted for compatibility with Locust; always on
     #[arg(long, hide = true)]
     pub enable_rebalancing: bool,
-    /// Let Locust's pages and /swarm choose the user classes that run
+    /// Let Locust's web UI and /swarm choose the user classes that run
     #[arg(long)]
     pub class_picker: bool,
-    /// Folder of another front end, such as Locust's, to be served in place of the web UI
+    /// Directory of another front end, such as Locust's, to be served in place of the web UI
     #[arg(long, value_name = "DIR")]
     pub build_path: Option<PathBuf>,
-    /// Certificate (PEM) with which the web UI speaks HTTPS; read again on SIGHUP
+    /// TLS certificate (PEM) of the web UI; reloaded on SIGHUP
     #[arg(long, value_name = "FILE")]
     pub tls_cert: Option<PathBuf>,
-    /// Its key (PEM)
+    /// Private key (PEM) of --tls-cert
     #[arg(long, value_name = "FILE")]
     pub tls_key: Option<PathBuf>,
-    /// Refuse to start unless somebody is named who may log in to the web UI, here or in the configuration
+    /// Require authentication: refuse to start without a user in --web-auth or the configuration
     #[arg(long)]
     pub web_login: bool,
-    /// Who may log in to the web UI, alone; better in the variable AKRIDA_WEB_AUTH, since others see options
+    /// The only credentials of the web UI; prefer AKRIDA_WEB_AUTH, since other users can read command lines
     #[arg(long, value_name = "USER:PASSWORD", value_parser = Credentials::parse)]
     pub web_auth: Option<Credentials>,
-    /// Folder in which a master keeps a folder of data that bears its name [default: /var/lib/akrida, or ./akrida-data if
-    /// that cannot be written; for a run on this machine none, so that its runs are forgotten]
+    /// Parent of the master's data directory, which has the master's name [default: /var/lib/akrida, or ./akrida-data if
+    /// that cannot be written; for a run on this machine none, so that its runs are not stored]
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
     /// Serve /metrics on this port, on all addresses
@@ -79,16 +79,16 @@ pub struct ClusterFlags {
     /// Serve /health and /ready on this port, on all addresses
     #[arg(long, value_name = "PORT", value_parser = values::remote_port, allow_negative_numbers = true)]
     pub health_check_port: Option<u16>,
-    /// Worker: where a master is, with commas or repeated for several [default: 127.0.0.1]
+    /// Worker: address of a master; comma-separated or repeated for several [default: 127.0.0.1]
     #[arg(long, value_name = "HOST[:PORT]", value_delimiter = ',', action = clap::ArgAction::Append)]
     pub master_host: Vec<HostAndPort>,
     /// Worker: port of the masters without one of their own [default: 5557]
     #[arg(long, value_name = "PORT", value_parser = values::remote_port, allow_negative_numbers = true)]
     pub master_port: Option<u16>,
-    /// Worker: its name [default: the name of this machine and the number of the process]
+    /// Worker: its name [default: host name and process id]
     #[arg(long, value_name = "NAME", value_parser = worker_name)]
     pub node_id: Option<String>,
-    /// Worker: where Locust workers connect that run the users of locustfiles, such as 0.0.0.0:5557
+    /// Worker: address to listen on for Locust workers, which run the users of locustfiles, such as 0.0.0.0:5557
     #[arg(long, value_name = "HOST:PORT", value_parser = values::listen_address)]
     pub listen: Option<String>,
     /// Worker: its tags, such as zone:a

@@ -34,7 +34,7 @@ pub struct ConnectionFlags {
     /// Host that requests may go to; may be repeated [default: any]
     #[arg(long, visible_alias = "allow-hosts", value_name = "HOST[:PORT]", num_args = 1.., value_delimiter = ',')]
     pub allow_host: Vec<AllowedHost>,
-    /// When to resolve the target's name, instead of what the scenario says: once, connection, or again after a time such
+    /// When to resolve the target's name, overriding the scenario: once, connection, or again after a time such
     /// as 30s [default: once; connection for a locustfile]
     #[arg(long, value_name = "WHEN", value_parser = dns)]
     pub dns: Option<DnsPolicy>,
@@ -44,7 +44,7 @@ pub struct ConnectionFlags {
     /// Connect to this Unix socket, whatever server a URL names
     #[arg(long, value_name = "PATH", value_parser = unix_socket)]
     pub unix_socket: Option<Arc<str>>,
-    /// Who sends the requests of self.client in a locustfile: native (Akrida) or stock (Locust) [default: native]
+    /// HTTP client behind self.client in a locustfile: native (Akrida) or stock (Locust) [default: native]
     #[arg(long, value_name = "CLIENT", value_parser = locust_client)]
     pub locust_client: Option<LocustClient>,
 }
@@ -79,7 +79,7 @@ fn dns(text: &str) -> Result<DnsPolicy, String> {
     if text == "ttl" {
         return Ok(DnsPolicy::Ttl(NAME_KEPT));
     }
-    DnsPolicy::parse(text).map_err(|reason| format!("{reason}; allowed: once, connection, or a time such as 30s"))
+    DnsPolicy::parse(text).map_err(|reason| format!("{reason}; allowed: once, connection, or a duration such as 30s"))
 }
 
 #[cfg(test)]
@@ -92,6 +92,6 @@ mod tests {
         assert_eq!([dns("ttl"), dns("30s"), dns("1h30m")], [seconds(60), seconds(30), seconds(5_400)]);
         assert_eq!([dns("once"), dns("connection")], [Ok(DnsPolicy::Once), Ok(DnsPolicy::PerConnection)]);
         let refused = dns("never").expect_err("no such time");
-        assert_eq!(refused, "found \"never\"; allowed: once, connection, or a time such as 30s");
+        assert_eq!(refused, "found \"never\"; allowed: once, connection, or a duration such as 30s");
     }
 }

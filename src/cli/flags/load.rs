@@ -21,19 +21,19 @@ pub struct LoadFlags {
     /// Users to start per second [default: 1]
     #[arg(short = 'r', long, value_name = "RATE", value_parser = values::spawn_rate, allow_negative_numbers = true)]
     pub spawn_rate: Option<f64>,
-    /// Start this many tasks, whatever the target does, such as 200/s or 90/m; --users then bounds the users that run them
+    /// Start tasks at this rate regardless of response times, such as 200/s or 90/m; --users then limits concurrency
     #[arg(long, value_name = "RATE", value_parser = values::arrival_rate, allow_hyphen_values = true)]
     pub arrival_rate: Option<f64>,
     /// How long to run, from the start, such as 300s, 20m, 1h30m [default: until stopped]
     #[arg(short = 't', long, value_name = "SPAN", value_parser = duration::parse_positive, allow_negative_numbers = true)]
     pub run_time: Option<Duration>,
-    /// Time that running tasks get to end when the run stops [default: 0s]
+    /// How long running tasks may take to finish when the run stops [default: 0s]
     #[arg(short = 's', long, value_name = "SPAN", value_parser = duration::parse, allow_negative_numbers = true)]
     pub stop_timeout: Option<Duration>,
     /// Start at once without the web UI, and exit at the end
     #[arg(long)]
     pub headless: bool,
-    /// Undo a 'headless' of a file or a variable
+    /// Override 'headless' from a file or a variable
     #[arg(long, hide = true)]
     pub headful: bool,
     /// Start at once, with the web UI
@@ -51,7 +51,7 @@ pub struct LoadFlags {
     /// Event loops for users, or Locust processes; -1 for one for each core [default: -1, for a locustfile 1]
     #[arg(long, value_name = "N", value_parser = values::processes, allow_negative_numbers = true)]
     pub processes: Option<Processes>,
-    /// What the run is held to, beside the thresholds of its scenario, such as 'p95 < 300ms'; may be repeated
+    /// Pass/fail criterion in addition to the scenario's thresholds, such as 'p95 < 300ms'; may be repeated
     #[arg(long, value_name = "LIMIT", value_parser = values::threshold)]
     pub threshold: Vec<Threshold>,
     /// Exit code if a request failed or a user raised an exception [default: 1]

@@ -9,10 +9,10 @@ pub use akrida_config::logging::{LogFormat, LogLevel};
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Logging")]
 pub struct LoggingFlags {
-    /// Least severe messages to log [default: INFO]
+    /// Log level [default: INFO]
     #[arg(short = 'L', long, value_name = "LEVEL", ignore_case = true)]
     pub loglevel: Option<LogLevel>,
-    /// Form of the log lines: for people, or an object a line for programs [default: text]
+    /// Log format: text, or one JSON object per line [default: text]
     #[arg(long, value_name = "FORMAT", ignore_case = true)]
     pub log_format: Option<LogFormat>,
     /// Log to this file [default: standard error]

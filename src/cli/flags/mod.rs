@@ -71,7 +71,7 @@ pub(crate) struct CommandLine {
 /// What stands beside the flags.
 #[derive(clap::Subcommand, Clone, Debug)]
 pub(crate) enum Subcommand {
-    /// Run a scenario on a cluster, and show and judge it here
+    /// Run a scenario on a cluster, follow it, and exit with its result
     Run {
         #[command(flatten)]
         cluster: ClusterRunArgs,
@@ -92,14 +92,14 @@ pub(crate) enum Subcommand {
         #[command(subcommand)]
         command: ScenariosCommand,
     },
-    /// Look at a cluster, or change its masters
+    /// Show the status of a cluster, or change its masters
     Cluster {
         #[command(flatten)]
         masters: MastersArgs,
         #[command(subcommand)]
         command: ClusterCommand,
     },
-    /// Check whether this host and a cluster are fit for a test, and say what to do
+    /// Check whether this host and a cluster are ready for a test, and suggest fixes
     Doctor {
         #[command(flatten)]
         masters: MastersArgs,
@@ -109,13 +109,13 @@ pub(crate) enum Subcommand {
         /// Which of its masters this host is [default: AKRIDA_NODE, the only one, or the one named like this machine]
         #[arg(long, value_name = "NAME")]
         node: Option<String>,
-        /// As JSON
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Run a demonstration against a built-in target
     Demo,
-    /// Take masters and workers of a cluster away, and measure what it costs; exit with 1 if it is too much
+    /// Run a failover drill and measure its impact; exit with 1 if a goal is missed
     Drill {
         #[command(flatten)]
         masters: MastersArgs,
@@ -128,9 +128,9 @@ pub(crate) enum Subcommand {
         #[arg(value_name = "FILE", default_value = super::scenario_source::DEFAULT_SCENARIO)]
         file: PathBuf,
     },
-    /// Make a scenario of a HAR, an OpenAPI description, a Postman collection or a locustfile
+    /// Create a scenario from a HAR, an OpenAPI description, a Postman collection or a locustfile
     Import(ImportArgs),
-    /// Check scenario files and show all that is wrong with them
+    /// Check scenario files and list all errors
     Check {
         /// Scenario files, and locustfiles, which Locust loads
         #[arg(value_name = "FILE", required = true)]
@@ -139,16 +139,16 @@ pub(crate) enum Subcommand {
         #[arg(long, value_name = "PATH")]
         python: Option<PathBuf>,
     },
-    /// Be a master of a cluster; takes the options of a run, as --master does
+    /// Run as a master of a cluster; takes the options of a run, as --master does
     #[command(disable_help_flag = true)]
     Master(RoleArguments),
-    /// Be a worker of a cluster; takes the options of a run, as --worker does
+    /// Run as a worker of a cluster; takes the options of a run, as --worker does
     #[command(disable_help_flag = true)]
     Worker(RoleArguments),
-    /// Be a worker whose users run in the Locust workers that connect; takes the options of --worker
+    /// Run as a worker whose users run in the Locust workers that connect; takes the options of --worker
     #[command(disable_help_flag = true)]
     Bridge(RoleArguments),
-    /// Check configuration files of masters and workers and print the settings that follow from them
+    /// Check configuration files of masters and workers and print the effective settings
     CheckConfig {
         /// Configuration files
         #[arg(value_name = "FILE", required = true)]

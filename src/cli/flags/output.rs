@@ -10,10 +10,10 @@ pub struct OutputFlags {
     /// PREFIX_exceptions.csv
     #[arg(long, value_name = "PREFIX")]
     pub csv: Option<PathBuf>,
-    /// With --csv: a history of each entry, not only of the total
+    /// With --csv: write the history of each endpoint, not only of the total
     #[arg(long)]
     pub csv_full_history: bool,
-    /// Write a report; {u}, {r} and {t} stand for users, spawn rate and run time in seconds
+    /// Write an HTML report; {u}, {r} and {t} stand for users, spawn rate and run time in seconds
     #[arg(long, value_name = "FILE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub html: Option<String>,
     /// Print the final statistics as JSON on standard output
@@ -31,7 +31,7 @@ pub struct OutputFlags {
     /// Print the statistics at the end only
     #[arg(long)]
     pub only_summary: bool,
-    /// Print the statistics from time to time also of runs that are started in the web UI
+    /// Print statistics periodically, also for runs started in the web UI
     #[arg(long)]
     pub print_stats: bool,
     /// With a locustfile: have Locust send traces and metrics to OpenTelemetry, by its OTEL_* variables

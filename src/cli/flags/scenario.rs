@@ -30,7 +30,7 @@ pub struct ScenarioFlags {
     /// Ignore the weights of user classes and tasks
     #[arg(long)]
     pub equal_weights: bool,
-    /// User classes otherwise than the scenario says: JSON with user_class_name, weight, fixed_count, host and tasks, or
+    /// Override user classes: JSON with user_class_name, weight, fixed_count, host and tasks, or
     /// .json files
     #[arg(long, value_name = "JSON", num_args = 1..)]
     pub config_users: Vec<String>,
@@ -43,13 +43,13 @@ pub struct ScenarioFlags {
     /// Print the share of each task as JSON and exit
     #[arg(long)]
     pub show_task_ratio_json: bool,
-    /// Run one user through each task once and print all that it sends and gets
+    /// Run one user through each task once and print every request and response
     #[arg(long)]
     pub debug_user: bool,
     /// With --debug-user: do not mask credentials and cookies
     #[arg(long)]
     pub debug_secrets: bool,
-    /// With --debug-user: print so much of each body [default: 16KiB]
+    /// With --debug-user: print this much of each body [default: 16KiB]
     #[arg(long, value_name = "SIZE", value_parser = bytes_of)]
     pub debug_body: Option<u64>,
     /// User classes to run [default: all]

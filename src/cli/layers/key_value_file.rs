@@ -38,7 +38,7 @@ fn key_and_value(line: &str) -> Result<(&str, &str), String> {
         Some((key, value)) if !key.is_empty() && !key.contains(char::is_whitespace) => {
             Ok((key, without_quotes(without_comment(value))?))
         }
-        _ => Err(format!("\"{line}\" sets nothing; allowed: key = value, key: value, and comments after # or ;")),
+        _ => Err(format!("invalid line \"{line}\"; allowed: key = value, key: value, and comments after # or ;")),
     }
 }
 
@@ -73,7 +73,7 @@ fn without_quotes(value: &str) -> Result<&str, String> {
         Some((inner, "")) => Ok(inner),
         // Several quoted items: a list, which reads its own quotes.
         Some(_) => Ok(value),
-        None => Err(format!("{value} has a quote without its end")),
+        None => Err(format!("{value} has an unclosed quote")),
     }
 }
 
@@ -127,7 +127,7 @@ mod tests {
         let (entries, problems) = entries("locust.conf", "users 5\nusers\n= 3\nhost = \"a\n");
         assert_eq!(entries, []);
         let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
-        assert!(lines[0].starts_with("locust.conf:1: \"users 5\" sets nothing; allowed: key = value"), "{lines:?}");
+        assert!(lines[0].starts_with("locust.conf:1: invalid line \"users 5\"; allowed: key = value"), "{lines:?}");
         assert!(lines[3].starts_with("locust.conf:4: "), "{lines:?}");
         assert_eq!(lines.len(), 4);
     }

@@ -62,7 +62,7 @@ fn read_mode(name: &str, environment: &Environment, reading: &mut Reading) {
         "master" => &[("master", true)],
         "worker" => &[("worker", true)],
         _ => {
-            let message = format!("{text:?} is no role; allowed: master, worker, standalone");
+            let message = format!("invalid role {text:?}; allowed: master, worker, standalone");
             return reading.problems.push(Problem::new(origin, "", message));
         }
     };

@@ -79,7 +79,7 @@ async fn new_leader(cluster: &LocalCluster, killed: &str) -> anyhow::Result<Stri
         }
         sleep(LOOK_EVERY).await;
     }
-    anyhow::bail!("no other master took the lead within {} s", ELECTION_WAIT.as_secs())
+    anyhow::bail!("no other master became leader within {} s", ELECTION_WAIT.as_secs())
 }
 
 impl fmt::Display for Failover {

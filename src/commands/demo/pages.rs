@@ -34,12 +34,12 @@ impl Pages {
 
     /// Where to look, while the load goes on.
     pub(super) fn invitation(&self) -> String {
-        format!("watch it in a browser at {}, the pages of {}, which is not killed\n", self.address, self.master)
+        format!("watch it in a browser at {}, the web UI of {}, which is not killed\n", self.address, self.master)
     }
 
     /// Where to look on when all is over.
     pub(super) fn farewell(&self) -> String {
-        format!("\nthe pages stay at {} until Ctrl-C\n", self.address)
+        format!("\nthe web UI stays at {} until Ctrl-C\n", self.address)
     }
 
     /// Waits until the demo is to end. A signal that came while the load went on has said so already.

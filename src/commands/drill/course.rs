@@ -71,7 +71,7 @@ impl Course {
         let mut leader = status.name.clone();
         let mut checked = Vec::new();
         for drill in drills {
-            let context = || format!("no drill was done, because {drill} is not possible");
+            let context = || format!("no drill was run, because {drill} is not possible");
             let plan = Plan::of(drill, &status, &leader).with_context(context)?;
             leader.clone_from(&plan.next_leader);
             if !checked.contains(&plan) {
@@ -80,7 +80,7 @@ impl Course {
             }
         }
         if let Err(error) = course.roster.require(status.members.iter().map(|member| &member.name)) {
-            tracing::warn!("a drill fails if a master that it cannot watch takes the lead; {error}");
+            tracing::warn!("a drill fails if a master that it cannot observe becomes leader; {error}");
         }
         Ok(course)
     }
@@ -172,7 +172,7 @@ impl Course {
                 self.await_back(node, since, leader_probe).await?;
             }
         }
-        began.context("there is nobody to do it to")
+        began.context("no node is eligible for the drill")
     }
 
     /// Waits until a master has ended, is there again and has caught up.
@@ -180,7 +180,7 @@ impl Course {
         let place = self.roster.place_of(node).with_context(|| format!("--masters does not name {node}"))?;
         while !leader_probe.is_back_since(since, place) {
             if since.elapsed() > WHOLE_WAIT {
-                bail!("{node} was to start again, and did not within {} s", WHOLE_WAIT.as_secs());
+                bail!("{node} did not restart within {} s", WHOLE_WAIT.as_secs());
             }
             sleep(LOOK_EVERY).await;
         }
@@ -198,7 +198,7 @@ async fn await_whole(client: &ClusterClient) -> anyhow::Result<ClusterStatus> {
             return Ok(status);
         }
         if since.elapsed() > WHOLE_WAIT {
-            bail!("the cluster is not whole, and a drill would take more away: {}", missing.join(", "));
+            bail!("the cluster is degraded, so a drill is not safe: {}", missing.join(", "));
         }
         sleep(LOOK_EVERY).await;
     }

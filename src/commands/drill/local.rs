@@ -88,7 +88,7 @@ impl LocalSetup {
             }
             sleep(LOOK_EVERY).await;
         }
-        bail!("run {run} did not get on within {} s", RUN_WAIT.as_secs())
+        bail!("run {run} made no progress within {} s", RUN_WAIT.as_secs())
     }
 }
 

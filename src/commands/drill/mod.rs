@@ -81,7 +81,7 @@ async fn on_cluster(
         if let Some(run) = run
             && let Err(error) = client.note_drill(run, &note).await
         {
-            tracing::warn!(%run, "the run has no note of the drill: {error}");
+            tracing::warn!(%run, "cannot record the drill in the run: {error}");
         }
     }
     Ok(())

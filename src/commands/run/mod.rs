@@ -39,7 +39,7 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     let purpose = if cluster.keeps_scenario || cluster.detaches { Purpose::Inspect } else { Purpose::Host };
     let (options, loaded) = loading::open(origin, options, purpose, &[])?;
     let options = &options;
-    let packed = origin.packed(options)?.context("no scenario is named")?;
+    let packed = origin.packed(options)?.context("no scenario is specified")?;
     let Packed { bundle, scenario, large, notes } = packed;
     let mut warnings = locustfile::advice::of_sent(&bundle, &scenario)?;
     logging::start(&options.log, LogLines)?;
@@ -104,7 +104,7 @@ async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[LargeFile])
             Exit::Passed
         }
         Err(error) => {
-            print_to_stderr(&format!("akrida: the masters did not take {}: {error}\n", bundle.name));
+            print_to_stderr(&format!("akrida: the masters rejected {}: {error}\n", bundle.name));
             exit_of(&error)
         }
     }
@@ -170,7 +170,9 @@ pub(super) async fn run_scenario(
             Ok(Ended { exit, view: Some(view), is_stopped_from_here })
         }
         Ok(None) => {
-            print_to_stderr(&format!("akrida: left; 'akrida runs stop {run}' stops the run if it still goes on\n"));
+            print_to_stderr(&format!(
+                "akrida: exiting; 'akrida runs stop {run}' stops the run if it is still active\n"
+            ));
             Ok(Ended::without_result(Exit::Failed { code: 1 }))
         }
         Err(error) => {
@@ -191,7 +193,7 @@ async fn without_workers(
 ) -> Option<Exit> {
     let left = tokio::select! {
         left = await_workers(client, &start.select_tags, options.workers) => left,
-        () = signals.next() => Err("left before the run was started".to_owned()),
+        () = signals.next() => Err("interrupted before the run started".to_owned()),
     };
     let reason = left.err()?;
     print_to_stderr(&format!("akrida: the run was not started: {reason}\n"));
@@ -248,9 +250,9 @@ fn no_effect(options: &RunOptions) -> Vec<String> {
     ];
     let given = given.into_iter().filter(|(_, given)| *given);
     let of_workers =
-        given.map(|(flag, _)| format!("no effect of {flag}: it is an option of each worker of the cluster"));
-    let dns = "no effect of --dns: give the scenario `connection: { dns: ... }`, or each worker this option";
+        given.map(|(flag, _)| format!("{flag} has no effect: it is an option of each worker of the cluster"));
+    let dns = "--dns has no effect: give the scenario `connection: { dns: ... }`, or each worker this option";
     let project = options.project.directory.as_ref().filter(|_| !is_locustfile);
-    let project = project.map(|_| "no effect of --project: it is for locustfiles".to_owned());
+    let project = project.map(|_| "--project has no effect: it is for locustfiles".to_owned());
     of_workers.chain(options.dns.filter(|_| !is_locustfile).map(|_| dns.to_owned())).chain(project).collect()
 }

@@ -61,11 +61,11 @@ pub(super) async fn submit(
             },
             () = signals.next() => {
                 if interrupt.is_set.replace(true) {
-                    print_to_stderr("akrida: left without knowing whether the run was started; 'akrida runs list' tells\n");
+                    print_to_stderr("akrida: exiting; the run may have started, see 'akrida runs list'\n");
                     return Err(Exit::Failed { code: 1 });
                 }
                 interrupt.notify.notify_one();
-                tracing::info!("stopping the run as soon as it is known; once more leaves at once");
+                tracing::info!("stopping the run as soon as it has started; interrupt again to exit immediately");
             }
         }
     };

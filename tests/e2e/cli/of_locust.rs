@@ -7,7 +7,7 @@ use super::surroundings::Surroundings;
 #[test]
 fn opentelemetry_is_for_locust_processes_that_are_started_here() {
     let on_host = || Surroundings::with_scenario().variable("LOCUST_ENABLE_OPENTELEMETRY", "true");
-    let why = "only Locust processes take it, and none are started here";
+    let why = "it applies only to Locust processes, and none are started here";
     let of_scenario = on_host().run(&["--headless"]);
     assert_eq!((of_scenario.otel, of_scenario.notices), (false, vec![format!("--otel has no effect: {why}")]));
     assert_eq!(Surroundings::with_scenario().problems(&["--otel"]), [format!("--otel: {why}")]);

@@ -42,12 +42,12 @@ fn a_wrong_value_is_named_with_its_place_and_what_is_allowed() {
     let expected = [
         "pyproject.toml:2: users: takes one value, not a list",
         "pyproject.toml:4: tags: takes a value, not a table",
-        "locust.conf:2: headless: \"maybe\" is neither true nor false; allowed: true, false, 1, 0, yes, no",
-        "LOCUST_PRINT_STATS: \"on\" is neither true nor false; allowed: true, false, 1, 0, yes, no",
-        "pyproject.toml:3: run-time: \"0\" is no time at all; allowed: more than 0s",
+        "locust.conf:2: headless: invalid boolean \"maybe\"; allowed: true, false, 1, 0, yes, no",
+        "LOCUST_PRINT_STATS: invalid boolean \"on\"; allowed: true, false, 1, 0, yes, no",
+        "pyproject.toml:3: run-time: invalid duration \"0\"; allowed: more than 0s",
         "locust.conf:1: users: \"ten\" is not a whole number in range; allowed: 1 to 10000000",
         "locust.conf:3: host: \"[a]\" has no scheme; allowed: a base URL such as http://127.0.0.1:8000",
-        "AKRIDA_DNS: found \"always\"; allowed: once, connection, or a time such as 30s",
+        "AKRIDA_DNS: found \"always\"; allowed: once, connection, or a duration such as 30s",
         "--spawn-rate: \"-1\" is not a spawn rate; allowed: more than 0, up to 1000000 users per second",
         "--loglevel: \"loud\" is not known; allowed: DEBUG, INFO, WARNING, ERROR, CRITICAL",
     ];
@@ -116,7 +116,7 @@ fn a_misspelt_or_late_command_is_recognised() {
 #[test]
 fn a_scenario_without_its_option_is_no_user_class() {
     let two = Surroundings::with_scenario().file("here/shop.yml", "");
-    let expected = "shop.yml is a file and no user class; name a scenario after -f: 'akrida -f shop.yml'";
+    let expected = "shop.yml is a file, not a user class; name a scenario after -f: 'akrida -f shop.yml'";
     assert_eq!(two.problems(&["shop.yml"]), [expected]);
     assert_eq!(two.problems(&["--master", "shop.yml"]), [expected]);
     assert!(two.problems(&["chekc", "shop.yml"])[0].contains("did you mean the command 'akrida check'?"));

@@ -169,7 +169,7 @@ fn the_stronger_of_two_roles_counts() {
     }
     assert_eq!(
         Surroundings::empty().variable("LOCUST_MODE", "boss").problems(&["--master"]),
-        ["LOCUST_MODE: \"boss\" is no role; allowed: master, worker, standalone"]
+        ["LOCUST_MODE: invalid role \"boss\"; allowed: master, worker, standalone"]
     );
     let standalone = Surroundings::with_scenario().variable("LOCUST_MODE", "standalone");
     assert_eq!(standalone.run(&[]), Surroundings::with_scenario().run(&[]));
@@ -182,15 +182,15 @@ fn the_stronger_of_two_roles_counts() {
 fn a_master_that_is_not_told_which_one_it_is() {
     assert_eq!(
         with_cluster().problems(&["--config=c.yml"]),
-        ["--node: the configuration has several masters; say which one this is, allowed: a, b"]
+        ["--node: the configuration has several masters; specify which one this is with --node, allowed: a, b"]
     );
     assert_eq!(
         with_cluster().variable("AKRIDA_NODE", "c").problems(&["--config=c.yml"]),
-        ["AKRIDA_NODE: no master is named \"c\", did you mean a?; allowed: a, b"]
+        ["AKRIDA_NODE: unknown master \"c\", did you mean a?; allowed: a, b"]
     );
     assert_eq!(
         with_cluster().problems(&["--master", "--node=../x"]),
-        ["--node: \"../x\" is no name of a master; allowed: letters, digits, dots, `-` and `_`"]
+        ["--node: invalid master name \"../x\"; allowed: letters, digits, dots, `-` and `_`"]
     );
 }
 
@@ -205,7 +205,7 @@ fn problems_of_the_file_come_with_those_of_the_options() {
         [
             "LOCUST_EXPECT_WORKERS: 0 is out of range; allowed: 1 to 100000",
             "--web-port: 70000 is out of range; allowed: 0 to 65535",
-            "--master-host: \"a b\" is no host name or address",
+            "--master-host: invalid host name or address \"a b\"",
             "c.yml:2:10: master.web.prot: unknown key `prot`, did you mean `port`? (allowed: host, port, base_path, auth_credentials, auth_hash, auth_users, trusted_proxies, tls)",
             "c.yml:3:13: master.data_dir: the value is missing",
         ]

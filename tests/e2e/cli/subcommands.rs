@@ -180,7 +180,7 @@ fn the_options_of_a_worker_are_completed_after_its_name() {
 #[test]
 fn the_help_of_a_role_has_the_options_that_have_an_effect_there() {
     let help = |arguments: &[&str]| Surroundings::empty().parse(arguments).expect_err("help").text().to_owned();
-    assert!(help(&["worker", "--help"]).starts_with("Be a worker of a cluster"));
+    assert!(help(&["worker", "--help"]).starts_with("Run as a worker of a cluster"));
     for (role, has, lacks) in [
         ("run", ["--masters", "--users", "--expect-workers"], ["--web-port", "--master-host", "--insecure"]),
         ("master", ["--web-port", "--users", "--node"], ["--master-host", "--insecure", "--masters"]),

@@ -74,7 +74,7 @@ impl Cluster {
         let links = Link { from: name.to_owned(), links: self.links.clone() };
         let disk: Box<dyn LogStore> = match &self.disks[name] {
             Disk::Memory(disk) => Box::new(disk.clone()),
-            Disk::Folder(folder) => Box::new(RedbStore::open(folder.path()).expect("a data folder")),
+            Disk::Folder(folder) => Box::new(RedbStore::open(folder.path()).expect("a data directory")),
         };
         let mut thread = None;
         Machine::create(|context| {

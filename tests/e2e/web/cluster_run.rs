@@ -113,7 +113,7 @@ fn a_run_that_somebody_else_stops_before_its_time_does_not_pass() {
     place.leader.fake.end_run();
     let (code, _, stderr) = text_of(&child.wait_with_output().unwrap());
     assert_eq!(code, Some(1), "{stderr}");
-    assert!(stderr.contains("the run has failed (exit code 1): somebody else stopped it after"), "{stderr}");
+    assert!(stderr.contains("the run has failed (exit code 1): another client stopped it after"), "{stderr}");
 }
 
 #[test]

@@ -115,7 +115,7 @@ fn user_classes_are_changed_as_by_locusts_pages() {
     leader.start_run();
     let changed = send(&leader.url, "POST", "/user", &[], wish.as_bytes()).unwrap();
     let said = changed.json()["message"].as_str().unwrap().to_owned();
-    assert!(changed.status == 201 && said.contains("from the next one on"), "{said}");
+    assert!(changed.status == 201 && said.contains("from the next run"), "{said}");
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn swarm_starts_a_run_and_then_edits_it() {
     assert_eq!(same["message"], "Swarming started");
     let expected = serde_json::json!({
         "success": true,
-        "message": "Swarming started; the run that goes on keeps its host, run time, label, user classes and options",
+        "message": "Swarming started; the active run keeps its host, run time, label, user classes and options",
         "host": "http://target",
         "user_classes": ["Visitor"],
     });

@@ -306,7 +306,7 @@ fn a_repeated_revocation_is_answered_as_the_first_one() {
     // It is shown once, so a repeat can only say how to get another one.
     let taken = post("/api/v1/tokens", "a", token);
     assert_eq!((taken.status, &taken.json()["error"]), (409, &"token_exists".into()));
-    assert!(taken.text().contains("revoke it and make it again"), "{}", taken.text());
+    assert!(taken.text().contains("revoke the token and create it again"), "{}", taken.text());
     let revoke = |key: &str| post("/api/v1/tokens/revoke", key, r#"{"name":"ci"}"#).status;
     assert_eq!([revoke("b"), revoke("b"), revoke("c")], [200, 200, 404]);
     let log = ["ann revoke token", "ann revoke token", "ann make token", "ann make token"];

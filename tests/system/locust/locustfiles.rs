@@ -230,7 +230,7 @@ class Visitor(FastHttpUser):
     );
     let ended = run(&akrida, &["-H", &nginx.url(), "-u", "3", "-r", "3", "-t", "60s", "--processes", "1"]);
     let reasons = ended.summary["validity"]["reasons"].to_string();
-    assert!(reasons.contains("a Locust process stood still"), "{reasons} {}", ended.stderr);
+    assert!(reasons.contains("a Locust process stalled"), "{reasons} {}", ended.stderr);
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn a_folder_of_files_runs_as_one_and_so_does_a_list() {
         command.current_dir(akrida.folder()).args(["check", named, "--python", python]).output().unwrap()
     };
     let several = String::from_utf8(check("shop/Visitor.py,shop/Buyer.py").stdout).unwrap();
-    assert!(several.contains("good, user classes Visitor, Buyer, by Locust"), "{several}");
+    assert!(several.contains("OK, user classes Visitor, Buyer, loaded by Locust"), "{several}");
     fs::create_dir(akrida.folder().join("empty")).unwrap();
     let nothing = check("empty");
     let reason = String::from_utf8_lossy(&nothing.stderr);
@@ -396,7 +396,7 @@ fn what_is_wrong_is_said_before_anything_starts() {
     let (file, python) = (akrida.folder().join("locustfile.py"), environment());
     let check = |file: &Path| program().arg("check").arg(file).arg("--python").arg(&python).output().unwrap();
     let good = String::from_utf8(check(&file).stdout).unwrap();
-    assert!(good.contains("locustfile.py: good, user classes Visitor, Buyer, Walker, Caller, by Locust 2."), "{good}");
+    assert!(good.contains("locustfile.py: OK, user classes Visitor, Buyer, Walker, Caller, by Locust 2."), "{good}");
     fs::write(&file, "class A(:\n").unwrap();
     let bad = check(&file);
     assert!(bad.status.code() == Some(2) && String::from_utf8_lossy(&bad.stderr).contains("SyntaxError"), "{bad:?}");

@@ -40,14 +40,14 @@ fn a_stranger_that_speaks_no_http_leaves_no_error_in_the_log() {
     let _ = stranger.read_to_end(&mut answer);
     assert!(answer.starts_with(b"HTTP/1.1 400"), "{}", String::from_utf8_lossy(&answer));
     let log = cluster.master_log(0);
-    assert!(log.contains("this master leads") && !log.contains("stream error"), "{log}");
+    assert!(log.contains("this master is the leader") && !log.contains("stream error"), "{log}");
 }
 
 #[test]
 fn a_hangup_does_not_end_a_service() {
     let cluster = Cluster::start(&Options { masters: 1, ..Options::default() }, &[]);
     cluster.hang_up_master(0);
-    cluster.await_that("a word about it", || cluster.master_log(0).contains("SIGHUP changes nothing").then_some(()));
+    cluster.await_that("a word about it", || cluster.master_log(0).contains("SIGHUP does not reload").then_some(()));
     assert!(cluster.try_get(0, "/api/v1/runs").is_some(), "{}", cluster.logs());
 }
 
@@ -77,12 +77,12 @@ fn each_master_logs_what_came_of_every_run_and_who_asked_for_it() {
         let log = cluster.master_log(master);
         assert_eq!([&asked, &ended].map(|text| log.matches(text.as_str()).count()), [1, 1], "{log}");
     }
-    let done = format!("this worker has done its part of the run run={}", runs[0]["id"].as_str().expect("an id"));
+    let done = format!("this worker has finished its part of the run run={}", runs[0]["id"].as_str().expect("an id"));
     cluster.await_that(&done, || cluster.worker_log(0).contains(&done).then_some(()));
     let shown = cluster.try_get(0, "/logs").expect("an answer").text().to_owned();
     assert!(shown.contains("the run has ended") && !shown.contains("who=ann"), "viewers see it: {shown}");
 
-    let begun = |cluster: &Cluster| cluster.master_log(0).matches("a run goes on run=").count();
+    let begun = |cluster: &Cluster| cluster.master_log(0).matches("a run is active run=").count();
     let before = begun(&cluster);
     cluster.kill_master(0);
     cluster.start_master(0);
@@ -108,7 +108,7 @@ fn no_line_is_lost_when_files_are_put_aside_and_none_tells_a_secret() {
     fs::rename(folder.join("master.log"), folder.join("master.log.moved")).expect("it is there");
     cluster.hang_up_master(0);
     cluster.await_that("a new log file", || {
-        fs::read_to_string(folder.join("master.log")).ok()?.contains("opened again").then_some(())
+        fs::read_to_string(folder.join("master.log")).ok()?.contains("reopened the log file").then_some(())
     });
     let urls = [cluster.watched_master(0)[0].clone(), cluster.watched_worker(0)[0].clone()];
     let told = urls.map(|url| {
@@ -153,7 +153,7 @@ fn a_run_goes_on_when_its_log_file_was_moved_away() {
     assert!(gets_to(&mut run, || target.received() > 0), "it has ended");
     fs::rename(&log, log.with_extension("1")).expect("it is there");
     send(Signal::SIGHUP);
-    let is_new = || fs::read_to_string(&log).is_ok_and(|text| text.contains("opened again"));
+    let is_new = || fs::read_to_string(&log).is_ok_and(|text| text.contains("reopened the log file"));
     assert!(gets_to(&mut run, is_new), "it has ended");
     send(Signal::SIGTERM);
     let ended = akrida.wait(run);

@@ -6,9 +6,9 @@ const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", 
 
 /** What a run with this verdict is worth, as the reports say it. */
 const MEANINGS = {
-  VALID: "the results reflect the target",
-  DEGRADED: "the load generator was disturbed, so compare with care",
-  INVALID: "the results do not reflect the target",
+  VALID: "the results describe the target",
+  DEGRADED: "the run was disturbed: compare the results with care",
+  INVALID: "the results do not describe the target",
 };
 
 /** A word in the colour of what it means. */

@@ -153,7 +153,7 @@ impl UniqueRows {
         }
         let then = match self.on_exhausted {
             OnExhausted::StopRun => "the run ends",
-            OnExhausted::StopUser | OnExhausted::Recycle => "users that want another end",
+            OnExhausted::StopUser | OnExhausted::Recycle => "users that need another row stop",
         };
         tracing::warn!("data feeder {}: all {} rows were drawn; {then}", self.feeder, self.rows);
         if let Some(notice) = &self.notice {

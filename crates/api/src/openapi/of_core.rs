@@ -14,7 +14,7 @@ pub(crate) fn role() -> Object {
 
 /// A scenario with its files, as `akrida run` sends it.
 pub(crate) fn bundle() -> Object {
-    let about = "A scenario with its files, as `akrida run` sends it in MessagePack. `text` is for people.";
+    let about = "A scenario with its files, as `akrida run` sends it in MessagePack. `text` is for display.";
     ObjectBuilder::new().schema_type(or_nothing(Type::Object)).description(Some(about)).build()
 }
 

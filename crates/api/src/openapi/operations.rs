@@ -13,9 +13,8 @@ use crate::{
 };
 
 /// What holds for all of them.
-pub(super) const ABOUT: &str = "\
-Any master answers everything; what concerns a run is passed on to the leader. While there is none, a request waits for some \
-seconds, then the answer is 503. Unknown keys of a request are ignored.";
+pub(super) const ABOUT: &str = "Any master serves every route; requests about runs are forwarded to the leader. Without a leader, a request \
+     waits a few seconds and then gets status 503. Unknown keys of a request are ignored.";
 
 /// Writes all of them down.
 pub(super) fn write(api: &mut Writer) {
@@ -28,7 +27,7 @@ pub(super) fn write(api: &mut Writer) {
 }
 
 fn runs(api: &mut Writer) {
-    api.get("listRuns", paths::RUNS, "Lists the runs that are remembered, the newest first.").lists::<RunListed>();
+    api.get("listRuns", paths::RUNS, "Lists the stored runs, newest first.").lists::<RunListed>();
     api.post("startRun", paths::RUNS, "Starts a run, or queues it.").takes::<StartRun>().gives::<Started>(201);
     let summary = Ref::from_schema_name(run_summary::NAME);
     api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
@@ -41,17 +40,17 @@ fn runs(api: &mut Writer) {
         paths::CURRENT_VIEW,
         "The whole view of the oldest active run, or else the last one, as this master knows it.",
     )
-    .asked::<u64>("wait_ms", "How long to wait for news.")
+    .asked::<u64>("wait_ms", "How long to wait for a change.")
     .fails(&[400, 404])
     .gives_as(200, MSGPACK, bytes());
     api.post("stopRun", paths::RUN_STOP, "Stops a run, or cancels it if it is queued.").gives::<Done>(200);
     api.post("editRun", paths::RUN_EDIT, "Changes the users of a run.").takes::<EditRun>().gives::<Done>(200);
-    api.post("resetRun", paths::RUN_RESET, "Forgets the statistics of a run so far.").gives::<Done>(200);
+    api.post("resetRun", paths::RUN_RESET, "Resets the statistics of a run.").gives::<Done>(200);
     api.post("describeRun", paths::RUN_DESCRIBE, "Changes the label and the notes of a run.")
         .takes::<DescribeRun>()
         .gives::<Done>(200);
-    api.get("getRunLatencies", paths::RUN_LATENCIES, "How the latencies of a run were spread.")
-        .asked::<String>("method", "The method of an endpoint that is looked at beside the whole.")
+    api.get("getRunLatencies", paths::RUN_LATENCIES, "The latency distribution of a run.")
+        .asked::<String>("method", "The method of an endpoint to return beside the aggregate.")
         .asked::<String>("name", "Its name.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
@@ -61,9 +60,9 @@ fn runs(api: &mut Writer) {
         .asked::<String>("error", "Only the failures with this text.")
         .fails(&[400])
         .gives_as(200, JSON, Ref::from_schema_name("Samples"));
-    api.get("compareRuns", paths::RUN_COMPARE, "What has become worse in a run since another one, beyond a tolerance.")
+    api.get("compareRuns", paths::RUN_COMPARE, "The regressions of a run against another, beyond a tolerance.")
         .asked::<String>("base", "The run that it is held against, or `baseline`.")
-        .asked::<f64>("tolerance", "How much worse figures may be, as a share: 0.1 unless it is said.")
+        .asked::<f64>("tolerance", "The tolerated regression, as a fraction; 0.1 by default.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
     api.get(
@@ -73,20 +72,20 @@ fn runs(api: &mut Writer) {
          endpoint_series.csv, worker_series.csv or junit.xml.",
     )
     .gives_texts(200, &["text/html", "text/csv", "text/xml"]);
-    api.post("noteDrill", paths::RUN_DRILLS, "Notes in a run what a drill has cost it.")
+    api.post("noteDrill", paths::RUN_DRILLS, "Records the result of a drill in a run.")
         .takes_as(JSON, drill_note())
         .gives::<Done>(200);
-    api.post("listLackingChunks", paths::CHUNKS_LACKING, "Tells which parts of data files no master has.")
+    api.post("listLackingChunks", paths::CHUNKS_LACKING, "Lists the chunks of data files that no master has.")
         .takes::<Chunks>()
         .gives::<Chunks>(200);
-    api.put("putChunk", paths::CHUNK, "Takes in a part of a data file, named by its SHA-256.")
+    api.put("putChunk", paths::CHUNK, "Uploads a chunk of a data file, named by its SHA-256.")
         .takes_as(BYTES, bytes())
         .gives::<Done>(200);
     api.get("hostRun", paths::RUN_HOST, "The WebSocket by which `akrida run` hosts the master-side code of a run.")
         .fails(&[400])
         .gives_nothing(101);
     api.get("openFeed", paths::FEED, "The live feed, a WebSocket with an event a second.")
-        .asked::<u64>("after", "Only what came after this entry of the log.")
+        .asked::<u64>("after", "Only events after this log index.")
         .asked::<String>("run", "The id of the run; by default the oldest active run, or else the last one.")
         .fails(&[400])
         .gives_nothing(101);
@@ -102,60 +101,61 @@ fn queue(api: &mut Writer) {
 }
 
 fn scenario(api: &mut Writer) {
-    api.get("getScenario", paths::SCENARIO, "The scenario of runs that bring none.").fails(&[404]).gives_as(
-        200,
-        JSON,
-        anything(),
-    );
-    api.post("keepScenario", paths::SCENARIO, "Puts another one in its place.")
+    api.get("getScenario", paths::SCENARIO, "The default scenario, for runs that specify none.")
+        .fails(&[404])
+        .gives_as(200, JSON, anything());
+    api.post("keepScenario", paths::SCENARIO, "Replaces the default scenario.")
         .takes::<KeepScenario>()
         .gives::<Done>(200);
-    api.post("checkScenario", paths::SCENARIO_CHECK, "What a run of this text would be, or what is wrong with it.")
+    api.post("checkScenario", paths::SCENARIO_CHECK, "Validates a scenario and describes its run.")
         .takes::<ScenarioText>()
         .gives_as(200, JSON, anything());
 }
 
 fn cluster(api: &mut Writer) {
     api.get("getCluster", paths::CLUSTER, "Masters, workers and the run.")
-        .asked::<bool>("local", "Whether as the asked master knows them, and not the leader.")
+        .asked::<bool>("local", "Whether to return this master's view instead of the leader's.")
         .fails(&[400])
         .gives::<ClusterStatus>(200);
-    api.post("transferLead", paths::CLUSTER_TRANSFER, "Hands the lead to another master.")
+    api.post("transferLead", paths::CLUSTER_TRANSFER, "Transfers leadership to another master.")
         .takes::<Transfer>()
         .gives::<Done>(200);
     api.post("addMaster", paths::CLUSTER_ADD, "Adds a master.").takes::<AddMember>().gives::<Done>(200);
     api.post("removeMaster", paths::CLUSTER_REMOVE, "Removes a master.").takes::<NamedMember>().gives::<Done>(200);
-    api.post("replaceMaster", paths::CLUSTER_REPLACE, "Lets a master that lost its data folder in again.")
+    api.post("replaceMaster", paths::CLUSTER_REPLACE, "Replaces a master that lost its data directory.")
         .takes::<NamedMember>()
         .gives::<Done>(200);
-    api.get("getDigest", paths::CLUSTER_DIGEST, "What the asked master has applied, in short.")
+    api.get("getDigest", paths::CLUSTER_DIGEST, "A digest of the state that this master has applied.")
         .gives::<StateDigest>(200);
-    api.get("getSnapshot", paths::CLUSTER_SNAPSHOT, "The replicated state, as the asked master has applied it.")
-        .gives_as(200, BYTES, bytes());
-    api.post("readmitWorker", paths::WORKERS_READMIT, "Lets a worker come back that was lost too often.")
+    api.get("getSnapshot", paths::CLUSTER_SNAPSHOT, "The replicated state, as this master has applied it.").gives_as(
+        200,
+        BYTES,
+        bytes(),
+    );
+    api.post("readmitWorker", paths::WORKERS_READMIT, "Releases a worker from quarantine.")
         .takes::<NamedWorker>()
         .fails(&[404])
         .gives::<Done>(200);
-    api.post("causeFault", paths::FAULTS, "Has a master or worker do something to itself, for a drill.")
+    api.post("causeFault", paths::FAULTS, "Injects a fault into a master or worker, for a drill.")
         .takes::<Fault>()
         .gives::<FaultBegins>(200);
 }
 
 fn access(api: &mut Writer) {
-    api.get("getSession", paths::SESSION, "Who makes the request.").gives::<Identity>(200);
-    api.post("login", paths::LOGIN, "Signs somebody in.").takes::<Login>().fails(&[429]).gives::<Identity>(200);
-    api.post("logout", paths::LOGOUT, "Signs somebody out.").gives_nothing(204);
+    api.get("getSession", paths::SESSION, "The authenticated user.").gives::<Identity>(200);
+    api.post("login", paths::LOGIN, "Starts a session.").takes::<Login>().fails(&[429]).gives::<Identity>(200);
+    api.post("logout", paths::LOGOUT, "Ends the session.").gives_nothing(204);
     api.get("listTokens", paths::TOKENS, "Lists the API tokens.").lists::<TokenListed>();
-    api.post("makeToken", paths::TOKENS, "Makes an API token, and tells it this once.")
+    api.post("makeToken", paths::TOKENS, "Creates an API token, which is returned only once.")
         .takes::<MakeToken>()
         .gives::<MadeToken>(201);
-    api.post("revokeToken", paths::TOKENS_REVOKE, "Ends an API token.")
+    api.post("revokeToken", paths::TOKENS_REVOKE, "Revokes an API token.")
         .takes::<NamedToken>()
         .fails(&[404])
         .gives::<Done>(200);
-    api.get("listSessions", paths::SESSIONS, "Lists who is signed in.").lists::<SessionListed>();
-    api.post("endSessions", paths::SESSIONS_END, "Signs somebody out everywhere.")
+    api.get("listSessions", paths::SESSIONS, "Lists the sessions.").lists::<SessionListed>();
+    api.post("endSessions", paths::SESSIONS_END, "Ends all sessions of a user.")
         .takes::<NamedUser>()
         .gives::<Done>(200);
-    api.get("listAudit", paths::AUDIT, "What was done recently, and by whom, the newest first.").lists::<AuditListed>();
+    api.get("listAudit", paths::AUDIT, "The audit log, newest first.").lists::<AuditListed>();
 }

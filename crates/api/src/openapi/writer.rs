@@ -57,7 +57,7 @@ impl Writer {
         let key = ParameterBuilder::new()
             .name(IDEMPOTENCY_KEY)
             .parameter_in(ParameterIn::Header)
-            .description(Some("The same request with the same key is carried out once, however often it is made."))
+            .description(Some("Idempotency key: a retry with the same key takes effect once."))
             .schema(Some(of_core::idempotency_key()));
         entry.with(key.build())
     }
@@ -168,7 +168,7 @@ impl Entry<'_> {
 
     fn answers(mut self, status: u16, good: Response) {
         let failure = Content::new(Some(Ref::from_schema_name(ApiError::name())));
-        let failure = ResponseBuilder::new().description("It was not done.").content(JSON, failure).build();
+        let failure = ResponseBuilder::new().description("The request failed.").content(JSON, failure).build();
         self.operation = self.operation.response(status.to_string(), good);
         for status in self.failures {
             self.operation = self.operation.response(status.to_string(), failure.clone());

@@ -73,7 +73,7 @@ impl Starter {
         let Some(intended) = &observation.intended else { return StartStep::Idle };
         let IntendedRun { run, command, fate, .. } = intended;
         if *command != self.command && self.took_part {
-            return give_up("masters that were told to start another run lead now");
+            return give_up("the leader is configured to start another run");
         }
         if *command != self.command || !intended.is_of(&self.master, self.incarnation) {
             return StartStep::Idle;
@@ -97,7 +97,7 @@ impl Starter {
     pub fn check_timeout(&self, waited: Duration) -> Option<StartOutcome> {
         let most = self.max_wait?.saturating_add(FOLLOWERS_WAIT_LONGER);
         let is_over = !self.leads && waited >= most;
-        is_over.then(|| StartOutcome::GivenUp("no leader has started the run or given it up in time".to_owned()))
+        is_over.then(|| StartOutcome::GivenUp("timed out waiting for a leader to start or cancel the run".to_owned()))
     }
 }
 
@@ -152,7 +152,7 @@ mod tests {
         let mut starter = starter(1);
         let mut poll = |command| starter.poll(&observe(false, command, IntentStatus::Waiting, 0), Duration::ZERO);
         assert_eq!([poll(2), poll(1)], [StartStep::Idle, StartStep::Idle]);
-        assert_eq!(poll(2), give_up("masters that were told to start another run lead now"));
+        assert_eq!(poll(2), give_up("the leader is configured to start another run"));
     }
 
     #[test]

@@ -34,7 +34,7 @@ impl Coordinator {
             self.note_rival(worker, at.now);
             format!("node id {:?} is in use by another process", worker.0)
         } else {
-            format!("the process that had node id {:?} before may still be there", worker.0)
+            format!("the process that had node id {:?} before may still be running", worker.0)
         };
         let refused = ToWorker::NotNow { reason: reason.into() };
         Some(vec![Output::SendTo(worker.clone(), incarnation, refused)])

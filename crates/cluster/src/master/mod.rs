@@ -40,11 +40,11 @@ pub enum CommandError {
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// This master does not lead. Nothing was changed.
-    #[error("this master does not lead")]
+    #[error("this master is not the leader")]
     NotLeading,
     /// The leader changed, or did not answer in time, before the order was known to be carried out. It may still be:
     /// whoever repeats it with the same key does no harm.
-    #[error("nobody knows yet whether the order was carried out")]
+    #[error("the outcome of the command is not known yet")]
     Unknown,
 }
 

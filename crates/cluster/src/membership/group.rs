@@ -31,7 +31,7 @@ impl<'a> Group<'a> {
     pub(super) fn member(&self, name: &str) -> Result<&'a MemberStatus, ChangeError> {
         self.members().find(|member| member.name.as_deref() == Some(name)).ok_or_else(|| {
             let names: Vec<_> = self.members().filter_map(|member| member.name.as_deref()).collect();
-            ChangeError::Impossible(format!("no master is named {name}; there are {}", names.join(", ")))
+            ChangeError::Impossible(format!("unknown master {name}; there are {}", names.join(", ")))
         })
     }
 

@@ -226,7 +226,7 @@ impl Change {
                 self.enter(Phase::AwaitingJoiner(member), Step::Await(goal))
             }
             RosterEdit::Abandon(Member { name, host, port, .. }) => Err(ChangeError::Impossible(format!(
-                "{name} does not ask to join from {host}:{port}; start it with an empty data folder and a \
+                "{name} is not waiting to join at {host}:{port}; start it with an empty data directory and a \
                  configuration that lists all masters and itself, and try again"
             ))),
             RosterEdit::Withdraw(_) if has_changed || self.is_retry => Ok(Step::Finish),
@@ -245,7 +245,7 @@ impl Change {
         let known = group.peers.iter().find(|peer| peer.name == name).map(|peer| peer.newest_version);
         if let Some(known) = known.filter(|known| *known < used) {
             return Err(ChangeError::Impossible(format!(
-                "{name} knows version {known} of the replicated state, and this cluster uses version {used}: start it \
+                "{name} supports cluster version {known}, and this cluster uses version {used}: start it \
                  with the build of the other masters"
             )));
         }

@@ -87,7 +87,7 @@ fn a_master_that_does_not_ask_to_join_is_unlisted() {
     assert_eq!(advance(listing(&listed)), Ok(Step::Await(Goal::Joiner("d".into()))));
     assert_eq!(advance(Completion::Failed(ChangeError::TimedOut)), Ok(Step::ReadState(None)));
     assert_eq!(advance(listing(&listed)), edit(&listed, &[]));
-    assert!(reason(advance(Completion::Done)).starts_with("d does not ask to join from h:1; start it"));
+    assert!(reason(advance(Completion::Done)).starts_with("d is not waiting to join at h:1; start it"));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn what_holds_already_rejects_a_first_attempt_and_completes_a_retry() {
     assert_eq!(reason(look_up(add("b"), false, &group).1), "b is a master already");
     assert_eq!(look_up(add("b"), true, &group).1, Ok(Step::Finish));
     let remove = || Request::Remove("d".into());
-    assert_eq!(reason(look_up(remove(), false, &group).1), "no master is named d; there are a, b, c");
+    assert_eq!(reason(look_up(remove(), false, &group).1), "unknown master d; there are a, b, c");
     assert_eq!(look_up(remove(), true, &group).0.advance(listing(&[]), &group), Ok(Step::Finish));
 }
 
@@ -137,7 +137,7 @@ fn a_configured_master_may_replace_a_member_that_never_was() {
     let group = Group { configured: &configured, ..group(&status) };
     let begin = |name: &str| Change::begin(Request::Replace(name.into()), None, &group).map(|(_, step)| step);
     assert_eq!(begin("b"), Ok(Step::ReadState(None)));
-    assert_eq!(reason(begin("x")), "no master is named x; there are a");
+    assert_eq!(reason(begin("x")), "unknown master x; there are a");
 }
 
 #[test]

@@ -65,7 +65,7 @@ pub fn evaluate(view: &RunView, circumstances: Circumstances) -> Verdict {
         {
             flaws.extend(raised);
         }
-        Exit::Failed { .. } | Exit::Usage => flaws.push("its locustfile says so".to_owned()),
+        Exit::Failed { .. } | Exit::Usage => flaws.push("its locustfile set the exit code".to_owned()),
     }
     Verdict { exit, reason: Some(format!("the run has failed (exit code {}): {}", exit.code(), flaws.join("; "))) }
 }
@@ -170,7 +170,7 @@ fn cut_short(view: &RunView) -> Option<String> {
     let run = &view.run;
     let planned_s = run.run_time_s.filter(|_| run.stop_reason == Some(StopReason::Requested))?;
     let lasted_s = run.ended_unix_ms?.saturating_sub(run.started_unix_ms) as f64 / 1e3;
-    Some(format!("somebody else stopped it after {lasted_s:.0} s of {planned_s:.0} s"))
+    Some(format!("another client stopped it after {lasted_s:.0} s of {planned_s:.0} s"))
 }
 
 fn thresholds(view: &RunView) -> Option<String> {
@@ -279,7 +279,7 @@ mod tests {
         (view.run.stop_reason, view.run.ended_unix_ms) = (Some(StopReason::Requested), Some(4_700));
         assert_eq!(flaws(&view, false, false), [""; 0], "it was to go on until somebody stops it");
         view.run.run_time_s = Some(30.0);
-        assert_eq!(flaws(&view, false, false), ["somebody else stopped it after 5 s of 30 s"]);
+        assert_eq!(flaws(&view, false, false), ["another client stopped it after 5 s of 30 s"]);
         assert_eq!(flaws(&view, false, true), [""; 0]);
         view.run.stop_reason = Some(StopReason::Quit);
         assert_eq!(flaws(&view, false, false), [""; 0], "its locustfile calls runner.quit()");
@@ -292,7 +292,10 @@ mod tests {
         let lenient = Circumstances { policy, locustfile_code: None, may_be_stopped: true };
         assert_eq!(evaluate(&view, lenient), Verdict { exit: Exit::Passed, reason: None });
         let judged = evaluate(&view, Circumstances { locustfile_code: Some(7), ..lenient });
-        assert_eq!(judged.reason.as_deref(), Some("the run has failed (exit code 7): its locustfile says so"));
+        assert_eq!(
+            judged.reason.as_deref(),
+            Some("the run has failed (exit code 7): its locustfile set the exit code")
+        );
         view.run.stop_reason = Some(StopReason::WorkerLost);
         assert_eq!(evaluate(&view, lenient).exit, Exit::Failed { code: 1 });
     }

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 
 /// A body that is no message of the expected kind. The reason may quote it, and is fit for logs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a message cannot be understood: {0}")]
+#[error("invalid message: {0}")]
 pub struct BodyError(pub String);
 
 /// Packs a message whose two sides have agreed on a protocol version: fields by place.

@@ -19,7 +19,7 @@ use crate::limits::{INTERVAL_WIDTH_MAX_S, USER_CLASSES_TOLD_MAX, WORKER_PROFILE_
 
 /// What is longer than any worker makes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the worker says more than one may, in {0}")]
+#[error("the worker's message exceeds the limit for {0}")]
 pub struct Excess(&'static str);
 
 impl FromWorker {

@@ -153,10 +153,10 @@ impl Checksum {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     /// An HTTP request or answer.
-    #[error("this is HTTP; links and the web UI have ports of their own")]
+    #[error("this is HTTP; the cluster port and the web port are separate")]
     Http,
     /// A TLS handshake, or an alert.
-    #[error("this is TLS; one side has TLS set up for links and the other has not")]
+    #[error("this is TLS; only one side has cluster TLS configured")]
     Tls,
     /// The greeting of ZeroMQ, which Locust's masters and workers speak.
     #[error("this is Locust; its workers connect to `akrida bridge`, and workers of Akrida to masters of Akrida")]
@@ -170,7 +170,7 @@ pub enum FrameError {
         bytes_max: usize,
     },
     /// The bytes changed on their way, or are no frame.
-    #[error("the checksum of a frame is wrong")]
+    #[error("frame checksum mismatch")]
     Corrupt,
     /// The stream ended within a frame.
     #[error("the connection ended within a frame")]

@@ -129,7 +129,7 @@ impl<A, L: PartialEq> Wiring<A, L> {
             return Ok(());
         }
         Err(Divergence(format!(
-            "the masters of this cluster use version {used} of the replicated state and this build knows {newest}: \
+            "the masters of this cluster use cluster version {used}, and this build supports {newest}: \
              install the version of akrida that the others have"
         )))
     }

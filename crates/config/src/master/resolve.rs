@@ -61,7 +61,7 @@ pub struct MasterOverrides {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MasterError {
     /// There is no master of that name.
-    #[error("no master is named {name:?}{}; allowed: {}", meant(.name, .known), .known.join(", "))]
+    #[error("unknown master {name:?}{}; allowed: {}", meant(.name, .known), .known.join(", "))]
     UnknownNode {
         /// The name.
         name: String,
@@ -69,21 +69,19 @@ pub enum MasterError {
         known: Vec<String>,
     },
     /// It is not said which of the masters it is.
-    #[error("the configuration has several masters; say which one this is, allowed: {}", .known.join(", "))]
+    #[error("the configuration has several masters; specify which one this is with --node, allowed: {}", .known.join(", "))]
     NodeNotNamed {
         /// The names that there are.
         known: Vec<String>,
     },
     /// The name of a master without a list is also that of its folder.
-    #[error("{name:?} is no name of a master; allowed: letters, digits, dots, `-` and `_`")]
+    #[error("invalid master name {name:?}; allowed: letters, digits, dots, `-` and `_`")]
     BadName {
         /// The name.
         name: String,
     },
     /// Nobody could log in, and a login is asked for.
-    #[error(
-        "--web-login needs somebody who may log in: --web-auth, or a configuration with master.web.auth_credentials"
-    )]
+    #[error("--web-login needs a user: --web-auth, or a configuration with master.web.auth_credentials")]
     NobodyMayLogIn,
     /// HTTPS was asked for with half of what it takes.
     #[error("--{missing} is missing: HTTPS needs --tls-cert and --tls-key")]
@@ -92,7 +90,7 @@ pub enum MasterError {
         missing: &'static str,
     },
     /// Two things would listen on the same port.
-    #[error("port {port} is taken twice, by {first} and by {second}")]
+    #[error("port {port} is used twice, by {first} and by {second}")]
     PortTakenTwice {
         /// The port.
         port: u16,

@@ -53,7 +53,7 @@ pub(super) fn of_locked_out(configured: &[WebUser], alone: &str) -> Option<Strin
     let others: Vec<&str> = configured.iter().map(|user| user.name.as_str()).filter(|name| *name != alone).collect();
     (!others.is_empty()).then(|| {
         format!(
-            "AKRIDA_WEB_AUTH or --web-auth lets in {alone} alone, and locks out the users of master.web: {}",
+            "AKRIDA_WEB_AUTH or --web-auth admits only {alone}, and locks out the users of master.web: {}",
             others.join(", ")
         )
     })
@@ -100,7 +100,7 @@ fn of_trust(config: &MasterConfig) -> Vec<String> {
     let mut warnings = Vec::new();
     if config.web.users.iter().any(WebUser::is_the_sample) {
         warnings.push(
-            "THE PASSWORD OF THE WEB UI IS THE ONE OF THE EXAMPLE, WHICH EVERYBODY KNOWS: change \
+            "THE PASSWORD OF THE WEB UI IS THE PUBLIC ONE FROM THE EXAMPLE: change \
              master.web.auth_credentials"
                 .to_owned(),
         );
@@ -112,7 +112,8 @@ fn of_trust(config: &MasterConfig) -> Vec<String> {
     }
     if config.secret.is_none() && config.tls.is_none() && !is_loopback(&config.bind.host) {
         warnings.push(format!(
-            "whoever reaches port {} can join as a master or worker; set master.cluster.secret or master.cluster.tls",
+            "anyone who can reach port {} can join as a master or worker; set master.cluster.secret or \
+             master.cluster.tls",
             config.bind.port
         ));
     }

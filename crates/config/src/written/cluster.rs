@@ -125,7 +125,7 @@ fn election(
             (None, None) => ("", object.cursor.at()),
         };
         let message = format!(
-            "heartbeats every {} leave no two of them within the time-out of {}; allowed: at most half of it, better a \
+            "heartbeats every {} do not fit twice into the timeout of {}; allowed: at most half of it, better a \
              fifth or less",
             span_text(between),
             span_text(timeout.unwrap_or(defaults::ELECTION_TIMEOUT))

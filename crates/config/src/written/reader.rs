@@ -15,7 +15,7 @@ use crate::limits::{TIMER_MAX, TIMER_MIN};
 use crate::quantity::span_text;
 
 /// What a time may look like.
-const SPAN: &str = "a time such as `30` (seconds), `500ms` or `1m 30s`";
+const SPAN: &str = "a duration such as `30` (seconds), `500ms` or `1m 30s`";
 
 /// What reading needs at hand.
 pub(super) struct Reader<'s> {
@@ -32,7 +32,7 @@ impl Reader<'_> {
         if let NodeValue::Text(_) = cursor.node.value {
             // Whoever forgot a colon may have written a secret behind it.
             let keys = section.keys.join(", ");
-            let message = format!("found a text, expected an object with the keys {keys}, each with `: ` behind it");
+            let message = format!("found a string, expected an object with the keys {keys}, each followed by `: `");
             self.problems.of_node(&cursor, message);
             return None;
         }

@@ -45,7 +45,7 @@ impl Reader<'_> {
     fn worker_secret(&mut self, object: &Object<'_>) -> Option<Secret> {
         let given = object.given(&WORKER_SECRET);
         if let Some((_, alone)) = given.first().filter(|_| object.given(&SECRET).is_empty()) {
-            return self.refused(alone, "`secret` is missing beside it, and whoever has none could join as a master");
+            return self.refused(alone, "`secret` is also required; without it anyone could join as a master");
         }
         self.secret(object, WORKER_SECRET)
     }
@@ -54,7 +54,7 @@ impl Reader<'_> {
     fn secret(&mut self, object: &Object<'_>, keys: [&'static str; 2]) -> Option<Secret> {
         let [text_key, file_key] = keys;
         if let [_, (_, file)] = &object.given(&keys)[..] {
-            let message = format!("the secret is given already; allowed: `{text_key}` or `{file_key}`");
+            let message = format!("the secret is already specified; allowed: `{text_key}` or `{file_key}`");
             return self.refused(file, message);
         }
         if let Some(path) = self.read_path(object, file_key) {
@@ -123,7 +123,7 @@ pub fn master_name(text: &str) -> Result<String, String> {
     if text.chars().all(fits) && text.starts_with(|c: char| c.is_ascii_alphanumeric()) && is_short(text) {
         return Ok(text.to_owned());
     }
-    Err(format!("{:?} is no name of a master; allowed: letters, digits, dots, `-` and `_`", shown(text)))
+    Err(format!("invalid master name {:?}; allowed: letters, digits, dots, `-` and `_`", shown(text)))
 }
 
 /// The name of a worker.
@@ -134,7 +134,7 @@ pub fn worker_name(text: &str) -> Result<String, String> {
     if !text.trim().is_empty() && is_short(text) && !text.chars().any(char::is_control) {
         return Ok(text.to_owned());
     }
-    Err(format!("{:?} is no name of a worker; allowed: 1 to {NODE_NAME_BYTES_MAX} bytes", shown(text)))
+    Err(format!("invalid worker name {:?}; allowed: 1 to {NODE_NAME_BYTES_MAX} bytes", shown(text)))
 }
 
 /// A tag of a worker.
@@ -145,7 +145,7 @@ pub fn worker_tag(text: &str) -> Result<String, String> {
     if !text.is_empty() && is_short(text) && !text.contains(|c: char| c.is_control() || c.is_whitespace() || c == ',') {
         return Ok(text.to_owned());
     }
-    Err(format!("{:?} is no tag; allowed: characters without blanks and commas, such as `zone:a`", shown(text)))
+    Err(format!("invalid tag {:?}; allowed: no spaces or commas, such as `zone:a`", shown(text)))
 }
 
 fn is_short(text: &str) -> bool {

@@ -17,7 +17,7 @@ const ROLES: &[(&str, Role)] = &[("viewer", Role::Viewer), ("tester", Role::Test
 /// Reads the keys `auth_credentials`, `auth_hash` and `auth_users` of `master.web`.
 pub(super) fn decode(reader: &mut Reader<'_>, web: &Object<'_>) -> Vec<WebUser> {
     if let [_, (_, hash)] = &web.given(&["auth_credentials", "auth_hash"])[..] {
-        reader.problems.of_node(hash, "who may log in is given already; allowed: `auth_credentials` or `auth_hash`");
+        reader.problems.of_node(hash, "credentials are already specified; allowed: `auth_credentials` or `auth_hash`");
     }
     let plain = reader.parsed_secret(web, "auth_credentials", "`user:password`", Credentials::parse);
     let hashed = reader.parsed_secret(web, "auth_hash", "`user:hash`", HashedCredentials::parse);
@@ -51,7 +51,7 @@ fn user(reader: &mut Reader<'_>, cursor: &Cursor<'_>, taken: &mut BTreeSet<Strin
     let role = reader.word(&object, "role", ROLES);
     let name = name?;
     if !taken.insert(name.clone()) {
-        reader.problems.of_node(cursor, "there is a user of this name already");
+        reader.problems.of_node(cursor, "duplicate user name");
     }
     let proof = match (password, hash) {
         (Some(password), _) => Proof::Password(password),
@@ -66,7 +66,7 @@ fn secret(reader: &mut Reader<'_>, object: &Object<'_>, key: &str) -> Option<Sec
     match &cursor.node.value {
         NodeValue::Text(text) if !text.is_empty() => Some(Secret::new(text.as_str())),
         _ => {
-            reader.problems.of_node(&cursor, "expected a text that is not empty; put quotes around a number");
+            reader.problems.of_node(&cursor, "expected a non-empty string; put quotes around a number");
             None
         }
     }

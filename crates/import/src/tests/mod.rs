@@ -116,7 +116,7 @@ fn what_is_broken_or_unknown_is_named_with_its_place() {
         ("{ \"swagger\": \"2.0\" }", "no operations under `paths`"),
         ("openapi: 3.0.0\npaths: { /a: { $ref: a.yml } }", "cannot resolve \"a.yml\""),
         ("{ \"_postman_variable_scope\": \"environment\" }", "name this file with --environment"),
-        ("{ \"collection\": { \"item\": [] } }", "what stands under `collection`"),
+        ("{ \"collection\": { \"item\": [] } }", "is under `collection`"),
         ("{ \"log\": { \"entries\": [] } }", "none of the 0 entries"),
         ("{ \"openapi\": \"3.1.0\", \"paths\": {} }", "no operations"),
         ("{ \"info\": {}, \"item\": [] }", "no requests"),

@@ -193,7 +193,7 @@ impl Bridge {
 
     fn write(&mut self, to: ConnectionId, node: &str, frames: Vec<u8>) {
         if self.senders.get(&to).is_some_and(|sender| sender.try_send(frames).is_err()) {
-            tracing::warn!(%node, "a Locust process takes no messages; its connection is closed");
+            tracing::warn!(%node, "a Locust process does not accept messages; its connection is closed");
             self.senders.remove(&to);
         }
     }
@@ -263,7 +263,7 @@ impl Bridge {
                 if !worn_out.is_empty() {
                     let why = "Locust chooses tasks by tags only once, and an earlier run had other tags";
                     let workers = worn_out.join(", ");
-                    return Some(Err(format!("{why}: start these Locust workers again: {workers}").into()));
+                    return Some(Err(format!("{why}: restart these Locust workers: {workers}").into()));
                 }
                 let ready = self.session.ready(now);
                 let late = || match self.session.is_deserted() {
@@ -318,7 +318,7 @@ impl Handler<Event> for Bridge {
                 }
                 Err(error) => {
                     let error = one_line(&error.to_string());
-                    tracing::warn!(%error, "a message of a Locust process is not understood");
+                    tracing::warn!(%error, "invalid message from a Locust process");
                 }
             },
             Event::Left { connection } => {

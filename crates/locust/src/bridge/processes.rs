@@ -106,10 +106,10 @@ impl Bridge {
         }
         if self.processes.quits < self.session.quits() {
             self.processes.quits += 1;
-            tracing::info!("a Locust process has quit, as the locustfile wanted; others have its users");
+            tracing::info!("a Locust process quit at the locustfile's request; other processes take over its users");
             return;
         }
-        tracing::error!("{failure}\nanother one is started");
+        tracing::error!("{failure}\nstarting another one");
         self.processes.start_one(number, bridge);
     }
 }

@@ -425,7 +425,7 @@ impl Session {
         for node in lost {
             let Some(peer) = self.peers.remove(&node) else { continue };
             if peer.owes_reports() {
-                tracing::warn!(%node, "a Locust process is gone; what it had not reported yet is lost");
+                tracing::warn!(%node, "a Locust process is gone; its unreported statistics are lost");
                 self.count_lost(&peer);
             }
         }

@@ -40,7 +40,7 @@ pub enum Malformed {
         max: usize,
     },
     /// The first command is no READY with an identity.
-    #[error("it does not say who it is")]
+    #[error("it sent no identity")]
     NoIdentity,
     /// Its socket is of another type than Locust's workers have.
     #[error("its socket is a {0}, and workers have a DEALER")]

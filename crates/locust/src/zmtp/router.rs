@@ -69,7 +69,7 @@ enum Ended {
     Io(#[from] io::Error),
     #[error(transparent)]
     Malformed(#[from] Malformed),
-    #[error("it did not say who it is in time")]
+    #[error("it sent no identity in time")]
     TooSlow,
     #[error("the bridge has ended")]
     NobodyListens,
@@ -107,7 +107,7 @@ async fn accept(listener: TcpListener, events: Recipient<Event>) {
         let (stream, peer) = match listener.accept().await {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(%error, "a connection of a Locust process was not taken");
+                tracing::warn!(%error, "cannot accept the connection of a Locust process");
                 tokio::time::sleep(limits::SPAWN_EVERY).await;
                 continue;
             }
@@ -257,7 +257,7 @@ mod tests {
         for (bytes, reason) in [
             (b"GET / HTTP/1.1\r\n\r\n".to_vec(), "does not speak ZeroMQ"),
             (with(b"CURVE", b""), "mechanism CURVE"),
-            (with(b"NULL", b"\x04\x06\x05READY"), "does not say who it is"),
+            (with(b"NULL", b"\x04\x06\x05READY"), "sent no identity"),
             (with(b"NULL", b"\x06\xff\xff\xff\xff\xff\xff\xff\xff"), "too long"),
             (with(b"NULL", b"\x70"), "flags"),
         ] {

@@ -15,9 +15,9 @@ pub fn duration_of(text: &str) -> Result<Duration, String> {
         match error {
             DurationError::Negative => format!("{text:?} is negative"),
             DurationError::MissingUnit | DurationError::UnknownUnit => {
-                format!("{text:?} has no unit that is known (us, ms, s, m, h)")
+                format!("{text:?} has an unknown unit (us, ms, s, m, h)")
             }
-            DurationError::Invalid | DurationError::Inexact => format!("{text:?} is no time"),
+            DurationError::Invalid | DurationError::Inexact => format!("invalid duration {text:?}"),
         }
     })
 }
@@ -65,15 +65,15 @@ mod tests {
     #[test]
     fn each_error_has_its_message() {
         for (texts, reason) in [
-            (&["", "s", "5s3", "1.2.3s", "1e400", "99999999999999999999h"][..], "is no time"),
-            (&["-1s", "-1", "-"], "is negative"),
+            (&["", "s", "5s3", "1.2.3s", "1e400", "99999999999999999999h"][..], "invalid duration TEXT"),
+            (&["-1s", "-1", "-"], "TEXT is negative"),
             (
                 &["1 s", "+1", "1e3s", "1d", "1H", "1ns", "1µs", "1sec", "inf", "5%", "1.2.3x", "1s-1s"],
-                "has no unit that is known (us, ms, s, m, h)",
+                "TEXT has an unknown unit (us, ms, s, m, h)",
             ),
         ] {
             for text in texts {
-                assert_eq!(duration_of(&format!(" {text} ")), Err(format!("{text:?} {reason}")));
+                assert_eq!(duration_of(&format!(" {text} ")), Err(reason.replace("TEXT", &format!("{text:?}"))));
             }
         }
     }

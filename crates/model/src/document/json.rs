@@ -80,7 +80,7 @@ impl Reader<'_, '_> {
             Ok(text) => Some(text),
             // Half of a surrogate pair is JSON by its grammar, but no text.
             Err(_) => {
-                self.problems.add(at, "", "not valid JSON: the escapes of this string do not form a text");
+                self.problems.add(at, "", "not valid JSON: the escapes of this string do not form valid Unicode");
                 None
             }
         }

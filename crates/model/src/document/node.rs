@@ -53,8 +53,8 @@ impl Node {
             NodeValue::Null => "nothing".to_owned(),
             NodeValue::Bool(value) => format!("`{value}`"),
             NodeValue::Number(_, text) | NodeValue::NotFinite(text) => format!("the number {}", shown(text)),
-            NodeValue::Text(text) if text.is_empty() => "an empty text".to_owned(),
-            NodeValue::Text(text) => format!("the text {:?}", shown(text)),
+            NodeValue::Text(text) if text.is_empty() => "an empty string".to_owned(),
+            NodeValue::Text(text) => format!("the string {:?}", shown(text)),
             NodeValue::List(_) => "a list".to_owned(),
             NodeValue::Map(_) => "an object".to_owned(),
         }

@@ -30,7 +30,9 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
                 let line = |number: usize| text.lines().nth(number.wrapping_sub(1)).unwrap_or_default();
                 // `key:` with such a space is a text, which the parser stumbles over one line later.
                 let hint = match [at.line - 1, at.line].into_iter().find(|number| line(*number).contains('\u{a0}')) {
-                    Some(number) => format!("; line {number} has a no-break space (U+00A0), which is no space in YAML"),
+                    Some(number) => {
+                        format!("; line {number} has a no-break space (U+00A0), which is not a space in YAML")
+                    }
                     None => hint(error.info(), line(at.line)).to_owned(),
                 };
                 builder.problems.add(at, "", format!("not valid YAML: {}{hint}", error.info()));
@@ -52,15 +54,15 @@ fn hint(error: &str, line: &str) -> &'static str {
         "invalid indentation" => "; in { } and [ ], no line begins further left than the key in front of them",
         // `Accept: */*` is no alias, whatever YAML takes it for.
         _ if error.contains("anchor") || error.starts_with("unexpected character") => {
-            "; a text that begins with *, &, %, @ or ` needs quotes"
+            "; a string that begins with *, &, %, @ or ` needs quotes"
         }
-        _ if line.contains("{{") => "; a text that holds {{ … }} may need quotes",
-        _ if line.contains("${") => "; in { } and [ ], a text that holds ${…} needs quotes",
+        _ if line.contains("{{") => "; a string that contains {{ … }} may need quotes",
+        _ if line.contains("${") => "; in { } and [ ], a string that contains ${…} needs quotes",
         "mapping values are not allowed in this context" => {
-            "; is the line indented too far, or does a text with a colon in it need quotes?"
+            "; is the line indented too far, or does a string with a colon in it need quotes?"
         }
         _ if error.ends_with("expected key") || error.ends_with("expected '-' indicator") => {
-            "; what belongs together begins in the same column"
+            "; items of one list or object must start in the same column"
         }
         _ => "",
     }
@@ -148,7 +150,7 @@ impl Builder<'_> {
             None => None,
             Some(tag) if tag.is_yaml_core_schema() => Some(tag.suffix.as_str()),
             Some(tag) => {
-                self.problems.add(at, "", format!("the tag `{}` has no meaning here", shown(&tag.to_string())));
+                self.problems.add(at, "", format!("the tag `{}` is not supported", shown(&tag.to_string())));
                 None
             }
         };
@@ -205,7 +207,7 @@ impl Builder<'_> {
 
     fn alias(&mut self, anchor: usize, at: Position) -> Option<()> {
         let Some(anchored) = self.anchors.get(&anchor) else {
-            self.problems.add(at, "", "this alias stands inside the value that it refers to");
+            self.problems.add(at, "", "this alias is inside the value that it refers to");
             return None;
         };
         let (node, size) = (anchored.node.clone(), anchored.size);
@@ -265,7 +267,7 @@ fn key_of(node: Node, problems: &mut Problems) -> Key {
         NodeValue::Bool(value) => Key::Name(value.to_string()),
         NodeValue::Null | NodeValue::List(_) | NodeValue::Map(_) => {
             let hint = if matches!(node.value, NodeValue::Map(_)) { "; a template {{ … }} needs quotes" } else { "" };
-            problems.add(node.at, "", format!("a key is a text, found {}{hint}", node.described()));
+            problems.add(node.at, "", format!("a key must be a string, found {}{hint}", node.described()));
             Key::Refused
         }
     }

@@ -79,7 +79,7 @@ impl Threshold {
             MetricKind::Rate => "rate with a share such as 95%, or count with a number",
             MetricKind::Gauge => "value, min, max or count, with a number without a unit",
             MetricKind::Trend => "a percentile, median, mean, min, max, sum or count, with a number without a unit",
-            MetricKind::Time => "a percentile, median, mean, min or max with a time, or count with a number",
+            MetricKind::Time => "a percentile, median, mean, min or max with a duration, or count with a number",
         };
         if self.fits(kind) { Ok(()) } else { Err(format!("`{name}` is a {}; allowed: {allowed}", kind.as_str())) }
     }

@@ -96,8 +96,7 @@ pub fn parse(text: &str, options: Options) -> Result<Threshold, ParseError> {
     };
     let after_s = match (judged, options.after_s) {
         (Judged::AtEnd, Some(_)) => {
-            let reason =
-                "`after` has a meaning only with `abort: true` or `for`, as this threshold is judged at the end";
+            let reason = "`after` applies only with `abort: true` or `for`; this threshold is evaluated at the end";
             return Err(reader.error(0, reason.to_owned()));
         }
         (_, Some(after_s)) => after_s,
@@ -174,7 +173,7 @@ impl<'t> Reader<'t> {
             Some(thousandths) => Ok(Metric::Percentile(thousandths as u32)),
             None => {
                 let reason =
-                    format!("`{word}` is no percentile, expected one from p0.001 to p100, such as p95 or p99.9");
+                    format!("invalid percentile `{word}`, expected one from p0.001 to p100, such as p95 or p99.9");
                 Err(self.error(at, reason))
             }
         }
@@ -291,7 +290,7 @@ pub(super) fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
             let limit_us = time_us(text)?;
             let longest = LATENCY_MAX;
             if u128::from(limit_us) > longest.as_micros() {
-                return Err(format!("{text:?} is longer than {longest:?}, the longest latency that is told apart"));
+                return Err(format!("{text:?} is longer than {longest:?}, the largest latency that is recorded"));
             }
             Ok(limit_us)
         }
@@ -300,12 +299,12 @@ pub(super) fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
             let number = text.strip_suffix("/s").unwrap_or(text).trim_end();
             let rate = Decimal::parse(number).and_then(|rate| rate.times(1_000_000));
             rate.filter(|rate| *rate <= THRESHOLD_RATE_MAX_PER_S * 1_000_000).ok_or_else(|| {
-                format!("{text:?} is no rate, expected one up to {THRESHOLD_RATE_MAX_PER_S}/s such as 1000 or 2.5/s")
+                format!("invalid rate {text:?}, expected one up to {THRESHOLD_RATE_MAX_PER_S}/s such as 1000 or 2.5/s")
             })
         }
         Unit::Count | Unit::Decimal { .. } => Decimal::parse(text)
             .and_then(|count| count.times(1))
-            .ok_or_else(|| format!("{text:?} is no count, expected a whole number such as 0 or 1000")),
+            .ok_or_else(|| format!("invalid count {text:?}, expected a whole number such as 0 or 1000")),
     }
 }
 
@@ -314,16 +313,16 @@ pub(super) fn limit_of(text: &str, unit: Unit) -> Result<u64, String> {
 /// # Errors
 /// Why the text is no share.
 pub fn ratio_ppm(text: &str) -> Result<u64, String> {
-    let wrong = || format!("{text:?} is no share, expected one such as 1%, 0.5% or 0.01, in steps of 0.0001%");
+    let wrong = || format!("invalid ratio {text:?}, expected one such as 1%, 0.5% or 0.01, in steps of 0.0001%");
     let (number, ppm) = match text.strip_suffix('%') {
         Some(percent) => (percent.trim_end(), 10_000),
         None => (text, 1_000_000),
     };
     let ratio = Decimal::parse(number).and_then(|ratio| ratio.times(ppm)).ok_or_else(wrong)?;
     match ratio {
-        1_000_000 if ppm == 1_000_000 => Err(format!("{text:?} may be a percent or the whole, expected 1% or 100%")),
+        1_000_000 if ppm == 1_000_000 => Err(format!("{text:?} is ambiguous, expected 1% or 100%")),
         0..=1_000_000 => Ok(ratio),
-        _ => Err(format!("{text:?} is more than the whole, expected at most 100%")),
+        _ => Err(format!("{text:?} is out of range, expected at most 100%")),
     }
 }
 
@@ -331,10 +330,10 @@ pub fn ratio_ppm(text: &str) -> Result<u64, String> {
 fn time_us(text: &str) -> Result<u64, String> {
     duration::parse(text, Syntax::Threshold).map(|parsed| parsed.as_micros() as u64).map_err(|error| match error {
         DurationError::Invalid | DurationError::Negative => {
-            format!("{text:?} is no time, expected one such as 300ms, 1.5s or 1m30s")
+            format!("invalid duration {text:?}, expected one such as 300ms, 1.5s or 1m30s")
         }
         DurationError::MissingUnit => format!("{text:?} has no unit, expected one such as {text}ms or {text}s"),
-        DurationError::UnknownUnit => format!("{text:?} has no unit that is known (us, ms, s, m, h)"),
+        DurationError::UnknownUnit => format!("{text:?} has an unknown unit (us, ms, s, m, h)"),
         DurationError::Inexact => format!("{text:?} is not a whole number of microseconds"),
     })
 }

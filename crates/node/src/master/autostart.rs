@@ -67,6 +67,6 @@ async fn start(run: RunId, spec: &RunSpec, control: &Control) {
 async fn cancel(run: RunId, reason: String, control: &Control) {
     // The next poll shows what has become of it.
     if let Err(error) = control.propose(Command::CancelIntended { run, reason: reason.into() }).await {
-        tracing::debug!(%error, "it is tried again");
+        tracing::debug!(%error, "retrying");
     }
 }

@@ -243,7 +243,7 @@ pub fn purpose(role: &MasterRole) -> Purpose {
 }
 
 fn left_early() -> Exit {
-    print_to_stderr("akrida: left before the run was started\n");
+    print_to_stderr("akrida: interrupted before the run started\n");
     Exit::Failed { code: 1 }
 }
 
@@ -326,7 +326,9 @@ impl AutostartRun {
             }
         };
         if ended.is_none() {
-            print_to_stderr(&format!("akrida: left; 'akrida runs stop {run}' stops the run if it still goes on\n"));
+            print_to_stderr(&format!(
+                "akrida: exiting; 'akrida runs stop {run}' stops the run if it is still active\n"
+            ));
         }
         Ok(ended.map(|view| {
             let is_stopped_from_here = group.is_stopped_from_here(&view);

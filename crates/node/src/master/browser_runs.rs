@@ -82,7 +82,7 @@ impl BrowserRuns {
         let scenario = bundle.map(|bundle| bundled(bundle, &large_files(control)));
         match scenario {
             Some(Ok(scenario)) => self.scenario = scenario,
-            Some(Err(error)) => tracing::warn!("the scenario of the last run is not understood any more: {error:#}"),
+            Some(Err(error)) => tracing::warn!("the scenario of the last run is no longer valid: {error:#}"),
             None => {}
         }
     }
@@ -91,6 +91,6 @@ impl BrowserRuns {
 /// Waits for a run that is not the known one.
 async fn another_run(views: &mut ViewReceiver, known: Option<RunId>) -> anyhow::Result<RunId> {
     let is_another = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| Some(view.run.id) != known);
-    let view = views.wait_for(is_another).await.context("the coordinator has ended")?;
+    let view = views.wait_for(is_another).await.context("the coordinator has stopped")?;
     Ok(view.as_ref().context("a run has a view")?.run.id)
 }

@@ -66,9 +66,9 @@ impl DataInPlace {
         }
         *warning = is_lost.then(|| {
             format!(
-                "{} was deleted or replaced while {master} uses it, and what {master} knows is lost when it ends: if the other \
-                 masters are well, start it again with an empty data folder and run 'akrida cluster replace {master}'; \
-                 otherwise save the state first, with 'akrida cluster snapshot FILE'",
+                "{} was deleted or replaced while {master} uses it, and the state of {master} is lost when it exits: \
+                 if the other masters are healthy, restart it with an empty data directory and run 'akrida cluster \
+                 replace {master}'; otherwise save the state first, with 'akrida cluster snapshot FILE'",
                 self.log.display()
             )
         });

@@ -68,7 +68,8 @@ impl Drills {
     /// Begins with a fault shortly after the answer.
     pub(super) async fn suffer(&self, fault: Fault) -> Result<FaultBegins, ControlError> {
         if !self.is_enabled {
-            let reason = format!("{} does no drills: its configuration lacks master.drills.enabled: true", self.name);
+            let reason =
+                format!("{} does not allow drills: its configuration needs master.drills.enabled: true", self.name);
             return Err(ControlError::Impossible(reason));
         }
         let ahead =
@@ -81,7 +82,7 @@ impl Drills {
     async fn kill_worker(&self, fault: &Fault) -> Result<Duration, ControlError> {
         let Fault { node, kind, is_question, .. } = fault;
         if *kind != FaultKind::Die {
-            return Err(ControlError::Impossible(format!("{node} is no master, and a worker can only be killed")));
+            return Err(ControlError::Impossible(format!("{node} is not a master, and a worker can only be killed")));
         }
         let order = KillWorker { worker: WorkerId(node.as_str().into()), is_question: *is_question };
         match answered(self.coordinator.send(order)).await? {
@@ -99,8 +100,8 @@ impl Drills {
         }
         if fault.kind == FaultKind::Freeze && std::process::id() == 1 {
             return Err(ControlError::Impossible(format!(
-                "{} is process 1, which nothing in its container can stop: start it below another one, as `docker run \
-                 --init` does",
+                "{} is process 1, which nothing in its container can stop: start it under an init process, as \
+                 `docker run --init` does",
                 self.name
             )));
         }
@@ -108,7 +109,7 @@ impl Drills {
     }
 
     fn begin(&self, fault: &Fault) -> Result<Duration, ControlError> {
-        tracing::warn!(kind = ?fault.kind, "a drill was asked for, and begins");
+        tracing::warn!(kind = ?fault.kind, "starting a requested drill");
         let ahead = limits::FAULT_AHEAD;
         let lasts = Duration::from_millis(fault.lasts_ms).min(limits::FAULT_MAX);
         match fault.kind {
@@ -138,7 +139,7 @@ impl Drills {
 
 fn unsupervised(node: &str, role: &str) -> ControlError {
     ControlError::Impossible(format!(
-        "nobody is known to start {node} again: under a supervisor that does, say {role}.drills.supervised: true"
+        "no supervisor is known to restart {node}: if there is one, set {role}.drills.supervised: true"
     ))
 }
 
@@ -155,9 +156,8 @@ fn freeze(ahead: Duration, lasts: Duration) -> Result<(), ControlError> {
     let mut helper = Process::new("sh");
     helper.args(["-c", FREEZE, &seconds(ahead), &own.to_string(), &seconds(lasts)]);
     let helper = helper.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-    let mut helper = helper.map_err(|error| {
-        ControlError::Impossible(format!("a process is stopped with the help of sh, which does not start: {error}"))
-    })?;
+    let mut helper =
+        helper.map_err(|error| ControlError::Impossible(format!("cannot start sh to pause the process: {error}")))?;
     thread::spawn(move || helper.wait());
     Ok(())
 }

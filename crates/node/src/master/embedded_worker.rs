@@ -56,7 +56,7 @@ impl EmbeddedWorker {
         let worker = within_master::start(id.clone(), incarnation, origin, options, local, read_large)?;
         let Attachments { attach, uplink, .. } = &master.attachments;
         let attached = Attach { worker: id.clone(), incarnation, downlink: worker.clone().recipient() };
-        attach.send(attached).await.context("the coordinator has ended")?;
+        attach.send(attached).await.context("the coordinator has stopped")?;
         worker.send(Connect(uplink.clone())).await.context("the worker did not start")?;
         while !is_taken(control, &id, incarnation).await {
             sleep(LOOK_EVERY).await;
@@ -77,7 +77,7 @@ impl EmbeddedWorker {
         let end = timeout(limits::RETIRE_WAIT * 2, self.address.send(AwaitEnd));
         tokio::select! {
             end = end => tracing::debug!(?end, "the worker has ended"),
-            () = signals.next() => tracing::warn!("the worker is not waited for"),
+            () = signals.next() => tracing::warn!("not waiting for the worker"),
         }
     }
 }
@@ -103,7 +103,7 @@ async fn forget_earlier(control: &Control) -> Earlier {
             workers.push(worker.clone());
             let lost = Command::LoseWorker { worker, incarnation, reason: LossReason::Died };
             if let Err(error) = control.propose(lost).await {
-                tracing::debug!(%error, "it is tried again");
+                tracing::debug!(%error, "retrying");
             }
         }
     }

@@ -102,7 +102,7 @@ fn log_action(action: &Audited) {
 
 fn log_begin(RunLine { run, .. }: &RunLine) {
     let (host, profile) = (run.host.as_deref(), run.profile.as_deref());
-    tracing::info!(run = %run.id, scenario = &*run.scenario, host, profile, users = run.users_max, "a run goes on");
+    tracing::info!(run = %run.id, scenario = &*run.scenario, host, profile, users = run.users_max, "a run is active");
 }
 
 fn log_end(line: &RunLine) {

@@ -163,7 +163,7 @@ impl Files {
         };
         match self.keep_here(chunk, content.into_vec().into()).await {
             Err(ControlError::OtherContent) => {
-                tracing::warn!(%master, %chunk, "another master gave another chunk than it was asked for");
+                tracing::warn!(%master, %chunk, "another master returned the wrong chunk");
                 Ok(false)
             }
             kept => kept.map(|()| true),
@@ -199,8 +199,8 @@ impl Files {
     pub(super) async fn tidy(&self, needed: BTreeSet<ChunkHash>) {
         let store = Arc::clone(&self.store);
         match spawn_blocking(move || store.tidy(&needed)).await {
-            Ok(Ok(removed)) if removed > 0 => tracing::info!(removed, "chunks of files that nothing needs are removed"),
-            Ok(Err(error)) => tracing::warn!(%error, "chunks of files that nothing needs cannot be removed"),
+            Ok(Ok(removed)) if removed > 0 => tracing::info!(removed, "removed unused chunks of data files"),
+            Ok(Err(error)) => tracing::warn!(%error, "cannot remove unused chunks of data files"),
             Ok(Ok(_)) | Err(_) => {}
         }
     }
@@ -214,7 +214,7 @@ impl Files {
     pub(super) fn hear(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
         let message: ChunkMessage = match unpack(body) {
             Ok(message) => message,
-            Err(error) => return tracing::warn!(%from, %error, "another master asks what is not understood"),
+            Err(error) => return tracing::warn!(%from, %error, "invalid request from another master"),
         };
         if matches!(message.content, ChunkContent::Lacking(_) | ChunkContent::Found(_)) {
             return self.questions.answer(message);
@@ -262,7 +262,7 @@ fn replication_error(error: ReplicationError) -> ControlError {
 /// The content of a file, put together from its chunks.
 fn file_of(file: &ChunkedFile, mut read: impl FnMut(ChunkHash) -> io::Result<Option<Vec<u8>>>) -> io::Result<Vec<u8>> {
     if !file.is_sound() {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "its size and its number of chunks do not fit"));
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "its size does not match its number of chunks"));
     }
     let mut content = Vec::with_capacity(file.bytes as usize);
     for chunk in &file.chunks {
@@ -272,6 +272,6 @@ fn file_of(file: &ChunkedFile, mut read: impl FnMut(ChunkHash) -> io::Result<Opt
     if content.len() as u64 == file.bytes {
         Ok(content)
     } else {
-        Err(io::Error::new(io::ErrorKind::InvalidData, "it has another size than was said"))
+        Err(io::Error::new(io::ErrorKind::InvalidData, "its size differs from the declared one"))
     }
 }

@@ -39,7 +39,7 @@ async fn look_after(control: Arc<Control>) {
             match control.files().gather(&inventory.chunks).await {
                 Ok(()) => reconciler.confirm(inventory),
                 Err(ControlError::FilesLacking) => gather_the_rest(control.files(), inventory.chunks).await,
-                Err(error) => tracing::debug!(%error, "data files are fetched again later"),
+                Err(error) => tracing::debug!(%error, "fetching data files will be retried"),
             }
         }
         if reconciler.poll_tidy(since.elapsed()) {
@@ -55,6 +55,6 @@ async fn gather_the_rest(files: &Files, mut chunks: Vec<ChunkHash>) {
     let lost: BTreeSet<_> = lost.into_iter().collect();
     chunks.retain(|chunk| !lost.contains(chunk));
     if let Err(error) = files.gather(&chunks).await {
-        tracing::debug!(%error, "data files are fetched again later");
+        tracing::debug!(%error, "fetching data files will be retried");
     }
 }

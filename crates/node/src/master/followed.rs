@@ -64,7 +64,9 @@ impl RunGroup for Followed {
         }
         Ok(match done {
             Ok(_) => Ok(()),
-            Err(ControlError::NotLeader) => Err("another master leads: 'akrida runs stop' stops the run".to_owned()),
+            Err(ControlError::NotLeader) => {
+                Err("another master is the leader: 'akrida runs stop' stops the run".to_owned())
+            }
             Err(error) => Err(error.to_string()),
         })
     }

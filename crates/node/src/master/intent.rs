@@ -43,7 +43,7 @@ async fn keep(command: u64, control: Arc<Control>) {
                 IntentStep::Record(present) => {
                     let record = Command::IntendRun { run: RunId(fastrand::u64(..)), command, present };
                     if let Err(error) = control.propose(record).await {
-                        tracing::debug!(%error, "it is tried again");
+                        tracing::debug!(%error, "retrying");
                     }
                 }
                 IntentStep::AwaitAbsent if !has_logged => {

@@ -103,11 +103,11 @@ pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
         };
         let is_to_start_again = master.control.is_to_start_again();
         if let Some(signal) = signals.last() {
-            tracing::info!("{signal}: this master ends");
+            tracing::info!("{signal}: this master is shutting down");
         }
         tokio::select! {
-            () = master.stop() => tracing::info!("this master has ended"),
-            () = signals.next() => tracing::warn!("told to end a second time; ending at once"),
+            () = master.stop() => tracing::info!("this master has shut down"),
+            () = signals.next() => tracing::warn!("second signal: exiting immediately"),
         }
         match exit {
             // Supervisors leave alone who ends with success, as a master that was removed does.
@@ -165,7 +165,7 @@ impl Master {
         let webhooks = Webhooks::load(&config.webhooks)?;
         let (store, chunks) = (home.log()?, home.files()?);
         let ports = Ports::open(config)?;
-        let runtime = LinkRuntime::start().context(TransientError::new("no thread for links"))?;
+        let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
         let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
         let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());
         let inbound = Arc::new(RaftInbound::default());
@@ -179,7 +179,7 @@ impl Master {
         let peers = Peers::start(peer_options, &runtime, Arc::clone(&inbound) as _);
         let (coordinator, published, opened) = coordinator::start(config, store, RaftOutbound(peers.clone()));
         let opened = opened.await.context("the coordinator did not start")?;
-        let (raft, thread) = opened.context(TransientError::new("no thread for the Raft log"))?;
+        let (raft, thread) = opened.context(TransientError::new("cannot start the Raft log thread"))?;
         let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
         let hosts = Arc::new(HostRouter::start(coordinator.clone().recipient(), peers.clone(), raft.status()));
         inbound.open(raft.clone(), Arc::clone(&files), Arc::clone(&hosts));
@@ -254,7 +254,7 @@ impl Master {
         self.raft.stop();
         self.peers.stop();
         if actix_rt::task::spawn_blocking(move || self.thread.join()).await.is_err() {
-            tracing::error!("the raft thread did not end well");
+            tracing::error!("the Raft thread did not stop cleanly");
         }
     }
 }
@@ -271,7 +271,7 @@ fn check_front_end(config: &MasterConfig) -> anyhow::Result<()> {
 
 fn removed_text(config: &MasterConfig) -> String {
     format!(
-        "{} was removed from the cluster and ends; delete its data folder {} before it is added again",
+        "{} was removed from the cluster and exits; delete its data directory {} before it is added again",
         config.node.name,
         config.data_dir.display()
     )
@@ -304,7 +304,10 @@ fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Op
     let identity = store.identity();
     if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {
         let (folder, own) = (config.data_dir.display(), &config.node.name);
-        bail!("data folder {folder} belongs to the master {}, and this is {own}: give it an empty folder", other.name);
+        bail!(
+            "data directory {folder} belongs to the master {}, and this is {own}: use an empty directory",
+            other.name
+        );
     }
     Ok(identity)
 }

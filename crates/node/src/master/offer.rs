@@ -23,14 +23,14 @@ pub(super) async fn offer(bundle: Arc<Bundle>, is_alone: bool, control: Arc<Cont
             Ok((_, Some(known))) if !is_alone => {
                 let (given, known) = (&bundle.name, &known.name);
                 tracing::warn!(
-                    "the cluster keeps the scenario {known} that it was given before, and {given} has another content: to \
-                     use that, send it with 'akrida run --keep-scenario'"
+                    "the cluster keeps the scenario {known} that it was given before, and {given} differs from it: \
+                     to use that, send it with 'akrida run --keep-scenario'"
                 );
                 return;
             }
             Ok((true, _)) => {
                 if let Err(error) = give(&bundle, is_alone, &control).await {
-                    tracing::debug!(%error, "the scenario is offered again");
+                    tracing::debug!(%error, "retrying to store the scenario");
                 }
             }
             Ok((false, _)) | Err(_) => {}

@@ -34,7 +34,8 @@ impl Placement {
             return Ok(Self { config, folder: None });
         }
         let folder = tempfile::Builder::new().prefix("akrida-").tempdir();
-        let folder = folder.context("there is no temporary folder for data files; --data-dir names another one")?;
+        let folder =
+            folder.context("cannot create a temporary directory for data files; --data-dir names another one")?;
         config.data_dir = folder.path().to_owned();
         Ok(Self { config, folder: Some(folder) })
     }
@@ -58,7 +59,7 @@ impl Placement {
 /// A data folder that the system refuses, or that another process has, may be free a moment later. What is in it stays
 /// as it is.
 fn unusable(error: StoreError) -> anyhow::Error {
-    let (may_pass, what) = (error.may_pass(), "the data folder cannot be used");
+    let (may_pass, what) = (error.may_pass(), "the data directory cannot be used");
     let error = anyhow::Error::new(error);
     if may_pass { error.context(TransientError::new(what)) } else { error.context(what) }
 }

@@ -72,7 +72,7 @@ impl ResourceUsage {
             says: "has {} connections of workers",
             unit: "",
             name: "max_connections",
-            beyond: "it lets no more workers in",
+            beyond: "it rejects further workers",
             most: self.places.connections_max() as f64,
         };
         let connections = Use { limit: connections, used: self.places.taken() as f64 };
@@ -91,10 +91,10 @@ impl ForRuns {
     /// What is configured, and what the container allows.
     fn new(configured: ResourceLimits, container_bytes: Option<u64>) -> Self {
         let memory = configured.max_memory_bytes.map(|bytes| (bytes, "max_memory_usage"));
-        let of_container = container_bytes.map(|bytes| (bytes, "what its container allows"));
+        let of_container = container_bytes.map(|bytes| (bytes, "the limit of its container"));
         let memory = memory.into_iter().chain(of_container).min_by_key(|(bytes, _)| *bytes);
         let cpu = |percent: u8| Limit {
-            says: "uses {} % of the processors",
+            says: "uses {} % of the CPU",
             unit: " %",
             name: "max_cpu_usage",
             beyond: NO_RUNS,
@@ -129,9 +129,9 @@ mod tests {
         let limits = ForRuns::new(configured, Some(5_000_000));
         let refusal = |memory_bytes, cpu_percent| shortage(&limits.uses(memory_bytes, cpu_percent)).unwrap_or_default();
         assert_eq!([refusal(5_000_000, None), refusal(0, Some(80.0))], [""; 2], "that much it may use");
-        let busy = "this master uses 81 % of the processors, more than max_cpu_usage (80 %): it starts no runs";
+        let busy = "this master uses 81 % of the CPU, more than max_cpu_usage (80 %): it starts no runs";
         assert_eq!(refusal(0, Some(81.5)), busy);
-        let large = "this master uses 6 MB of memory, more than what its container allows (5 MB): it starts no runs";
+        let large = "this master uses 6 MB of memory, more than the limit of its container (5 MB): it starts no runs";
         assert_eq!(refusal(6_000_000, Some(10.0)), large);
     }
 }

@@ -28,7 +28,7 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
     let mut warnings = Vec::new();
     match &raft.phase {
         Phase::Waiting(reason) => warnings.push(reason.clone()),
-        Phase::Removed => warnings.push("this master was removed from the cluster, and ends".to_owned()),
+        Phase::Removed => warnings.push("this master was removed from the cluster and exits".to_owned()),
         Phase::Starting | Phase::Running | Phase::Stopped => {}
     }
     let members = raft.group.as_ref().map(|group| &group.members[..]).unwrap_or_default();
@@ -38,8 +38,8 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
         let rejected_peers = nodes.iter().filter(|node| !is_member(&node.name) && !waits(&node.name));
         warnings.extend(rejected_peers.map(|node| {
             format!(
-                "{0} is in the configuration of {1} but no member: take it out there, or start it with an empty data \
-                 folder and let it in with 'akrida cluster replace {0}'",
+                "{0} is in the configuration of {1} but is not a member: remove it there, or start it with an empty \
+                 data directory and run 'akrida cluster replace {0}'",
                 node.name, raft.name
             )
         }));
@@ -62,16 +62,16 @@ fn of_joiners(raft: &RaftStatus, members: &[MemberStatus], troubles: &BTreeMap<A
     let (all, emptied) = (voters.clone().count(), voters.filter(waits).count());
     if raft.leader().is_none() && emptied > 0 && all - emptied <= all / 2 {
         return vec![format!(
-            "{emptied} of {all} masters have an empty data folder, so no leader can come that would let them in: save what \
-             is left with 'akrida cluster snapshot', and begin a new cluster with 'akrida cluster restore'"
+            "{emptied} of {all} masters have an empty data directory, so no leader can be elected to add them: save \
+             what is left with 'akrida cluster snapshot', and begin a new cluster with 'akrida cluster restore'"
         )];
     }
     let one = |name: &str| match troubles.get(name) {
-        None => format!("{name} waits with an empty data folder; let it in with 'akrida cluster replace {name}'"),
+        None => format!("{name} waits with an empty data directory; run 'akrida cluster replace {name}'"),
         // It calls, and would be let in, but never hear of it.
         Some(why) => format!(
-            "{name} waits with an empty data folder, and is not there where {0} calls it: {why}; if it has moved, write its \
-             new address into the configuration of all masters, and restart them one at a time",
+            "{name} waits with an empty data directory, and {0} cannot reach it at its address: {why}; if it has \
+             moved, write its new address into the configuration of all masters, and restart them one at a time",
             raft.name
         ),
     };
@@ -95,7 +95,7 @@ fn quorum(raft: &RaftStatus, members: &[MemberStatus]) -> Option<String> {
     let (all, healthy) = (voters.clone().count(), voters.filter(|member| member.is_healthy).count());
     let needed = all / 2 + 1;
     if raft.leader().is_none() {
-        return Some(format!("{HEARS_NO_LEADER}; to have one takes {needed} of the {all} masters"));
+        return Some(format!("{HEARS_NO_LEADER}: an election needs {needed} of the {all} masters"));
     }
     let name = |member: &MemberStatus| member.name.as_deref().unwrap_or("a master without a name").to_owned();
     let silent: Vec<String> = members.iter().filter(|member| !member.is_healthy).map(name).collect();
@@ -114,9 +114,9 @@ fn quorum(raft: &RaftStatus, members: &[MemberStatus]) -> Option<String> {
 /// Workers that take no part, and why.
 fn of_workers(seen: &Observation) -> Vec<String> {
     let left_out =
-        seen.excluded.iter().map(|(worker, reason)| format!("{worker} was left out of the run: {}", summary(reason)));
+        seen.excluded.iter().map(|(worker, reason)| format!("{worker} was excluded from the run: {}", summary(reason)));
     let twice = seen.contested.iter().map(|worker| {
-        format!("node id {worker} is in use by another process; a second one that has it is turned away")
+        format!("node id {worker} is in use by another process; a second process with that id is rejected")
     });
     left_out.chain(twice).collect()
 }
@@ -129,7 +129,7 @@ fn of_callers(refused: &[RefusedCaller]) -> Vec<String> {
         times => format!("{times} connections were not accepted: {caller}: {reason}"),
     });
     let more = refused.len().saturating_sub(limits::REFUSED_SHOWN_MAX);
-    told.chain((more > 0).then(|| format!("and {more} more callers were not accepted"))).collect()
+    told.chain((more > 0).then(|| format!("and {more} more peers were rejected"))).collect()
 }
 
 /// What a worker is near to using up.
@@ -144,7 +144,7 @@ fn near_limits(worker: &WorkerStatus) -> Vec<String> {
 
 /// A bound on the users of a worker.
 fn users_limit(most: u64) -> Limit {
-    let beyond = "others have to run them";
+    let beyond = "other workers must run them";
     Limit { says: "runs {} users", unit: "", name: "its max_users", beyond, most: most as f64 }
 }
 
@@ -191,7 +191,7 @@ mod tests {
         let told = of_group(&follower(None), &[], &troubles);
         assert_eq!(
             told,
-            ["this master hears no leader; to have one takes 2 of the 3 masters", "b: connection refused"]
+            ["this master hears no leader: an election needs 2 of the 3 masters", "b: connection refused"]
         );
         let told = of_group(&follower(Some(RaftId(3))), &[], &troubles);
         assert!(told.is_empty(), "the leader says it: {told:?}");

@@ -9,7 +9,7 @@ pub(super) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
     let url = web.display_name.clone().unwrap_or_else(|| address(web, port));
     let has_pages = cfg!(feature = "ui") || web.build_path.is_some();
     let invitation = match mode {
-        _ if !has_pages => format!("This build has no web pages; its interface for programs is at {url}"),
+        _ if !has_pages => format!("This build has no web UI; its HTTP API is at {url}"),
         StartMode::WebUi => format!("Open {url} in a browser to start a run"),
         StartMode::Headless | StartMode::Autostart { .. } => format!("Open {url} in a browser to watch the run"),
     };
@@ -18,7 +18,7 @@ pub(super) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
     } else {
         ""
     };
-    format!("{invitation}. Ctrl-C ends the program.\n{warning}")
+    format!("{invitation}. Ctrl-C exits.\n{warning}")
 }
 
 /// An address that a browser on this machine takes.

@@ -46,7 +46,7 @@ impl WorkerFiles {
     }
 
     async fn read(&self, file: &ChunkedFile) -> io::Result<Vec<u8>> {
-        let malformed = || io::Error::new(io::ErrorKind::InvalidData, "its size and its chunks do not fit");
+        let malformed = || io::Error::new(io::ErrorKind::InvalidData, "its size does not match its chunks");
         if !file.is_sound() {
             return Err(malformed());
         }
@@ -58,7 +58,7 @@ impl WorkerFiles {
             content.extend(chunk);
         }
         let (fetched, of) = (transfer.fetched.load(Ordering::Relaxed), file.chunks.len());
-        tracing::info!("a data file of {} bytes is here; {fetched} of its {of} parts were fetched", file.bytes);
+        tracing::info!("a data file of {} bytes is ready; {fetched} of its {of} chunks were fetched", file.bytes);
         if content.len() as u64 == file.bytes { Ok(content) } else { Err(malformed()) }
     }
 

@@ -61,21 +61,22 @@ pub fn run(origin: &Origin, role: &WorkerRole) -> anyhow::Result<Exit> {
             end = &mut worker_end => end.context("the worker has stopped")?,
             end = reconnect_budget::give_up(&links, &worker, role.config.max_reconnect_attempts) => end,
             () = signals.next() => {
-                tracing::info!("the worker ends once its last samples are safe; told once more, it ends at once");
+                tracing::info!("shutting down gracefully once the last samples are acknowledged; a second signal exits \
+                     immediately");
                 worker.do_send(Retire);
                 tokio::select! {
                     // The worker gives up by itself after `RETIRE_WAIT`; this is for one that no longer answers.
                     end = timeout(limits::RETIRE_WAIT * 2, &mut worker_end) => match end {
                         Ok(end) => end.context("the worker has stopped")?,
-                        Err(_) => WorkerEnd::Rejected { reason: "no master took the last samples in time".into() },
+                        Err(_) => WorkerEnd::Rejected { reason: "no master acknowledged the last samples in time".into() },
                     },
-                    () = signals.next() => WorkerEnd::Rejected { reason: "told to end a second time".into() },
+                    () = signals.next() => WorkerEnd::Rejected { reason: "second signal: exiting immediately".into() },
                 }
             }
         };
         links.close().await;
         let exit = exit_of(&end);
-        tracing::info!("this worker has ended");
+        tracing::info!("this worker has shut down");
         Ok(exit)
     })
 }
@@ -247,7 +248,7 @@ fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<Mast
         .map(|master| MasterAddress { host: master.host.as_str().into(), port: master.port })
         .collect();
     if masters.is_empty() {
-        return Err(anyhow!("no master is named"));
+        return Err(anyhow!("no master is specified"));
     }
     Ok(MasterLinksOptions {
         secret: link_security::secret(config.secret.as_ref())?,

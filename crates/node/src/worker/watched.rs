@@ -72,10 +72,10 @@ fn note_run(last: &mut Option<RunId>, now: Option<RunId>) {
         return;
     }
     if let Some(run) = before {
-        tracing::info!(%run, "this worker has done its part of the run");
+        tracing::info!(%run, "this worker has finished its part of the run");
     }
     if let Some(run) = now {
-        tracing::info!(%run, "this worker takes part in a run");
+        tracing::info!(%run, "this worker has joined a run");
     }
 }
 
@@ -94,10 +94,10 @@ impl WatchedWorker {
     /// What it uses of what is bounded.
     fn uses(&self, sight: &WorkerSnapshot) -> Vec<Use> {
         let memory = sight.vitals.memory_limit_bytes.map(|bytes| Use {
-            limit: Limit::memory(bytes, "what it may", "it starts no more users"),
+            limit: Limit::memory(bytes, "its limit", "it starts no more users"),
             used: sight.vitals.memory_bytes as f64 / 1e6,
         });
-        let beyond = "others have to run them";
+        let beyond = "other workers must run them";
         let users = self.users_max.map(|most| Use {
             limit: Limit { says: "runs {} users", unit: "", name: "max_users", beyond, most: most as f64 },
             used: sight.vitals.users as f64,
@@ -110,10 +110,10 @@ impl WatchedWorker {
 /// to two servers, two connections are enough.
 fn kept(kept_max: KeptMax, http: &HttpCounts) -> impl Iterator<Item = Use> {
     let limit = |says, name, beyond, most: usize| Limit { says, unit: "", name, beyond, most: most as f64 };
-    let (says, beyond) = ("wants to remember {} names or more", "it looks them up again");
+    let (says, beyond) = ("needs {} DNS cache entries or more", "it resolves them again");
     let names = limit(says, "dns_cache_size", beyond, kept_max.names);
     let (says, beyond) =
-        ("has a user that wants to keep {} connections or more", "those unused for longest are closed");
+        ("has a user that needs to keep {} connections or more", "those unused for longest are closed");
     let connections = limit(says, "connection_pool_size", beyond, kept_max.idle_servers);
     let uses =
         [Use { limit: names, used: http.names_most as f64 }, Use { limit: connections, used: http.kept_most as f64 }];
@@ -172,7 +172,7 @@ mod tests {
         let near = warnings(100, 100, 90, 90);
         assert!(near.len() == 2 && near.iter().all(|warning| warning.contains("near")), "{near:?}");
         let beyond = warnings(2, 1, 3, 2);
-        let expected = "w wants to remember 2 names or more, more than dns_cache_size (1): it looks them up again";
+        let expected = "w needs 2 DNS cache entries or more, more than dns_cache_size (1): it resolves them again";
         assert_eq!((beyond.len(), &*beyond[0]), (2, expected));
     }
 }

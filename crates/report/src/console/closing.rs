@@ -50,7 +50,8 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let verdict = view.validity.verdict;
     text += &line("Validity", &format!("{}: {}", verdict.as_str(), validity_text::meaning(verdict)));
     for (verdict, reason) in &view.validity.reasons {
-        text += &line("", &format!("{}: {}", verdict.as_str(), printable(reason)));
+        let label = validity_text::label(*verdict);
+        text += &line("", &format!("{label}: {}", printable(reason)));
     }
     text
 }
@@ -77,7 +78,7 @@ fn reset(view: &RunView) -> String {
     if view.run.statistics_since_unix_ms == view.run.started_unix_ms {
         return String::new();
     }
-    line("Reset", &format!("the figures are of the last {:.1} s, since the statistics were reset", view.elapsed_s))
+    line("Reset", &format!("the results cover the last {:.1} s, since the statistics were reset", view.elapsed_s))
 }
 
 fn arrivals_text(arrivals: ArrivalsView) -> String {
@@ -123,7 +124,7 @@ fn drills(view: &RunView) -> String {
 fn left_out(view: &RunView) -> String {
     let (mut text, mut printed) = (String::new(), BTreeSet::new());
     for (worker, reason) in &view.incidents.excluded_workers {
-        let label = if text.is_empty() { "Left out" } else { "" };
+        let label = if text.is_empty() { "Excluded" } else { "" };
         let reason = if printed.insert(reason) { reason.clone() } else { summary(reason) };
         let mut lines = reason.lines();
         text += &line(label, &printable(&format!("{worker}: {}", lines.next().unwrap_or_default())));

@@ -27,12 +27,12 @@ Error report
 # occurrences      Error
 ------------------|---------------------------------------------------------------------------------------------------------------------------------------------
 1                  GET /: status 503 is not 200
-2                  POST /slow/endpoint: time-out after 330 ms
+2                  POST /slow/endpoint: timeout after 330 ms
 ------------------|---------------------------------------------------------------------------------------------------------------------------------------------
 
 HTTP exchanges     9
 Interrupted        0
-Validity           VALID: the figures describe the target
+Validity           VALID: the results describe the target
 ";
 
 #[test]
@@ -93,8 +93,7 @@ fn the_closing_block_tells_what_the_figures_are_worth() {
     assert!(transactions.lines().nth(2).unwrap().starts_with("GROUP    checkout "), "{text}");
     assert!(text.contains("3                  undefined value in {{ basket.id }}\n"));
     let end = "Schedule lag       p50 9.98 ms, p99 20 ms, max 20 ms\nHTTP exchanges     16204\nInterrupted        7\n\
-               Generator errors   5 (out of file descriptors 5)\nValidity           DEGRADED: something disturbed the \
-               run: compare the figures with care\n                   DEGRADED: the generator could not send 5 requests";
+               Generator errors   5 (out of file descriptors 5)\nValidity           DEGRADED: the run was disturbed: compare the results with care\n                   DEGRADED: the generator could not send 5 requests";
     assert!(text.contains(end), "{text}");
     assert_eq!(sample_view::busy().validity.verdict, Verdict::Degraded);
 }
@@ -131,7 +130,7 @@ fn a_reset_of_the_statistics_is_told() {
     let mut view = sample_view::small();
     assert!(!summary(&view, Layout::Pipe).contains("Reset"));
     view.run.statistics_since_unix_ms += 3_000;
-    let line = "\nReset              the figures are of the last 4.0 s, since the statistics were reset\n";
+    let line = "\nReset              the results cover the last 4.0 s, since the statistics were reset\n";
     assert!(summary(&view, Layout::Pipe).contains(line));
 }
 

@@ -112,7 +112,9 @@ pub(super) fn content(view: &RunView) -> Page {
             _ => "invalid",
         },
         verdict_meaning: validity_text::meaning(view.validity.verdict),
-        reasons: reasons.map(|(verdict, text)| Reason { verdict: verdict.as_str(), text: text.clone() }).collect(),
+        reasons: reasons
+            .map(|(verdict, text)| Reason { verdict: validity_text::label(*verdict), text: text.clone() })
+            .collect(),
         thresholds: view.thresholds.iter().map(threshold).collect(),
         arrivals: view.arrivals.map(arrivals).unwrap_or_default(),
         requests: view.endpoints.iter().map(row).chain([Row { is_total: true, ..row(&view.total) }]).collect(),

@@ -154,7 +154,7 @@ fn an_empty_run_has_a_page_without_charts() {
     let html = report(&sample_view::empty(), None, Theme::Dark).unwrap();
     assert!(html.contains("<html lang=\"en\" data-theme=\"dark\">"));
     assert!(html.contains("<dt>Median</dt><dd>N&#x2f;A</dd>"), "{html}");
-    assert!(html.contains("<strong>VALID</strong> the figures describe the target</p>"));
+    assert!(html.contains("<strong>VALID</strong> the results describe the target</p>"));
     for absent in ["<svg", "<h2>Charts", "<h2>Exceptions", "<h2>Transactions", "<h2>Final ratio", "NaN"] {
         assert!(!html.contains(absent), "{absent}");
     }

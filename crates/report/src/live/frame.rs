@@ -53,7 +53,7 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
 /// What is shown before the first figures arrive.
 #[must_use]
 pub fn waiting(stop_asked: bool, size: (u16, u16)) -> Vec<Line> {
-    let lines = [Line::of(Style::Dim, "waiting for the first figures"), help(Status::Ready, "users", stop_asked)];
+    let lines = [Line::of(Style::Dim, "waiting for the first statistics"), help(Status::Ready, "users", stop_asked)];
     lines.into_iter().take(usize::from(size.1)).map(|line| line.fit(usize::from(size.0))).collect()
 }
 
@@ -100,7 +100,7 @@ fn progress(view: &RunView, moment: Moment, columns: usize) -> Line {
         right = right.and(Style::Warning, "  warm-up");
     }
     if active && moment.since_view >= OLD_FIGURES {
-        let age = format!("  figures are {} s old", moment.since_view.as_secs());
+        let age = format!("  statistics are {} s old", moment.since_view.as_secs());
         right = right.and(Style::Warning, &age);
     }
     let Some(run_time_s) = view.run.run_time_s.filter(|run_time_s| *run_time_s > 0.0) else { return right };
@@ -308,7 +308,7 @@ fn errors(view: &RunView) -> Vec<Line> {
 /// What keys do; `load` is what the first of them change.
 fn help(status: Status, load: &str, stop_asked: bool) -> Line {
     if stop_asked || status == Status::Stopping {
-        return Line::of(Style::Warning, "stopping; q again leaves at once");
+        return Line::of(Style::Warning, "stopping; q again exits immediately");
     }
     let for_load = if status == Status::Running { Style::Plain } else { Style::Dim };
     Line::of(for_load, &format!("w +1 W +10  s -1 S -10 {load}")).and(Style::Plain, "  q stop")

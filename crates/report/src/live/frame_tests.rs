@@ -180,7 +180,7 @@ fn the_clock_goes_on_between_figures_until_the_run_ends() {
     };
     let mut view = view();
     assert!(line(&view, 2).ends_with(" 0:17 of 1:00"));
-    assert!(line(&view, 7).ends_with(" 0:22 of 1:00  figures are 7 s old"));
+    assert!(line(&view, 7).ends_with(" 0:22 of 1:00  statistics are 7 s old"));
     assert!(line(&view, 500).contains(" 1:00 of 1:00"));
     view.status = Status::Stopped;
     assert!(line(&view, 7).ends_with(" 0:15 of 1:00"));
@@ -202,7 +202,7 @@ fn doubts_and_the_way_out_are_never_left_out() {
     let lines: Vec<_> = frame(&view, moment, (40, 10)).iter().map(Line::text).collect();
     assert!(lines[0].ends_with("INVALID"));
     assert!(lines.contains(&"far too late".to_owned()));
-    assert_eq!(lines.last().unwrap(), "stopping; q again leaves at once");
+    assert_eq!(lines.last().unwrap(), "stopping; q again exits immediately");
     assert_eq!(frame(&view, moment, (40, 1)).len(), 1);
 }
 

@@ -72,7 +72,7 @@ pub enum Refused {
     #[error("the number of users cannot be changed while the run is {}", .0.as_str())]
     NotRunning(Status),
     /// There are as many or as few as there can be.
-    #[error("there are {0} users already, allowed are 0 to {USERS_MAX}")]
+    #[error("there are already {0} users; allowed: 0 to {USERS_MAX}")]
     AtLimit(u64),
     /// There would be no arrivals, or more than there can be.
     #[error("arrivals come at a rate above 0 and up to {SPAWN_RATE_MAX_PER_S} per second")]

@@ -75,7 +75,7 @@ impl Waiting {
 
     fn take(&mut self) -> Vec<String> {
         let left_out = std::mem::take(&mut self.left_out);
-        let note = (left_out > 0).then(|| format!("… {left_out} more log lines were left out"));
+        let note = (left_out > 0).then(|| format!("… {left_out} more log lines omitted"));
         self.lines.drain(..).chain(note).collect()
     }
 }
@@ -96,7 +96,7 @@ mod tests {
         waiting.push("one fits\ntwo do\nnot\n");
         let taken = waiting.take();
         assert_eq!(taken.len(), LOG_LINES_MAX + 1);
-        assert_eq!(taken[LOG_LINES_MAX - 1..], ["one fits", "… 2 more log lines were left out"]);
+        assert_eq!(taken[LOG_LINES_MAX - 1..], ["one fits", "… 2 more log lines omitted"]);
         assert!(waiting.take().is_empty(), "the note comes once");
     }
 

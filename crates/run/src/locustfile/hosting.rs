@@ -124,7 +124,7 @@ async fn unless_interrupted(verdict: impl Future<Output = Option<u8>>) -> Option
     tokio::select! {
         code = verdict => code,
         () = signals.next() => {
-            tracing::error!("the locustfile has not judged the run: it was interrupted");
+            tracing::error!("the locustfile did not report an exit code: it was interrupted");
             Some(NOT_JUDGED)
         }
     }

@@ -69,7 +69,7 @@ pub fn checked(file: &Path, python: Option<&Path>) -> anyhow::Result<String> {
     let selected = selected_by(&outline, &file.display().to_string(), &BundleSelection::default())?;
     data::read(&outline)?;
     let names: Vec<_> = selected.scenario.classes.iter().map(|class| &*class.name).collect();
-    Ok(format!("good, user classes {}, by Locust {}", names.join(", "), outline.version))
+    Ok(format!("OK, user classes {}, loaded by Locust {}", names.join(", "), outline.version))
 }
 
 /// All that is in the locustfile which the options name.
@@ -122,7 +122,7 @@ pub fn bundled(bundle: &Bundle) -> anyhow::Result<Arc<Scenario>> {
 
 /// What a bundle says of its locustfile.
 pub fn outline_in(bundle: &Bundle) -> anyhow::Result<Outline> {
-    serde_json::from_str(&bundle.text).with_context(|| format!("{}: not understood", bundle.name))
+    serde_json::from_str(&bundle.text).with_context(|| format!("{}: invalid description", bundle.name))
 }
 
 /// The same; `None` if it has none, or one that is not understood.
@@ -172,10 +172,13 @@ pub async fn bridge(address: &str, options: &RunOptions) -> anyhow::Result<Addr<
     let named = &options.scenario;
     let files = if is_one(named) { files::read(named)? } else { Vec::new() };
     let name = named.display();
-    ensure!(files::are_distinct(&files), "{name}: two files have the same name, and Locust workers get no folders");
+    ensure!(
+        files::are_distinct(&files),
+        "{name}: two files have the same name, and Locust workers receive no directories"
+    );
     external_runner::listen(address, files)
         .await
-        .with_context(|| TransientError::new(format!("{address} cannot be listened on")))
+        .with_context(|| TransientError::new(format!("{address} cannot be bound")))
 }
 
 /// Whether a worker runs the locustfiles that its masters send.
@@ -201,7 +204,7 @@ pub fn external_runner(
     selection: &BundleSelection,
     workspace: Option<&Workspace>,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
-    let python = SearchPaths::of_process(options.python.clone()).python().context("there is no Python here")?;
+    let python = SearchPaths::of_process(options.python.clone()).python().context("no Python was found")?;
     let mut arguments = Vec::new();
     for (option, tags) in [("--tags", &selection.tags), ("--exclude-tags", &selection.exclude_tags)] {
         if let Some(tag) = tags.iter().find(|tag| tag.starts_with('-')) {

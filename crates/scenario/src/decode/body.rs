@@ -40,8 +40,8 @@ impl<'n> Decoder<'n> {
         if let NodeValue::Text(text) = &cursor.node.value
             && holds_json(text)
         {
-            let message = "this is a text that holds JSON, and would be sent as one: write the JSON itself, without \
-                           quotes or `|` around it, or send the text as `body`";
+            let message = "this string contains JSON and would be sent as a JSON string: write the JSON itself, without quotes \
+                 or `|` around it, or send the string as `body`";
             self.problem(cursor, message);
             return None;
         }
@@ -61,7 +61,7 @@ impl<'n> Decoder<'n> {
                     }
                 }
             }
-            _ => self.template(cursor, "a text or `{ file: NAME }`").map(Body::Raw),
+            _ => self.template(cursor, "a string or `{ file: NAME }`").map(Body::Raw),
         }
     }
 
@@ -109,7 +109,7 @@ impl<'n> Decoder<'n> {
     fn part(&mut self, cursor: &Cursor<'n>, name: &Arc<str>) -> Option<Part> {
         let name = name.clone();
         if !matches!(cursor.node.value, NodeValue::Map(_)) {
-            let content = self.template(cursor, "a text or an object with `content` or `file`")?;
+            let content = self.template(cursor, "a string or an object with `content` or `file`")?;
             return Some(Part { name, file_name: None, content_type: None, content: PartContent::Text(content) });
         }
         let object = self.object(cursor, &PART)?;

@@ -45,7 +45,7 @@ impl<'n> Decoder<'n> {
         let ranges = self.all(texts, |decoder, (at, text)| {
             let range = status_range(text);
             if range.is_none() {
-                decoder.problem(&at, format!("{:?} is no status, expected {STATUS}", shown(text)));
+                decoder.problem(&at, format!("invalid status {:?}, expected {STATUS}", shown(text)));
             }
             range
         })?;
@@ -66,7 +66,7 @@ impl<'n> Decoder<'n> {
 
     fn header_expectations(&mut self, cursor: &Cursor<'n>) -> Option<Vec<HeaderExpectation>> {
         if !matches!(cursor.node.value, NodeValue::Map(_)) {
-            let text = self.template(cursor, "a text or an object with equals, contains, regex or present")?;
+            let text = self.template(cursor, "a string or an object with equals, contains, regex or present")?;
             return Some(vec![HeaderExpectation::Equals(text)]);
         }
         let object = self.object(cursor, &HEADER_CHECK)?;
@@ -91,10 +91,10 @@ impl<'n> Decoder<'n> {
     }
 
     pub(super) fn body_texts(&mut self, cursor: &Cursor<'n>, check: fn(Template) -> Check) -> Option<Vec<Check>> {
-        let texts = self.texts(cursor, "a text or a list of texts")?;
+        let texts = self.texts(cursor, "a string or a list of strings")?;
         self.all(texts, |decoder, (at, text)| {
             if text.is_empty() {
-                decoder.problem(&at, "every body contains an empty text");
+                decoder.problem(&at, "every body contains an empty string");
                 return None;
             }
             decoder.compile(&at, text).map(check)
@@ -137,7 +137,7 @@ impl<'n> Decoder<'n> {
         match JsonQuery::parse(&entry.key) {
             Ok(query) => Some(query),
             Err(reason) => {
-                let message = format!("{:?} is no JSONPath: {reason}", shown(&entry.key));
+                let message = format!("invalid JSONPath {:?}: {reason}", shown(&entry.key));
                 self.problems.add(entry.at, &cursor.key_path(&entry.key), message);
                 None
             }
@@ -162,14 +162,14 @@ impl<'n> Decoder<'n> {
         if matches!(cursor.node.value, NodeValue::Number(..) | NodeValue::Text(_)) {
             return self.value(cursor);
         }
-        self.wrong_kind(cursor, "a finite number or a text");
+        self.wrong_kind(cursor, "a finite number or a string");
         None
     }
 
     fn time_check(&mut self, cursor: &Cursor<'n>) -> Option<Check> {
-        let limit = self.duration(cursor, "a time such as `500ms`", REQUEST_TIMEOUT_MAX)?;
+        let limit = self.duration(cursor, "a duration such as `500ms`", REQUEST_TIMEOUT_MAX)?;
         if limit.is_zero() {
-            self.problem(cursor, "no response takes less than no time");
+            self.problem(cursor, "the limit must be greater than 0");
             return None;
         }
         Some(Check::Time(limit))
@@ -205,7 +205,7 @@ impl<'n> Decoder<'n> {
             Err(error) => {
                 let full = error.to_string();
                 let reason = full.lines().last().unwrap_or(&full).trim_start_matches("error: ");
-                self.problem(cursor, format!("{:?} is no regular expression: {reason}", shown(text)));
+                self.problem(cursor, format!("invalid regular expression {:?}: {reason}", shown(text)));
                 None
             }
         }

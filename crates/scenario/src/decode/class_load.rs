@@ -14,7 +14,7 @@ use super::keys::{CLASS_LOAD, CLASS_SETTINGS};
 use crate::loads::{SHARE_CONFLICT, StartAfter, conflicts};
 use crate::model::{Load, LoadModel, UserClass, UserStage};
 
-const START: &str = "a time such as `1m`, or a user class";
+const START: &str = "a duration such as `1m`, or a user class";
 
 impl<'n> Decoder<'n> {
     /// The `load` of a class: `Some(None)` if it has none.

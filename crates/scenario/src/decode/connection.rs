@@ -14,7 +14,7 @@ use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
 
 const CLIENT: &str = "`builtin` or `awc`";
 
-const DNS: &str = "`once`, `connection` or a time such as `30s`";
+const DNS: &str = "`once`, `connection` or a duration such as `30s`";
 
 const HTTP2: &str = "`auto`, `always` or `never`";
 
@@ -25,9 +25,9 @@ impl<'n> Decoder<'n> {
     pub(super) fn connection(&mut self, cursor: &Cursor<'n>, around: &ConnectionRules) -> Option<ConnectionRules> {
         let object = self.object(cursor, &CONNECTION)?;
         let max_age = self.optional(&object, "max_age", |decoder, at| {
-            let age = decoder.duration(at, "a time such as `60s`", CONNECTION_AGE_MAX)?;
+            let age = decoder.duration(at, "a duration such as `60s`", CONNECTION_AGE_MAX)?;
             if age.is_zero() {
-                decoder.problem(at, "an age is longer than nothing; `max_requests: 1` keeps no connection");
+                decoder.problem(at, "the age must be greater than 0; `max_requests: 1` keeps no connection");
                 return None;
             }
             Some(age)
@@ -116,7 +116,7 @@ impl<'n> Decoder<'n> {
         self.all(texts, |decoder, (at, text)| {
             let address = text.parse().ok();
             if address.is_none() {
-                decoder.problem(&at, format!("{:?} is no IP address", shown(text)));
+                decoder.problem(&at, format!("invalid IP address {:?}", shown(text)));
             }
             address
         })
@@ -127,7 +127,7 @@ impl<'n> Decoder<'n> {
         match Proxy::parse(text) {
             Ok(proxy) => Some(proxy),
             Err(reason) => {
-                self.problem(cursor, format!("no proxy: {reason}, expected {PROXY}"));
+                self.problem(cursor, format!("invalid proxy: {reason}, expected {PROXY}"));
                 None
             }
         }

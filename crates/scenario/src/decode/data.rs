@@ -119,7 +119,7 @@ impl<'n> Decoder<'n> {
         match (pick, object.get("on_exhausted")) {
             (PickWord::Unique, _) => Some(Pick::Unique(on_exhausted.unwrap_or(OnExhausted::StopUser))),
             (_, Some(at)) => {
-                self.problem(&at, "`on_exhausted` has a meaning only with `pick: unique`, as other rows never run out");
+                self.problem(&at, "`on_exhausted` applies only with `pick: unique`, as other rows never run out");
                 None
             }
             (PickWord::Random, None) => Some(Pick::Random),
@@ -191,7 +191,10 @@ fn complete_options(file: &str, mut options: ReadOptions) -> Result<ReadOptions,
         }
         (None, _) => {
             let expected = ".csv, .tsv, .json, .jsonl, .ndjson or the key `format`";
-            return Err(format!("the ending of {:?} does not say its format, expected {expected}", shown(file)));
+            return Err(format!(
+                "the extension of {:?} does not identify its format, expected {expected}",
+                shown(file)
+            ));
         }
     };
     match (format, options.csv) {

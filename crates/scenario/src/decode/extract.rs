@@ -77,7 +77,7 @@ impl<'n> Decoder<'n> {
     /// The value of `all`.
     fn all_matches(&mut self, cursor: &Cursor<'n>, from: &ExtractFrom) -> Option<bool> {
         if !from.reads_body() {
-            self.problem(cursor, "`all` has a meaning only beside `json`, `css`, `xpath` and a `regex` for the body");
+            self.problem(cursor, "`all` applies only with `json`, `css`, `xpath` and a `regex` for the body");
             return None;
         }
         self.switch(cursor)
@@ -93,7 +93,7 @@ impl<'n> Decoder<'n> {
     /// Reports a key that has a meaning only beside another source.
     fn belongs(&mut self, object: &Object<'n>, key: &str, owner: &str, source: &str) {
         if let Some(at) = object.get(key).filter(|_| owner != source) {
-            self.problem(&at, format!("`{key}` has a meaning only beside `{owner}`"));
+            self.problem(&at, format!("`{key}` applies only with `{owner}`"));
         }
     }
 
@@ -102,7 +102,7 @@ impl<'n> Decoder<'n> {
         match JsonQuery::parse(text) {
             Ok(query) => Some(query),
             Err(reason) => {
-                self.problem(cursor, format!("{:?} is no JSONPath: {reason}", shown(text)));
+                self.problem(cursor, format!("invalid JSONPath {:?}: {reason}", shown(text)));
                 None
             }
         }
@@ -138,7 +138,7 @@ impl<'n> Decoder<'n> {
             Err(error) => {
                 let full = error.to_string();
                 let reason = full.lines().last().unwrap_or(&full);
-                self.problem(cursor, format!("{:?} is no CSS selector: {reason}", shown(text)));
+                self.problem(cursor, format!("invalid CSS selector {:?}: {reason}", shown(text)));
                 None
             }
         };

@@ -79,7 +79,7 @@ impl<'n> Decoder<'n> {
     }
 
     fn millis(&mut self, cursor: &Cursor<'n>, shortest: Duration) -> Option<u64> {
-        let duration = self.duration(cursor, "a time such as `30s` or `5m`", DURATION_MAX)?;
+        let duration = self.duration(cursor, "a duration such as `30s` or `5m`", DURATION_MAX)?;
         if duration < shortest {
             self.problem(cursor, format!("found {duration:?}, expected {shortest:?} to 24h"));
             return None;

@@ -18,7 +18,7 @@ use crate::model::{Load, LoadModel, UserStage};
 
 const RATE: &str = "a rate such as `100/s` or `90/m`";
 const RATES: &str = "a rate such as `100/s`, or a ramp such as `10/s..100/s`";
-const LENGTH: &str = "a time such as `30s` or `5m`";
+const LENGTH: &str = "a duration such as `30s` or `5m`";
 
 const DISTRIBUTIONS: &[(&str, Distribution)] =
     &[("uniform", Distribution::Uniform), ("poisson", Distribution::Poisson)];
@@ -110,7 +110,7 @@ impl<'n> Decoder<'n> {
     fn user_stages(&mut self, object: &Object<'n>, users: Option<Cursor<'n>>) -> Option<LoadModel> {
         for key in ["distribution", "late_arrivals", "max_users"] {
             if let Some(cursor) = object.get(key) {
-                self.problem(&cursor, format!("`{key}` has a meaning only with `arrival_rate`"));
+                self.problem(&cursor, format!("`{key}` applies only with `arrival_rate`"));
                 return None;
             }
         }
@@ -151,7 +151,7 @@ impl<'n> Decoder<'n> {
         self.optional(stage, "for", |decoder, at| {
             let length = decoder.duration(at, LENGTH, ARRIVAL_PLAN_MAX)?;
             if length.is_zero() {
-                decoder.problem(at, "a stage is longer than nothing");
+                decoder.problem(at, "the duration of a stage must be greater than 0");
                 return None;
             }
             Some(length)
@@ -170,8 +170,10 @@ impl<'n> Decoder<'n> {
         let text = self.text(cursor, RATE)?;
         let rate = rate_per_s(text).and_then(SpawnRate::per_second);
         if rate.is_none() {
-            let message =
-                format!("{:?} is no rate above 0 and up to {SPAWN_RATE_MAX_PER_S}/s, expected {RATE}", shown(text));
+            let message = format!(
+                "invalid rate {:?}: it must be above 0 and at most {SPAWN_RATE_MAX_PER_S}/s; expected {RATE}",
+                shown(text)
+            );
             self.problem(cursor, message);
         }
         rate
@@ -185,7 +187,10 @@ impl<'n> Decoder<'n> {
             Some((from, to)) => rate(from).zip(rate(to)),
         };
         if rates.is_none() {
-            let message = format!("{:?} is no rate up to {ARRIVAL_RATE_MAX_PER_S}/s, expected {RATES}", shown(text));
+            let message = format!(
+                "invalid rate {:?}: it must be at most {ARRIVAL_RATE_MAX_PER_S}/s; expected {RATES}",
+                shown(text)
+            );
             self.problem(cursor, message);
         }
         rates

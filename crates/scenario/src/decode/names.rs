@@ -121,14 +121,14 @@ impl<'n> Decoder<'n> {
         let begins = characters.next().is_some_and(|first| first.is_ascii_alphabetic() || first == '_');
         if !begins || !characters.all(|character| character.is_ascii_alphanumeric() || character == '_') {
             let message = format!(
-                "`{}` is no name for a variable: letters from a to z, digits and `_`, no digit first",
+                "invalid variable name `{}`; allowed: letters from a to z, digits and `_`, no digit first",
                 shown(name)
             );
             self.problem(cursor, message);
             return None;
         }
         if KNOWN.contains(&name) || RESERVED.contains(&name) {
-            self.problem(cursor, format!("`{name}` has a meaning of its own and cannot be set"));
+            self.problem(cursor, format!("`{name}` is reserved and cannot be set"));
             return None;
         }
         Some(name.into())

@@ -110,7 +110,7 @@ impl<'n> Decoder<'n> {
         if is_token(text) {
             return Some(Method(text.to_uppercase().into()));
         }
-        self.problem(cursor, format!("{:?} is no HTTP method", shown(text)));
+        self.problem(cursor, format!("invalid HTTP method {:?}", shown(text)));
         None
     }
 
@@ -150,7 +150,7 @@ fn check_url(text: &str) -> Result<(), String> {
         return Ok(());
     }
     if !is_template && text.contains(|character: char| character.is_whitespace() || character.is_control()) {
-        return Err(format!("{:?} holds a blank, which is written %20 in a URL", shown(text)));
+        return Err(format!("{:?} contains a space, which is written %20 in a URL", shown(text)));
     }
     if text.starts_with('/') {
         return Ok(());
@@ -161,7 +161,7 @@ fn check_url(text: &str) -> Result<(), String> {
     if is_template {
         return Ok(());
     }
-    Url::parse(text).map(|_| ()).map_err(|error| format!("{:?} is no URL: {error}", shown(text)))
+    Url::parse(text).map(|_| ()).map_err(|error| format!("invalid URL {:?}: {error}", shown(text)))
 }
 
 /// The name of a request that is given none: its URL with the templates unrendered, so that a templated path is one

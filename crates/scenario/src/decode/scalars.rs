@@ -54,9 +54,9 @@ impl<'n> Decoder<'n> {
 
     /// A time-out: more than nothing.
     pub(super) fn timeout(&mut self, cursor: &Cursor<'n>) -> Option<Duration> {
-        let timeout = self.duration(cursor, "a time such as `30s` or `500ms`", REQUEST_TIMEOUT_MAX)?;
+        let timeout = self.duration(cursor, "a duration such as `30s` or `500ms`", REQUEST_TIMEOUT_MAX)?;
         if timeout.is_zero() {
-            self.problem(cursor, "a time-out is longer than nothing");
+            self.problem(cursor, "a timeout must be greater than 0");
             return None;
         }
         Some(timeout)
@@ -113,7 +113,7 @@ pub(crate) fn check_name(name: &str, what: &str) -> Result<(), String> {
         return Err(format!("{what} has an empty name"));
     }
     if name.chars().any(char::is_control) {
-        return Err(format!("the name of {what} holds a control character such as a line break"));
+        return Err(format!("the name of {what} contains a control character such as a line break"));
     }
     Ok(())
 }
@@ -127,7 +127,7 @@ pub(crate) fn check_address(text: &str) -> Result<(), String> {
         Ok(url) if matches!(url.scheme(), "http" | "https") => check_host(text),
         Ok(url) if text.contains("://") && url.host_str().is_some_and(|host| !host.is_empty()) => Ok(()),
         Ok(_) | Err(_) => {
-            Err(format!("{:?} is no URL with a host, expected one such as `tcp://127.0.0.1:7000`", shown(text)))
+            Err(format!("invalid URL {:?}: no host, expected one such as `tcp://127.0.0.1:7000`", shown(text)))
         }
     }
 }
@@ -139,8 +139,8 @@ pub(crate) fn check_address(text: &str) -> Result<(), String> {
 pub(crate) fn check_host(text: &str) -> Result<(), String> {
     const EXPECTED: &str = "expected a URL such as `http://127.0.0.1:8000`";
     if text.contains("{{") || text.contains("${") {
-        let message = "a host is written out; `-H` or the variable AKRIDA_HOST gives another one for a run, and the URL of \
-                       a request may begin with a template";
+        let message = "a host cannot contain a template; `-H` or the variable AKRIDA_HOST gives another one for a run, and the \
+             URL of a request may begin with a template";
         return Err(message.to_owned());
     }
     let scheme = text.split_once("://").map(|(scheme, _)| scheme.to_ascii_lowercase());
@@ -148,7 +148,7 @@ pub(crate) fn check_host(text: &str) -> Result<(), String> {
         return Err(format!("{:?} does not begin with http:// or https://, {EXPECTED}", shown(text)));
     }
     match Url::parse(text) {
-        Err(error) => Err(format!("{:?} is no URL: {error}, {EXPECTED}", shown(text))),
+        Err(error) => Err(format!("invalid URL {:?}: {error}, {EXPECTED}", shown(text))),
         Ok(url) if url.query().is_some() || url.fragment().is_some() => {
             Err(format!("{:?} has a query or a fragment, to which no path can be appended", shown(text)))
         }

@@ -69,7 +69,7 @@ impl<'n> Decoder<'n> {
     }
 
     fn seconds(&mut self, cursor: &Cursor<'n>, least_s: u64) -> Option<u64> {
-        let duration = self.duration(cursor, "a time in whole seconds such as `30s`", TIME_MAX)?;
+        let duration = self.duration(cursor, "a duration in whole seconds such as `30s`", TIME_MAX)?;
         if duration.subsec_nanos() > 0 || duration.as_secs() < least_s {
             self.problem(cursor, format!("found {duration:?}, expected whole seconds from {least_s}s to 1h"));
             return None;

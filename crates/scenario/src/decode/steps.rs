@@ -46,7 +46,7 @@ impl<'n> Decoder<'n> {
                 self.step_of_kind(cursor, kind)
             }
             _ => {
-                self.wrong_kind(cursor, "a step: an object such as `{ get: / }` or a text such as `GET /`");
+                self.wrong_kind(cursor, "a step: an object such as `{ get: / }` or a string such as `GET /`");
                 None
             }
         }
@@ -110,7 +110,7 @@ impl<'n> Decoder<'n> {
             "log" => self.template(&at, "a text").map(Step::Log),
             "set" => self.variables(&at).map(Step::Set),
             "record" => self.recordings(&at).map(Step::Record),
-            "fail" => self.template(&at, "a text that says what went wrong").map(Step::Fail),
+            "fail" => self.template(&at, "an error message").map(Step::Fail),
             "interrupt" => {
                 self.confirmed(&at)?;
                 self.interrupt(cursor)

@@ -84,7 +84,7 @@ impl<'n> Decoder<'n> {
     fn event_match(&mut self, cursor: &Cursor<'n>, format: Option<StreamFormat>) -> Option<EventMatch> {
         if !matches!(cursor.node.value, NodeValue::Map(_)) {
             // Without quotes, YAML reads [DONE] as a list.
-            self.text(cursor, "a text in quotes, such as \"[DONE]\", or an object")?;
+            self.text(cursor, "a quoted string, such as \"[DONE]\", or an object")?;
             let checks = self.body_texts(cursor, Check::BodyContains)?;
             return Some(EventMatch { checks, ..EventMatch::default() });
         }
@@ -97,7 +97,7 @@ impl<'n> Decoder<'n> {
                     return None;
                 }
                 "event" => found.event = Some(decoder.text(&at, "the type of an event")?.into()),
-                "equals" => found.equals = Some(decoder.text(&at, "a text in quotes, such as \"[DONE]\"")?.into()),
+                "equals" => found.equals = Some(decoder.text(&at, "a quoted string, such as \"[DONE]\"")?.into()),
                 "contains" => found.checks.extend(decoder.body_texts(&at, Check::BodyContains)?),
                 "regex" => found.checks.extend(decoder.body_patterns(&at)?),
                 _ => found.checks.extend(decoder.json_checks(&at)?),

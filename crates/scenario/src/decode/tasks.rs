@@ -157,7 +157,7 @@ impl<'n> Decoder<'n> {
                 Some(Task { name: name?, weight, tags: tags?.unwrap_or_default(), body: body? })
             }
             _ => {
-                self.wrong_kind(&cursor, "a task: an object, a list of steps or a text such as `GET /`");
+                self.wrong_kind(&cursor, "a task: an object, a list of steps or a string such as `GET /`");
                 None
             }
         }
@@ -171,7 +171,7 @@ impl<'n> Decoder<'n> {
         };
         if *kind == "steps" {
             for (key, misplaced) in object.given(SET_KEYS) {
-                self.problem(&misplaced, format!("`{key}` has a meaning only beside `tasks` or `use`"));
+                self.problem(&misplaced, format!("`{key}` applies only with `tasks` or `use`"));
             }
             return self.some_steps(at).map(TaskBody::Steps);
         }
@@ -194,7 +194,7 @@ impl<'n> Decoder<'n> {
     /// The value of `order` or of its short form `sequential: true`.
     pub(super) fn order(&mut self, object: &Object<'n>) -> Option<Option<TaskOrder>> {
         if let (Some(_), Some(sequential)) = (object.get("order"), object.get("sequential")) {
-            self.problem(&sequential, "`order` and `sequential` say the same, expected one of them");
+            self.problem(&sequential, "`order` and `sequential` are synonyms, expected only one of them");
             return None;
         }
         let order = self.optional(object, "order", |decoder, at| match &at.node.value {
@@ -242,7 +242,7 @@ impl<'n> Decoder<'n> {
             Some(SetState::Decoding) => {
                 let from = self.sets.stack.iter().position(|used| *used == name).unwrap_or(0);
                 let cycle: Vec<&str> = self.sets.stack[from..].iter().copied().chain([name]).collect();
-                self.problem(cursor, format!("task sets use each other in a circle: {}", shown_cycle(&cycle)));
+                self.problem(cursor, format!("task sets form a cycle: {}", shown_cycle(&cycle)));
                 return None;
             }
             Some(SetState::Waiting) if self.sets.stack.len() >= TASK_SET_DEPTH_MAX => {

@@ -61,9 +61,12 @@ impl<'n> Decoder<'n> {
     }
 
     fn whole_seconds(&mut self, cursor: &Cursor<'n>) -> Option<u32> {
-        let duration = self.duration(cursor, "a time in whole seconds such as `10s`", THRESHOLD_SPAN_MAX)?;
+        let duration = self.duration(cursor, "a duration in whole seconds such as `10s`", THRESHOLD_SPAN_MAX)?;
         if duration.subsec_nanos() > 0 {
-            self.problem(cursor, "thresholds are judged once a second, expected a time in whole seconds such as `10s`");
+            self.problem(
+                cursor,
+                "thresholds are evaluated once a second, expected a duration in whole seconds such as `10s`",
+            );
             return None;
         }
         Some(duration.as_secs() as u32)

@@ -45,7 +45,7 @@ impl<'n> Decoder<'n> {
     }
 
     fn lag_us(&mut self, cursor: &Cursor<'n>) -> Option<u64> {
-        self.duration(cursor, "a time such as `10ms`", LAG_LIMIT_MAX).map(|lag| lag.as_micros() as u64)
+        self.duration(cursor, "a duration such as `10ms`", LAG_LIMIT_MAX).map(|lag| lag.as_micros() as u64)
     }
 
     fn share_ppm(&mut self, cursor: &Cursor<'n>) -> Option<u64> {

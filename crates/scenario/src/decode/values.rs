@@ -52,7 +52,7 @@ impl<'n> Decoder<'n> {
                 Some(template)
             }
             Err(error) => {
-                self.problem(cursor, format!("{:?} is no template: {}", shown(&error.template), error.reason));
+                self.problem(cursor, format!("invalid template {:?}: {}", shown(&error.template), error.reason));
                 None
             }
         }
@@ -161,7 +161,7 @@ impl<'n> Decoder<'n> {
         let entries = self.entries(cursor, what)?;
         let fields = self.all(entries, |decoder, entry| {
             let name: Arc<str> = entry.key.as_str().into();
-            let texts = decoder.texts(&cursor.entry(entry), "a text or a list of texts")?;
+            let texts = decoder.texts(&cursor.entry(entry), "a string or a list of strings")?;
             decoder.all(texts, |decoder, (at, text)| decoder.compile(&at, text).map(|value| (name.clone(), value)))
         })?;
         Some(fields.into_iter().flatten().collect())
@@ -172,7 +172,10 @@ impl<'n> Decoder<'n> {
         if is_token(name) {
             return Some(name.into());
         }
-        self.problem(cursor, format!("{:?} is no header name: letters, digits and !#$%&'*+-.^_`|~", shown(name)));
+        self.problem(
+            cursor,
+            format!("invalid header name {:?}; allowed: letters, digits and !#$%&'*+-.^_`|~", shown(name)),
+        );
         None
     }
 
@@ -185,7 +188,7 @@ impl<'n> Decoder<'n> {
         let template = self.compile(cursor, text)?;
         let is_plain = |character: char| matches!(character, ' '..='~' | '\t');
         if matches!(template, Template::Literal(_)) && !text.chars().all(is_plain) {
-            self.problem(cursor, format!("{:?} is no header value: only visible ASCII and blanks", shown(text)));
+            self.problem(cursor, format!("invalid header value {:?}; allowed: visible ASCII and spaces", shown(text)));
             return None;
         }
         Some(template)

@@ -52,7 +52,7 @@ fn parse(text: &str) -> Result<WaitTime, String> {
             "pacing" => bounded(argument).map(WaitTime::Pacing),
             "throughput" => period(argument).map(WaitTime::Pacing),
             "poisson" => period(argument).map(WaitTime::Poisson),
-            _ => Err(format!("{:?} is no wait time", shown(text))),
+            _ => Err(format!("invalid wait time {:?}", shown(text))),
         };
     }
     match text.split_once("..") {
@@ -83,7 +83,7 @@ fn bounded(text: &str) -> Result<Duration, String> {
 fn period(text: &str) -> Result<Duration, String> {
     // A number alone might be meant as a time.
     let rate_per_s = if text.contains('/') { rate_per_s(text) } else { None };
-    let rate_per_s = rate_per_s.ok_or_else(|| format!("{:?} is no rate", shown(text)))?;
+    let rate_per_s = rate_per_s.ok_or_else(|| format!("invalid rate {:?}", shown(text)))?;
     let lowest = 1.0 / WAIT_MAX.as_secs_f64();
     if !(lowest..=USER_RATE_MAX_PER_S).contains(&rate_per_s) {
         return Err(format!("the rate {:?} is not between 1 in {WAIT_MAX:?} and {USER_RATE_MAX_PER_S}/s", shown(text)));

@@ -65,7 +65,7 @@ impl<'n> Decoder<'n> {
             NodeValue::Map(entries) => entries,
             NodeValue::Text(text) if may_be_step(text) => return self.step(cursor).map(WebSocketStep::Other),
             _ => {
-                self.wrong_kind(cursor, "a step: an object such as `{ send: hello }` or a text such as `GET /`");
+                self.wrong_kind(cursor, "a step: an object such as `{ send: hello }` or a string such as `GET /`");
                 return None;
             }
         };
@@ -79,7 +79,7 @@ impl<'n> Decoder<'n> {
         match kind {
             "send" => match at.node.value {
                 NodeValue::Map(_) | NodeValue::List(_) => self.value(&at).map(WebSocketStep::SendJson),
-                _ => self.template(&at, "a text, or an object or a list to be sent as JSON").map(WebSocketStep::Send),
+                _ => self.template(&at, "a string, or an object or a list to be sent as JSON").map(WebSocketStep::Send),
             },
             "send_binary" => self.binary(&at).map(WebSocketStep::SendBinary),
             "if" => {

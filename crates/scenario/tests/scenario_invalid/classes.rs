@@ -68,14 +68,14 @@ fn tasks_say_one_thing() {
   B: {}
 "#;
     let expected: &[&str] = &[
-        r#"3:12: users.A.order: found the text "any", expected `random` or `sequential`"#,
-        "5:33: users.A.tasks.a.order: `order` has a meaning only beside `tasks` or `use`",
+        r#"3:12: users.A.order: found the string "any", expected `random` or `sequential`"#,
+        "5:33: users.A.tasks.a.order: `order` applies only with `tasks` or `use`",
         "6:19: users.A.tasks.b.tasks: expected at least one task",
         "7:10: users.A.tasks.c: expected exactly one of `steps`, `tasks` and `use`",
         "8:10: users.A.tasks.d: expected exactly one of `steps`, `tasks` and `use`",
-        "9:8: users.A.tasks.e: found nothing, expected a task: an object, a list of steps or a text such as `GET /`",
+        "9:8: users.A.tasks.e: found nothing, expected a task: an object, a list of steps or a string such as `GET /`",
         "10:10: users.A.tasks.f: found an empty list, expected at least one step",
-        "11:56: users.A.tasks.g.sequential: `order` and `sequential` say the same, expected one of them",
+        "11:56: users.A.tasks.g.sequential: `order` and `sequential` are synonyms, expected only one of them",
         "12:6: users.B: expected the key `tasks`",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);

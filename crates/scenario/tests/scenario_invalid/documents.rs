@@ -16,7 +16,7 @@ fn a_document_is_an_object() {
     let text = r#"hello
 "#;
     let expected: &[&str] = &[
-        r#"1:1: found the text "hello", expected an object with the keys host, users, setup, teardown, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, validity, include"#,
+        r#"1:1: found the string "hello", expected an object with the keys host, users, setup, teardown, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, validity, include"#,
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
@@ -60,17 +60,20 @@ fn json_in_yaml_that_ends_too_far_left_is_explained() {
 fn a_variable_of_the_environment_within_braces_needs_quotes() {
     let text = "variables: { password: ${SHOP_PASSWORD}, n: 1 }\nusers: { A: { tasks: { t: / } } }\n";
     let found = problems(text, Format::Yaml).join("\n");
-    assert!(found.ends_with("; in { } and [ ], a text that holds ${…} needs quotes"), "{found}");
+    assert!(found.ends_with("; in { } and [ ], a string that contains ${…} needs quotes"), "{found}");
 }
 
 #[test]
 fn syntax_errors_that_people_make_are_explained() {
     for (step, hint) in [
-        ("{ get: /, headers: { Accept: */* } }", "a text that begins with *, &, %, @ or ` needs quotes"),
-        ("log: @home", "a text that begins with *, &, %, @ or ` needs quotes"),
-        ("log: Failed: 1", "is the line indented too far, or does a text with a colon in it need quotes?"),
-        ("get: /\n            name: a", "is the line indented too far, or does a text with a colon in it need quotes?"),
-        ("get: /\n         name: a", "what belongs together begins in the same column"),
+        ("{ get: /, headers: { Accept: */* } }", "a string that begins with *, &, %, @ or ` needs quotes"),
+        ("log: @home", "a string that begins with *, &, %, @ or ` needs quotes"),
+        ("log: Failed: 1", "is the line indented too far, or does a string with a colon in it need quotes?"),
+        (
+            "get: /\n            name: a",
+            "is the line indented too far, or does a string with a colon in it need quotes?",
+        ),
+        ("get: /\n         name: a", "items of one list or object must start in the same column"),
     ] {
         let text = format!("users:\n  A:\n    tasks:\n      t:\n        - {step}\n");
         let found = problems(&text, Format::Yaml).join("\n");
@@ -112,17 +115,17 @@ fn merge_keys_merge_objects() {
 fn unknown_tags_and_keys_that_are_no_text_are_refused() {
     let text = r#"users: { A: { tasks: { t: !x / } }, ? [ 1 ] : 2 }
 "#;
-    let expected: &[&str] = &["1:27: the tag `!x` has no meaning here", "1:39: a key is a text, found a list"];
+    let expected: &[&str] = &["1:27: the tag `!x` is not supported", "1:39: a key must be a string, found a list"];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
 
 #[test]
 fn templates_without_their_quotes_are_recognised() {
     let text = "users: { A: { tasks: { t: [ { post: /, json: {{ x }} } ] } } }\n";
-    let expected: &[&str] = &["1:47: a key is a text, found an object; a template {{ … }} needs quotes"];
+    let expected: &[&str] = &["1:47: a key must be a string, found an object; a template {{ … }} needs quotes"];
     assert_eq!(problems(text, Format::Yaml), expected);
     let broken = problems("users: { A: { tasks: { t: [ GET /{{ x }} ] } } }\n", Format::Yaml).join("\n");
-    assert!(broken.ends_with("; a text that holds {{ … }} may need quotes"), "{broken}");
+    assert!(broken.ends_with("; a string that contains {{ … }} may need quotes"), "{broken}");
 }
 
 #[test]
@@ -170,7 +173,7 @@ fn an_alias_cannot_contain_itself() {
     let text = r#"users: &u
   A: *u
 "#;
-    let expected: &[&str] = &["2:6: this alias stands inside the value that it refers to"];
+    let expected: &[&str] = &["2:6: this alias is inside the value that it refers to"];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
 
@@ -229,7 +232,8 @@ gte = '/'
 "#;
     let expected: &[&str] = &[
         "2:1: users.A.wieght: unknown key `wieght`, did you mean `weight`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized, load)",
-        "3:15: users.A.tasks.t: found the number 5, expected a task: an object, a list of steps or a text such as `GET /`",
+        "3:15: users.A.tasks.t: found the number 5, expected a task: an object, a list of steps or a string such as \
+         `GET /`",
         "5:1: users.B.tasks.x.steps[0].gte: unknown key `gte`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, interrupt, stop_user)",
     ];
     assert_eq!(problems(text, Format::Toml), expected);

@@ -53,12 +53,12 @@ redirects: -1
 "#;
     let expected: &[&str] = &[
         "3:13: users.A.weight: found the number -1, expected a number from 0 to 1000000",
-        r#"4:16: users.A.wait_time: "soon" has no unit that is known (us, ms, s, m, h), expected `2s`, `1s..5s`, `pacing 5s`, `throughput 10/s` or `poisson 2/s`"#,
+        r#"4:16: users.A.wait_time: "soon" has an unknown unit (us, ms, s, m, h), expected `2s`, `1s..5s`, `pacing 5s`, `throughput 10/s` or `poisson 2/s`"#,
         "6:20: users.A.tasks.t.weight: found the number 1.5, expected a whole number from 0 to 1000000",
         "6:44: users.A.tasks.t.steps[0]: a step does one thing, found `get` and `wait`",
         "6:83: users.A.tasks.t.steps[1].form: a request has one body, found `json` and `form`",
         r#"7:7: host: "localhost:8000" does not begin with http:// or https://, expected a URL such as `http://127.0.0.1:8000`"#,
-        "8:10: timeout: a time-out is longer than nothing",
+        "8:10: timeout: a timeout must be greater than 0",
         "9:12: redirects: found the number -1, expected a whole number from 0 to 1000",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
@@ -73,7 +73,7 @@ task_sets: 5
 "#;
     let expected: &[&str] = &[
         "1:8: users: found a list, expected an object of user classes",
-        r#"2:10: headers: found the text "x", expected an object of header names and values"#,
+        r#"2:10: headers: found the string "x", expected an object of header names and values"#,
         "3:12: variables: found a list, expected an object of variables and their values",
         "4:12: task_sets: found the number 5, expected an object of named task sets",
     ];

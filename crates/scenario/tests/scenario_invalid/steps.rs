@@ -29,7 +29,7 @@ fn steps_are_checked() {
         "6:21: users.A.tasks.t[1].repeat: found the number -1, expected a whole number from 0 to 1000000",
         "6:32: users.A.tasks.t[1].steps: found an empty list, expected at least one step",
         "7:21: users.A.tasks.t[2].repeat: found the number 1000001, expected a whole number from 0 to 1000000",
-        r#"8:17: users.A.tasks.t[3].if: "a >" is no template: syntax error: unexpected end of input, expected expression"#,
+        r#"8:17: users.A.tasks.t[3].if: invalid template "a >": syntax error: unexpected end of input, expected expression"#,
         "8:28: users.A.tasks.t[3].then: found an empty list, expected at least one step",
         "9:11: users.A.tasks.t[4]: expected the key `steps`",
         "9:20: users.A.tasks.t[4].group: a group has an empty name",
@@ -39,8 +39,9 @@ fn steps_are_checked() {
         "13:22: users.A.tasks.t[8].stop_user: found `false`, expected `true`",
         "14:11: users.A.tasks.t[9]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, interrupt, stop_user",
         "15:11: users.A.tasks.t[10]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, interrupt, stop_user",
-        "16:11: users.A.tasks.t[11]: found the number 5, expected a step: an object such as `{ get: / }` or a text such as `GET /`",
-        r#"17:31: users.A.tasks.t[12].until: "a >" is no template: syntax error: unexpected end of input, expected expression"#,
+        "16:11: users.A.tasks.t[11]: found the number 5, expected a step: an object such as `{ get: / }` or a string \
+         such as `GET /`",
+        r#"17:31: users.A.tasks.t[12].until: invalid template "a >": syntax error: unexpected end of input, expected expression"#,
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
@@ -59,10 +60,11 @@ fn variables_have_names() {
 users: { A: { tasks: { t: [ { get: /, extract: { "a-b": $.a } }, { set: { loop_index: 1 } } ] } } }
 "#;
     let expected: &[&str] = &[
-        "1:18: variables.1a: `1a` is no name for a variable: letters from a to z, digits and `_`, no digit first",
-        "1:27: variables.user: `user` has a meaning of its own and cannot be set",
-        "2:57: users.A.tasks.t[0].extract.a-b: `a-b` is no name for a variable: letters from a to z, digits and `_`, no digit first",
-        "2:87: users.A.tasks.t[1].set.loop_index: `loop_index` has a meaning of its own and cannot be set",
+        "1:18: variables.1a: invalid variable name `1a`; allowed: letters from a to z, digits and `_`, no digit first",
+        "1:27: variables.user: `user` is reserved and cannot be set",
+        "2:57: users.A.tasks.t[0].extract.a-b: invalid variable name `a-b`; allowed: letters from a to z, digits and \
+         `_`, no digit first",
+        "2:87: users.A.tasks.t[1].set.loop_index: `loop_index` is reserved and cannot be set",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }

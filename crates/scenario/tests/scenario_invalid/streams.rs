@@ -12,7 +12,7 @@ fn invalid_streams_are_found_with_their_lines() {
         ("{ count: 3 }", "stream: expected the key `format`"),
         ("{ format: sse, count: 0 }", "stream.count: found the number 0"),
         ("{ format: sse, for: 0s }", "stream.for: expected a duration above 0"),
-        ("{ format: sse, until: [DONE] }", "stream.until: found a list, expected a text in quotes"),
+        ("{ format: sse, until: [DONE] }", "stream.until: found a list, expected a quoted string"),
         ("{ format: sse, untill: x }", "did you mean `until`?"),
         ("{ format: ndjson, filter: { event: a } }", "stream.filter.event: only server-sent events have a type"),
     ] {

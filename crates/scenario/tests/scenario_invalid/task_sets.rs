@@ -19,7 +19,7 @@ fn a_set_that_uses_itself_is_a_circle() {
     let text = r#"task_sets: { a: { tasks: { x: { use: a } } } }
 users: { A: { tasks: { t: { use: a } } } }
 "#;
-    let expected: &[&str] = &["1:38: task_sets.a.tasks.x.use: task sets use each other in a circle: a -> a"];
+    let expected: &[&str] = &["1:38: task_sets.a.tasks.x.use: task sets form a cycle: a -> a"];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
 
@@ -31,7 +31,7 @@ task_sets:
   b: { tasks: { x: { use: c } } }
   c: { tasks: { x: { use: a } } }
 "#;
-    let expected: &[&str] = &["5:27: task_sets.c.tasks.x.use: task sets use each other in a circle: a -> b -> c -> a"];
+    let expected: &[&str] = &["5:27: task_sets.c.tasks.x.use: task sets form a cycle: a -> b -> c -> a"];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
 

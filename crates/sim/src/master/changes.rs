@@ -87,7 +87,7 @@ impl World {
                         process.replica.change(MemberChange { remove: Vec::new(), ..change }).into()
                     }
                     Some(change) => process.replica.change(change).into(),
-                    None => Completion::NoJoiner(format!("{name} does not ask to join")),
+                    None => Completion::NoJoiner(format!("{name} is not waiting to join")),
                 }
             }
             Step::Await(goal) if goal.is_reached(Some(&view.status), &view.joiners) => Completion::Done,

@@ -160,7 +160,7 @@ fn an_action_is_noted_once_with_what_came_of_it() {
     let refused = Refusal::NoSuchRun.to_string();
     assert_eq!(
         told.collect::<Vec<_>>(),
-        [(3, "eve", Some("not let in")), (2, "ann", Some(&*refused)), (1, "ann", None)]
+        [(3, "eve", Some("not authenticated")), (2, "ann", Some(&*refused)), (1, "ann", None)]
     );
     assert!(audit[2].detail.starts_with(&RUN.to_string()), "{}", audit[2].detail);
     log.has_twin = false;

@@ -187,7 +187,7 @@ fn a_loss_under_load_degrades_the_run_and_says_who_took_over() {
     let reason = |text| (Verdict::Degraded, format!("the host of the master-side code, {text}; {cost}"));
     let expected = [
         reason("akrida run, was lost at 12.0 s, and master a took over at 13.0 s"),
-        reason("master a, was lost at 20.0 s, and nobody took over"),
+        reason("master a, was lost at 20.0 s, and no other host took over"),
     ];
     assert_eq!(log.reasons(), expected);
     let lost = RunView::of(log.run()).incidents.lost_hosts;

@@ -26,7 +26,7 @@ fn the_others_take_over_the_slots_of_a_lost_worker_at_once_and_evenly() {
     assert_eq!(log.run().stats().users_per_class(), [1], "its users are gone");
     let (verdict, reasons) = validity(&log);
     assert_eq!(verdict, Verdict::Degraded);
-    assert!(reasons.contains("worker b fell silent") && reasons.contains("figures end at 2.0 s"), "{reasons}");
+    assert!(reasons.contains("worker b timed out") && reasons.contains("statistics end at 2.0 s"), "{reasons}");
     assert_eq!(log.state.worker(&worker("b")).map(|b| (b.is_present, b.losses)), Some((false, 1)));
 }
 

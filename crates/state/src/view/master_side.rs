@@ -94,7 +94,7 @@ fn loss_reason(loss: &HostLoss) -> (Verdict, String) {
         return (Verdict::Valid, format!("{lost} after the run had ended; its last listeners may not have run"));
     };
     let takeover = loss.successor.as_ref().map_or_else(
-        || "nobody took over".to_owned(),
+        || "no other host took over".to_owned(),
         |(host, us)| format!("{} took over at {:.1} s", describe(host), seconds(at_us.max(*us))),
     );
     let cost = "its state and the messages in flight were lost, so items that it handed out may repeat";

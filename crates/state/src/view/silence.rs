@@ -72,7 +72,7 @@ impl fmt::Display for Silence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { length_s, under_way } = self;
         let were = if *under_way == 1 { "was" } else { "were" };
-        write!(f, "no request ended in the last {length_s:.0} s, though {under_way} {were} under way")
+        write!(f, "no request ended in the last {length_s:.0} s, though {under_way} {were} in flight")
     }
 }
 
@@ -109,14 +109,14 @@ mod tests {
     #[test]
     fn a_target_that_stopped_answering_is_found() {
         let series = [&[(50, 5); 3][..], &[(0, 5); 7], &[(0, 0)]].concat();
-        let text = "no request ended in the last 7 s, though 5 were under way";
+        let text = "no request ended in the last 7 s, though 5 were in flight";
         assert_eq!(found(&series, 5).as_deref(), Some(text));
         assert_eq!(found(&series, 0), None, "users paused, and nobody waited");
     }
 
     #[test]
     fn a_target_that_never_answered_is_found_sooner() {
-        let text = "no request ended in the last 2 s, though 1 was under way";
+        let text = "no request ended in the last 2 s, though 1 was in flight";
         assert_eq!(found(&[(0, 1), (0, 1)], 1).as_deref(), Some(text));
         assert_eq!(found(&[], 1), None, "the run has hardly begun");
     }

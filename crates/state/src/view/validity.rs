@@ -69,7 +69,7 @@ impl Validity {
     pub fn without_figures_of(mut self, missing: &[WorkerId]) -> Self {
         for worker in missing {
             self.verdict = Verdict::Invalid;
-            let reason = format!("worker {worker} did not report its last figures in time");
+            let reason = format!("worker {worker} did not report its last statistics in time");
             self.reasons.push((Verdict::Invalid, reason));
         }
         self
@@ -126,7 +126,7 @@ impl Validity {
     pub(super) fn with_idle_time(mut self, idle: Option<Idle>) -> Self {
         if let Some(Idle { from_us, to_us, users }) = idle {
             let (from_s, to_s) = (from_us as f64 / 1e6, to_us as f64 / 1e6);
-            let reason = format!("no users ran from {from_s:.0} s to {to_s:.0} s, though {users} were asked for");
+            let reason = format!("no users ran from {from_s:.0} s to {to_s:.0} s, though {users} were requested");
             self.verdict = self.verdict.max(Verdict::Degraded);
             self.reasons.push((Verdict::Degraded, reason));
         }
@@ -153,11 +153,11 @@ fn loss(lost: &LostWorkerView) -> String {
     let LostWorkerView { worker, at_s, reported_until_s, reason } = lost;
     match reason {
         LossReason::Goodbye => format!("worker {worker} left at {at_s:.1} s"),
-        LossReason::Silence => format!(
-            "worker {worker} fell silent and was given up at {at_s:.1} s; its figures end at {reported_until_s:.1} s"
-        ),
+        LossReason::Silence => {
+            format!("worker {worker} timed out at {at_s:.1} s; its statistics end at {reported_until_s:.1} s")
+        }
         LossReason::Died => {
-            format!("worker {worker} died at {at_s:.1} s; its figures end at {reported_until_s:.1} s")
+            format!("worker {worker} died at {at_s:.1} s; its statistics end at {reported_until_s:.1} s")
         }
     }
 }
@@ -323,7 +323,7 @@ mod tests {
     fn a_time_without_load_degrades_a_run_whatever_it_accepts() {
         let idle = Idle { from_us: 14_000_000, to_us: 29_000_000, users: 20 };
         let judged = judge(&RunStats::default()).with_idle_time(Some(idle));
-        let reason = "no users ran from 14 s to 29 s, though 20 were asked for";
+        let reason = "no users ran from 14 s to 29 s, though 20 were requested";
         assert_eq!((judged.verdict, judged.reasons), (Verdict::Degraded, vec![(Verdict::Degraded, reason.to_owned())]));
     }
 

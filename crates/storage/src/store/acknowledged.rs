@@ -34,7 +34,7 @@ impl Acknowledged {
         let length = file.read_at(&mut bytes, 0).map_err(StoreError::io("read", &path))?;
         let count = if length == 0 { Some(0) } else { decode(&bytes[..length]) };
         if count.is_none() {
-            warn!(path = %path.display(), "the count of acknowledged writes is damaged and starts anew");
+            warn!(path = %path.display(), "the count of acknowledged writes is corrupt and restarts from zero");
         }
         Ok(Self { path, file, count: count.unwrap_or_default() })
     }

@@ -39,7 +39,7 @@ pub(super) struct DataFolder {
 impl DataFolder {
     /// Makes the folder if it is not there, and takes it for this process.
     pub(super) fn open(path: &Path) -> Result<Self, StoreError> {
-        durable_folder::make(path).map_err(StoreError::io("make folder", path))?;
+        durable_folder::make(path).map_err(StoreError::io("create directory", path))?;
         let has_format = || path.join(FORMAT).try_exists().map_err(StoreError::io("read", &path.join(FORMAT)));
         if !has_format()? {
             refuse_foreign(path)?;
@@ -130,7 +130,7 @@ fn close_to_others(path: &Path) -> Result<(), StoreError> {
     }
     match fs::set_permissions(path, Permissions::from_mode(0o700)) {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-            warn!(path = %path.display(), "the data folder belongs to another user and is open to others");
+            warn!(path = %path.display(), "the data directory belongs to another user and is open to others");
             Ok(())
         }
         set => set.map_err(StoreError::io("close to others", path)),

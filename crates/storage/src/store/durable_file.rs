@@ -50,7 +50,7 @@ pub(super) fn create(path: &Path) -> io::Result<File> {
 
 /// Makes the names in a folder durable.
 pub(super) fn sync_folder(folder: &Path) -> Result<(), StoreError> {
-    File::open(folder).and_then(|folder| folder.sync_all()).map_err(StoreError::io("sync folder", folder))
+    File::open(folder).and_then(|folder| folder.sync_all()).map_err(StoreError::io("sync directory", folder))
 }
 
 /// Where a file is until it is finished.

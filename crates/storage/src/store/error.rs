@@ -19,7 +19,7 @@ pub enum StoreError {
         reason: io::Error,
     },
     /// Another process uses the data folder.
-    #[error("data folder {} is in use by {holder}: every master needs a folder of its own", path.display())]
+    #[error("data directory {} is in use by {holder}: every master needs its own directory", path.display())]
     InUse {
         /// The folder.
         path: PathBuf,
@@ -38,7 +38,7 @@ pub enum StoreError {
         supported: u32,
     },
     /// The folder has other content.
-    #[error("{} is not a data folder: {reason}; choose an empty or a new folder", path.display())]
+    #[error("{} is not a data directory: {reason}; choose an empty or a new directory", path.display())]
     NotADataFolder {
         /// The folder.
         path: PathBuf,
@@ -47,7 +47,7 @@ pub enum StoreError {
     },
     /// What is on disk is not what was written. The log could lack something that this master has promised to keep, so
     /// it must not vote with it.
-    #[error("{} is damaged: {what}; this master must not go on with it: move its data folder away, start it with an \
+    #[error("{} is damaged: {what}; this master cannot continue with it: move its data directory away, start it with an \
              empty one, and run `akrida cluster replace NAME` (with the master's name) while most masters run; if most \
              masters are lost, run `akrida cluster restore` with a backup", path.display())]
     Damaged {
@@ -58,8 +58,8 @@ pub enum StoreError {
     },
     /// What is on disk is intact, and no replica could have written it.
     #[error(
-        "the log cannot be used: {0}; this master must not go on with it: move its data folder away, start it with an \
-             empty one, and run `akrida cluster replace NAME` (with the master's name) while most masters run"
+        "the log cannot be used: {0}; this master cannot continue with it: move its data directory away, start it \
+         with an empty one, and run `akrida cluster replace NAME` (with the master's name) while most masters run"
     )]
     Contradictory(String),
     /// A backup file is not what was written.
@@ -77,7 +77,7 @@ pub enum StoreError {
         what: String,
     },
     /// An earlier call has failed, so what is on disk is not known.
-    #[error("the log cannot be used after an earlier failure; the process must be started anew")]
+    #[error("the log cannot be used after an earlier failure; restart the process")]
     Failed,
 }
 

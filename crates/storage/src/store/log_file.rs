@@ -251,7 +251,7 @@ fn guarded<T>(path: &Path, work: impl FnOnce() -> Result<T, Failure>) -> Result<
     let done = catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<&str>().map(ToString::to_string);
         let text = text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default();
-        Err(Failure::Damaged(format!("the database gave up: {text}")))
+        Err(Failure::Damaged(format!("the database failed: {text}")))
     });
     done.map_err(|failure| match failure {
         Failure::Damaged(what) => StoreError::damaged(path, what),
@@ -272,10 +272,10 @@ fn is_damage(error: &std::io::Error) -> bool {
 
 fn read_facts(database: &Database) -> Result<Facts, Failure> {
     let table = database.begin_read()?.open_table(FACTS)?;
-    let stored = table.get(FACTS_KEY)?.ok_or_else(|| Failure::Damaged("its facts are missing".to_owned()))?;
+    let stored = table.get(FACTS_KEY)?.ok_or_else(|| Failure::Damaged("its metadata is missing".to_owned()))?;
     let content = record::decode(FACTS_KEY.as_bytes(), stored.value())
-        .map_err(|what| Failure::Damaged(format!("the record of its facts cannot be used: {what}")))?;
-    rmp_serde::from_slice(content).map_err(|error| Failure::Damaged(format!("its facts cannot be read: {error}")))
+        .map_err(|what| Failure::Damaged(format!("its metadata record is invalid: {what}")))?;
+    rmp_serde::from_slice(content).map_err(|error| Failure::Damaged(format!("its metadata cannot be read: {error}")))
 }
 
 fn entry_key(index: u64) -> [u8; 13] {

@@ -47,7 +47,7 @@ pub enum LoggingError {
     #[error("no thread can be started for the log: {0}")]
     Thread(io::Error),
     /// Logging was started before.
-    #[error("logging does not start: {0}")]
+    #[error("cannot start logging: {0}")]
     Started(#[from] tracing_subscriber::util::TryInitError),
 }
 
@@ -68,9 +68,9 @@ pub fn has_file() -> bool {
 /// between.
 pub fn reopen_file() {
     match WRITER.get().filter(|writer| writer.has_file).map(LogWriter::reopen) {
-        Some(Ok(())) => tracing::info!("the log file was opened again"),
+        Some(Ok(())) => tracing::info!("reopened the log file"),
         Some(Err(error)) => {
-            tracing::error!(%error, "the log file cannot be opened again; logging continues in the old one");
+            tracing::error!(%error, "cannot reopen the log file; logging continues in the old one");
         }
         None => {}
     }

@@ -60,9 +60,9 @@ fn state_of(figures: &NodeMetrics) -> &'static str {
     match figures {
         NodeMetrics::Master(master) if master.is_leader => "leads",
         NodeMetrics::Master(master) if master.has_leader => "follows",
-        NodeMetrics::Master(_) => "waits for other masters",
+        NodeMetrics::Master(_) => "waiting for other masters",
         NodeMetrics::Worker(worker) if worker.is_connected => "connected to the masters",
-        NodeMetrics::Worker(_) => "looks for a master that leads",
+        NodeMetrics::Worker(_) => "looking for a leader",
     }
 }
 

@@ -39,10 +39,10 @@ pub enum ChunkError {
     #[error("the content is not that of chunk {0}")]
     Other(ChunkHash),
     /// There is no room for it.
-    #[error("files of scenarios take {0} bytes on this disk already, which is all that they may")]
+    #[error("files of scenarios take {0} bytes on this disk, which is their limit")]
     Full(u64),
     /// The disk has no more room for it than must stay free.
-    #[error("no room is left for data files, because the last {0} bytes of the disk are kept for what must be written")]
+    #[error("no space is left for data files, because the last {0} bytes of the disk are reserved for the log")]
     NoRoom(u64),
     /// The disk does not take it.
     #[error("a chunk cannot be kept in {folder}: {source}")]
@@ -96,7 +96,7 @@ impl ChunkStore {
         if ChunkHash::of(&content) == chunk {
             return Ok(Some(content));
         }
-        tracing::warn!(path = %path.display(), "a chunk of a file is damaged, and is fetched anew");
+        tracing::warn!(path = %path.display(), "a chunk of a file is damaged, and is fetched again");
         fs::remove_file(&path)?;
         self.damaged.fetch_add(1, Ordering::Relaxed);
         Ok(None)

@@ -56,10 +56,11 @@ pub(super) async fn open(
     }
     let unavailable = |word, reason| Failure::new(StatusCode::SERVICE_UNAVAILABLE, word, reason);
     if site.cluster().health().is_draining {
-        return Err(unavailable("draining", "this master is about to end").into());
+        return Err(unavailable("draining", "this master is shutting down").into());
     }
     let place = site.broadcaster.take_place();
-    let place = place.ok_or_else(|| unavailable("too_many_feeds", "this master serves no more live feeds"))?;
+    let place =
+        place.ok_or_else(|| unavailable("too_many_feeds", "this master has reached its limit of live feeds"))?;
     let caller = Caller::of(&request);
     let broadcaster = match Relayed::reading(&request).named_run()? {
         Some(run) => site.broadcaster.of_run(run, &site.setup),
@@ -74,5 +75,5 @@ pub(super) async fn open(
     });
     let opened =
         session::start(&request, payload, &broadcaster, position.after.map(LogIndex), Visit { place, is_welcome });
-    opened.map_err(|error| Failure::bad_request(format!("this is a WebSocket: {error}")).into())
+    opened.map_err(|error| Failure::bad_request(format!("expected a WebSocket handshake: {error}")).into())
 }

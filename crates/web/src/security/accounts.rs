@@ -18,7 +18,7 @@ use crate::limits;
 
 /// A configured hash that no password can fit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the hash of {0:?} in master.web is none of argon2id; make one with 'akrida hash-password'")]
+#[error("the hash of {0:?} in master.web is not an argon2id hash; create one with 'akrida hash-password'")]
 pub(crate) struct UnusableHash(String);
 
 /// People, and whose password was right recently.

@@ -65,7 +65,7 @@ impl AppState {
             return Ok(Caller::anybody(client));
         }
         let credential = Credential::of(request, client.is_https);
-        let credential = credential.ok_or_else(|| Failure::not_let_in("this needs somebody who has signed in"))?;
+        let credential = credential.ok_or_else(|| Failure::not_let_in("authentication required"))?;
         let was_forwarded = request.headers().contains_key(FORWARDED_BY);
         let Identity { name, mut role, .. } = self.identity(&credential, client, was_forwarded).await?;
         // Until all masters know the role, a tester is a viewer: no older one meets it, in an entry or in an answer.
@@ -122,7 +122,7 @@ impl AppState {
             if matches!(credential, Credential::Token(_)) && !was_forwarded {
                 self.security.log_refusal("(a token)", &client, "ended_or_none");
             }
-            Failure::not_let_in("the session or token has ended, or is none")
+            Failure::not_let_in("the session or token is invalid or has expired")
         })
     }
 

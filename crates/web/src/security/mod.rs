@@ -137,7 +137,7 @@ impl Security {
         let caller = format!("{who} from {client}");
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(times) = refused.note(&caller, why, self.started.elapsed()) {
-            tracing::warn!(%who, from = %client, why, times, "somebody was not let in");
+            tracing::warn!(%who, from = %client, why, times, "authentication failed");
         }
     }
 
@@ -200,9 +200,9 @@ impl Denied {
 impl From<Denied> for Failure {
     fn from(denied: Denied) -> Self {
         match denied {
-            Denied::Wrong => Self::not_let_in("the name or the password is wrong"),
+            Denied::Wrong => Self::not_let_in("wrong user name or password"),
             Denied::TooMany { seconds } => Self::too_many_attempts(seconds),
-            Denied::Busy => Self::busy("too many others are signing in"),
+            Denied::Busy => Self::busy("too many concurrent logins"),
         }
     }
 }

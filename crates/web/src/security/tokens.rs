@@ -43,7 +43,7 @@ pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<AppS
     let wanted: MakeToken = relayed.parsed()?;
     user_name(&wanted.name).map_err(Failure::bad_request)?;
     if wanted.days == Some(0) {
-        return Err(Failure::bad_request("a token lives for at least a day"));
+        return Err(Failure::bad_request("a token must be valid for at least one day"));
     }
     if wanted.role == Role::Tester {
         // An older leader must not get the request.

@@ -49,7 +49,7 @@ fn peak(ended: &Ended) -> Option<u64> {
 fn the_first_shape_runs_and_heeds_options_of_locust_and_of_the_file() {
     let ended = run(&with_locustfile(LOCUSTFILE), &["-u", "2", "-r", "50", "-t", "3s", "--factor", "3"]);
     assert_eq!((ended.code, peak(&ended)), (Some(0), Some(6)), "{}", ended.stderr);
-    assert!(!ended.stderr.contains("no effect of"), "{}", ended.stderr);
+    assert!(!ended.stderr.contains("ignored: the scenario"), "{}", ended.stderr);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_run_that_follows_a_shape_is_not_edited() {
     assert_eq!(swarm("first"), started);
     assert!(has_users(2), "{}", akrida.log());
     assert_eq!(swarm("first"), started, "a balancer has sent it once more");
-    assert_eq!(swarm("second"), format!("{started}; the run that follows it is not edited"));
+    assert_eq!(swarm("second"), format!("{started}; the run that follows it cannot be edited"));
     let path = format!("/api/v1/runs/{}/edit", akrida.get("/api/v1/runs")[0]["id"].as_str().unwrap());
     let edit = || post(&path, &[("content-type", "application/json")], br#"{"users":1,"spawn_rate_per_s":1}"#);
     assert_eq!(edit()["error"], "follows_shape");
@@ -122,7 +122,7 @@ fn keys_of_the_live_view_do_not_cut_off_a_shape() {
     let mut terminal = Terminal::start(program, &arguments, &[("HOME", "/nonexistent")]);
     terminal.wait_for("q stop");
     terminal.press("w");
-    let before = terminal.wait_for("the run follows the load shape Steps, and its load is not edited");
+    let before = terminal.wait_for("the run follows the load shape Steps, and its load cannot be edited");
     assert!(!before.contains("cut them off"), "{before:?}");
     terminal.wait_for(" of 5");
     terminal.press("\x03");

@@ -64,7 +64,7 @@ fn two_workers_with_one_data_directory_install_once() {
     shop.write("requirements.txt", "--find-links wheels\ncatalog\n");
     let ended = shop.run(&["--project", "."]);
     ended.assert_requested("catalog-2.0");
-    assert!(!ended.output.contains("Left out"), "{}", ended.output);
+    assert!(!ended.output.contains("Excluded"), "{}", ended.output);
     let logs = shop.cluster.worker_log(0) + &shop.cluster.worker_log(1);
     assert_eq!(logs.matches("requirements installed").count(), 1, "{logs}");
 }

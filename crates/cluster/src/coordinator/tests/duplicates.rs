@@ -105,7 +105,7 @@ fn nobody_is_warned_of_a_name_whose_first_process_was_not_heard_by_this_leader()
     leader.commit_all();
     leader.fail_over();
     let reason = leader.greeted_by("a", 2).expect("the first may have been faster");
-    assert_eq!(&*reason, "the process that had node id \"a\" before may still be there");
+    assert_eq!(&*reason, "the process that had node id \"a\" before may still be running");
     assert!(leader.contested().is_empty());
     leader.advance(AWAITED_WORKERS_WAIT);
     leader.commit_all();

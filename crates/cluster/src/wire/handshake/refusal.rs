@@ -60,7 +60,7 @@ pub enum Refusal {
         answered: Arc<str>,
     },
     /// The caller's certificate is not that of the master that it says it is.
-    #[error("the caller's certificate is not for the host {host:?} of the master that it says it is")]
+    #[error("the caller's certificate is not for the host {host:?} of the master that it claims to be")]
     OtherCertificate {
         /// The configured host of that master.
         host: Arc<str>,
@@ -69,16 +69,16 @@ pub enum Refusal {
     #[error("a name is empty, longer than {0} bytes, or has control characters")]
     BadName(usize),
     /// Too many connections.
-    #[error("the master has {connections_max} connections, which is as many as it may have")]
+    #[error("the master has reached its limit of {connections_max} connections")]
     Full {
         /// How many it may have, places of masters included.
         connections_max: u64,
     },
     /// A message cannot be understood.
-    #[error("cannot be understood: {0}")]
+    #[error("invalid message: {0}")]
     Garbled(String),
     /// A message that does not belong here.
-    #[error("{0} is out of turn")]
+    #[error("{0} is unexpected at this point of the handshake")]
     OutOfTurn(String),
     /// The caller has another connection to this master.
     #[error("the caller has a link to the master {master:?} already: it is listed twice, or under two names")]

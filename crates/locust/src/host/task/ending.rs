@@ -140,7 +140,7 @@ impl Task {
             return Some(Stage::Done(None));
         }
         (is_late || run.is_unknown).then(|| {
-            tracing::error!("the host of the master-side code has not judged the run");
+            tracing::error!("the host of the master-side code did not report an exit code");
             Stage::Done(Some(NOT_JUDGED))
         })
     }

@@ -99,7 +99,7 @@ fn a_threshold_that_does_not_fit_its_metric_is_an_error() {
         ("rate(orders) > 0.5", "rate with a limit such as 5/s"),
         ("rate(orders) > 5", "the rate of a counter is written as 5/s"),
         ("p95(queue) < 1", "`queue` is a gauge"),
-        ("value(first_event /chat) < 1", "with a time"),
+        ("value(first_event /chat) < 1", "with a duration"),
         ("p95(first_event /chat) < 500", "has no unit"),
         ("count(orders) > many", "invalid limit \"many\""),
         ("count(/cart) > 1", "did you mean `requests`?"),

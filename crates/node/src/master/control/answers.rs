@@ -118,7 +118,7 @@ impl MasterControl for Control {
             status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
             if self.is_draining.load(Ordering::Relaxed) {
-                status.warnings.push(format!("{} is about to end", self.node.name));
+                status.warnings.push(format!("{} is shutting down", self.node.name));
             }
             Ok(status)
         })

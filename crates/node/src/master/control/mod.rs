@@ -263,7 +263,7 @@ impl Control {
         let mut status = self.raft.status();
         let handed_over = status.wait_for(|status| !status.leads());
         if timeout(HAND_OVER_WAIT, handed_over).await.is_err() {
-            tracing::warn!("no other master took the lead in time; one is elected when this one is gone");
+            tracing::warn!("leadership transfer timed out; an election follows when this master exits");
         }
     }
 
@@ -299,10 +299,7 @@ impl Control {
         let is_raised = self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
             && self.propose(Command::RaiseVersion(common)).await.is_ok();
         if is_raised {
-            tracing::info!(
-                version = common,
-                "all masters know this version of the replicated state; it is used from now on"
-            );
+            tracing::info!(version = common, "all masters support this cluster version; it is now in use");
         }
         is_raised
     }

@@ -77,7 +77,7 @@ impl MetricSet {
     fn boomer_run(&mut self, run: &RunView) {
         self.gauge("locust_fail_ratio", "Failures per request of the whole run.", run.total.fail_ratio());
         let state = ([("state", run.status.as_str())], 1.0);
-        self.gauges("locust_state", "Always 1; the label says where the run stands.", [state]);
+        self.gauges("locust_state", "Always 1; the label is the state of the run.", [state]);
         for (name, help, value) in OF_ENDPOINTS.into_iter().chain([NINETIETH]) {
             let lines = run.endpoints.iter().map(|line| (&*line.method, line)).chain([("Aggregated", &run.total)]);
             let values = lines.map(|(method, line)| ([("method", method), ("path", &*line.name)], value(line)));

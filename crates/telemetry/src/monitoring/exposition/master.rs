@@ -7,7 +7,7 @@ use crate::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation};
 
 impl MetricSet {
     pub(super) fn master(&mut self, master: &MasterMetrics) {
-        self.flag("locust_raft_is_leader", "Whether this master leads.", master.is_leader);
+        self.flag("locust_raft_is_leader", "Whether this master is the leader.", master.is_leader);
         self.flag("locust_raft_has_leader", "Whether this master knows of a leader.", master.has_leader);
         self.count("locust_raft_term", "The Raft term that this master knows.", master.term);
         self.count("locust_raft_last_index", "The last entry of this master's log.", master.last_index);
@@ -19,12 +19,12 @@ impl MetricSet {
             master.leader_changes,
         );
         self.count("locust_connections", "Connections of workers to this master.", master.connections);
-        let help = "Connections of workers and masters that this master takes.";
+        let help = "The limit of connections from workers and masters.";
         self.count("locust_connections_limit", help, master.connections_max);
         if let Some(disk) = &master.disk {
-            self.count("locust_raft_log_bytes", "What the log and its snapshots take on disk.", disk.data_bytes);
-            self.count("locust_data_disk_free_bytes", "What is free on the disk of the data folder.", disk.free_bytes);
-            self.count("locust_data_disk_size_bytes", "What the disk of the data folder holds.", disk.size_bytes);
+            self.count("locust_raft_log_bytes", "Size of the log and its snapshots on disk.", disk.data_bytes);
+            self.count("locust_data_disk_free_bytes", "Free space on the disk of the data directory.", disk.free_bytes);
+            self.count("locust_data_disk_size_bytes", "Capacity of the disk of the data directory.", disk.size_bytes);
         }
         self.process(&master.process);
         if let Some(leader) = &master.leader {
@@ -38,9 +38,9 @@ impl MetricSet {
         };
         let help = "The last entry that another master is known to have.";
         self.gauges("locust_raft_peer_match_index", help, peers(|peer| Some(peer.match_index? as f64)));
-        let help = "Entries that another master lacks.";
+        let help = "Entries by which another master lags.";
         self.gauges("locust_raft_peer_lag_entries", help, peers(|peer| Some(peer.lag? as f64)));
-        let help = "Whether another master was heard within an election time-out.";
+        let help = "Whether another master responded within an election timeout.";
         self.gauges("locust_raft_peer_healthy", help, peers(|peer| Some(peer.is_healthy.into())));
         let help = "How long ago this leader heard from another master.";
         self.gauges("locust_raft_peer_last_contact_seconds", help, peers(|peer| Some(peer.heard_ago?.as_secs_f64())));
@@ -51,7 +51,7 @@ impl MetricSet {
         let mut states: BTreeMap<&str, u64> = BTreeMap::new();
         leader.workers.iter().for_each(|worker| *states.entry(&worker.state).or_default() += 1);
         let states = states.iter().map(|(state, count)| ([("state", *state)], *count as f64));
-        self.gauges("locust_workers", "Workers by where they stand.", states);
+        self.gauges("locust_workers", "Workers by state.", states);
         self.webhooks(&leader.webhooks);
         self.exporter_workers(&leader.workers);
         self.active_runs(leader);
@@ -69,11 +69,11 @@ impl MetricSet {
         self.count("locust_raft_proposals_pending", help, leader.proposals_pending);
         let help = "How far the merged statistics of the slowest worker are behind the run.";
         self.gauge("locust_stats_merge_lag_seconds", help, leader.merge_lag_us as f64 / 1e6);
-        let help = "Seconds of statistics that workers sent once more; they count once.";
+        let help = "Seconds of statistics that workers resent; they count once.";
         self.counter("locust_stats_duplicates_dropped_total", help, leader.repeated_deltas);
-        let help = "Times that users had to move from one worker to another while a run went on.";
+        let help = "Times that users had to move from one worker to another during a run.";
         self.counter("locust_rebalances_total", help, leader.rebalances);
-        self.counter("locust_audit_events_total", "Actions and logins that the audit has noted.", leader.audited);
+        self.counter("locust_audit_events_total", "Actions and logins in the audit log.", leader.audited);
     }
 }
 

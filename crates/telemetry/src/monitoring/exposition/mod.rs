@@ -37,7 +37,7 @@ pub fn set_commit(commit: &'static str) {
 /// Everything that is known, in the text format: these figures, and what the parts of this process count by themselves.
 pub(super) fn text(figures: Option<&NodeMetrics>) -> Vec<u8> {
     let mut metric_set = MetricSet::default();
-    let help = "Always 1; the labels say which build of the program this is.";
+    let help = "Always 1; the labels identify the build.";
     let build = [("version", env!("CARGO_PKG_VERSION")), ("commit", COMMIT.get().copied().unwrap_or("unknown"))];
     metric_set.gauges("locust_build_info", help, [(build, 1.0)]);
     match figures {

@@ -24,7 +24,7 @@ impl MetricSet {
             let holds = run.run.started_unix_ms > 0 && verdict == run.validity.verdict;
             ([("verdict", verdict.as_str())], f64::from(u8::from(holds)))
         });
-        let help = "1 for what the run's figures are worth, 0 for the others: whether the generator spoiled them.";
+        let help = "1 for the validity of the run, 0 for the other values.";
         self.gauges("locust_run_validity", help, verdicts);
         let (rps, failures_per_s) = (run.total.current_rps, run.total.current_failures_per_s);
         let errors_rate = if is_active && rps > 0.0 { (failures_per_s / rps).clamp(0.0, 1.0) } else { 0.0 };

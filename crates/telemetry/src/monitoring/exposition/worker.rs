@@ -9,11 +9,11 @@ impl MetricSet {
         if let Some(users_max) = worker.users_max {
             self.count("locust_worker_users_max", "The most users that this worker runs.", users_max);
         }
-        self.flag("locust_worker_connected", "Whether a leader knows this worker and listens.", worker.is_connected);
+        self.flag("locust_worker_connected", "Whether this worker is registered with a leader.", worker.is_connected);
         self.count("locust_worker_masters_linked", "Masters that this worker has a link to.", worker.masters_linked);
         let help = "Links to masters that came up again after they had been up.";
         self.counter("locust_worker_master_reconnects_total", help, worker.reconnects);
-        let help = "Seconds of statistics that are not known to be safe with a majority of masters.";
+        let help = "Seconds of statistics that a majority of masters has not acknowledged.";
         self.count("locust_worker_unacked_batches", help, worker.unsafe_deltas);
         let help = "Share of its core that the busiest thread with users takes, from 0 to 1.";
         self.gauge("locust_worker_cpu_ratio", help, worker.cpu_ratio);
