@@ -144,6 +144,7 @@ pub(super) mod tests {
         series: |points| points.iter().map(|point| point.second).collect(),
         latencies: |_, _| Value::Null,
         comparison: |_, _, _| Value::Null,
+        samples: |_, _| Value::Null,
         locust_page: |_| Value::Null,
     };
 
