@@ -419,7 +419,7 @@ fn masters_without_the_code_of_a_program_run_it_on_workers_that_have_it() {
     assert_shop_is_counted(&summary, &target);
     let left_out = summary["run"]["excluded_workers"].as_array().expect("a list");
     let reasons: Vec<_> = left_out.iter().filter_map(|worker| worker["reason"].as_str()).collect();
-    assert!(matches!(reasons[..], [reason] if reason.contains("started by 'shop --worker'")), "{summary}");
+    assert!(matches!(reasons[..], [reason] if reason.contains("start its workers with 'shop --worker'")), "{summary}");
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn a_run_is_repeated_with_its_own_version_after_the_name_and_the_leader_have_cha
     write_shop(&cluster, "/products/1");
     expect(&cluster, "ann", &save, 0);
     let report = expect(&cluster, "ann", "scenarios start shop", 0);
-    assert!(report.contains("Started by        ann"), "{report}");
+    assert!(report.contains("Started by         ann"), "{report}");
     expect(&cluster, "ann", "runs pin latest", 0);
 
     // The second version gets status 404.

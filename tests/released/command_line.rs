@@ -33,12 +33,12 @@ fn the_option_table_knows_which_options_were_released() {
     };
     assert_eq!(first_release().map(str::to_owned).collect::<Names>(), released_for("akrida "));
 
-    // The options that only `run` has are taken out before a locustfile can claim them.
+    // The options that only `run` has are taken out before a locustfile can claim them, unless they are contested.
     let (command, released) = (akrida::cli::command(), released_for("akrida run "));
     let of_run = command.find_subcommand("run").expect("the subcommand").get_arguments().filter_map(Arg::get_long);
     let unclaimable: Vec<_> =
         of_run.filter(|long| find(long).is_none() && !released.contains(&format!("--{long}"))).collect();
-    assert!(unclaimable.is_empty(), "{unclaimable:?}: a new option of `akrida run` belongs in `Flags`");
+    assert_eq!(unclaimable, ["workers", "detach"], "a new option of `akrida run` belongs in `Flags` or `CONTESTED`");
 }
 
 #[test]

@@ -35,7 +35,7 @@ pub struct RunParams {
     /// The label of the run.
     #[serde(default)]
     pub profile: Option<String>,
-    /// What the run is held to, beside the thresholds of its scenario: texts such as `p95 < 300ms`.
+    /// Pass/fail criteria in addition to the scenario's thresholds: texts such as `p95 < 300ms`.
     #[serde(default)]
     pub thresholds: Vec<String>,
     /// Tasks started per second, whatever the target does: the open model. It replaces the rate of the scenario.

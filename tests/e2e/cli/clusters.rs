@@ -120,7 +120,7 @@ fn what_is_wrong_is_a_usage_error() {
     let surroundings = Surroundings::with_scenario();
     let problems = |arguments: &[&str]| surroundings.problems(arguments);
     assert!(problems(&["run"])[0].contains("needs --masters or AKRIDA_MASTERS"));
-    assert!(problems(&["run", "--masters", "a:0"])[0].starts_with("--masters: \"a:0\" is not a master"));
+    assert!(problems(&["run", "--masters", "a:0"])[0].starts_with("--masters: invalid master address \"a:0\""));
     assert!(problems(&["run", "--masters", "a", "--users", "ten"])[0].starts_with("--users"));
     for arguments in [
         &["run", "--masters"][..],

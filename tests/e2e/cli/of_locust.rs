@@ -39,7 +39,7 @@ fn user_classes_are_configured_by_texts_and_by_files() {
         assert_eq!(surroundings.variable("LOCUST_CONFIG_USERS", set).run(&[]).class_changes, changes[1..], "{set}");
     }
     for (wrong, why) in [
-        ("Buyer", "Buyer: no JSON: "),
+        ("Buyer", "Buyer: invalid JSON: "),
         ("none.json", "none.json: cannot be read: "),
         (r#"{"weight": 2}"#, r#"{"weight": 2}: missing field `user_class_name`"#),
     ] {

@@ -121,7 +121,7 @@ async fn patience_ends_and_the_last_reason_is_told() {
     let gone = free_ports(1)[0];
     let error = client(&[gone], 0).status().await.unwrap_err();
     let text = error.to_string();
-    assert!(text.starts_with(&format!("no master of 127.0.0.1:{gone} could act")), "{text}");
+    assert!(text.starts_with(&format!("no master of 127.0.0.1:{gone} was available")), "{text}");
 }
 
 #[actix_rt::test]

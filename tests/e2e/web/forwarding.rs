@@ -88,7 +88,7 @@ fn without_a_leader_a_request_is_told_to_come_again() {
     }
     let status = get(&master.url, "/api/v1/cluster");
     assert_eq!((status.status, &status.json()["name"]), (200, &"master".into()));
-    assert!(status.json()["warnings"][0].as_str().unwrap().starts_with("no leader answers"));
+    assert!(status.json()["warnings"][0].as_str().unwrap().starts_with("no leader responds"));
 }
 
 #[test]

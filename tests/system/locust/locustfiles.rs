@@ -396,7 +396,7 @@ fn what_is_wrong_is_said_before_anything_starts() {
     let (file, python) = (akrida.folder().join("locustfile.py"), environment());
     let check = |file: &Path| program().arg("check").arg(file).arg("--python").arg(&python).output().unwrap();
     let good = String::from_utf8(check(&file).stdout).unwrap();
-    assert!(good.contains("locustfile.py: OK, user classes Visitor, Buyer, Walker, Caller, by Locust 2."), "{good}");
+    assert!(good.contains("locustfile.py: OK, user classes Visitor, Buyer, Walker, Caller, loaded by Locust 2."), "{good}");
     fs::write(&file, "class A(:\n").unwrap();
     let bad = check(&file);
     assert!(bad.status.code() == Some(2) && String::from_utf8_lossy(&bad.stderr).contains("SyntaxError"), "{bad:?}");

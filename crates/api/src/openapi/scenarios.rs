@@ -31,7 +31,7 @@ pub(super) fn write(api: &mut Writer) {
         .asked::<String>("scenario", "The `scenario` of these runs.")
         .fails(&[400, 409])
         .gives::<Trend>(200);
-    api.get("getChunk", paths::CHUNK, "A part of a data file, for a backup.").fails(&[400]).gives_as(
+    api.get("getChunk", paths::CHUNK, "Downloads a chunk of a data file, for a backup.").fails(&[400, 409]).gives_as(
         200,
         BYTES,
         bytes(),

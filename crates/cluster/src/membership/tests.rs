@@ -100,7 +100,7 @@ fn an_older_build_gets_no_vote_and_is_told_both_versions() {
     };
     assert!(matches!([admit(0), admit(1)], [Ok(Step::ChangeGroup(_)), Ok(Step::ChangeGroup(_))]));
     let reason = reason(admit(2));
-    assert!(reason.contains("knows version 1") && reason.contains("uses version 2"), "{reason}");
+    assert!(reason.contains("supports cluster version 1") && reason.contains("uses version 2"), "{reason}");
 }
 
 #[test]

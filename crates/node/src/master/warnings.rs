@@ -214,6 +214,6 @@ mod tests {
         let joiners = vec![NamedMember { id: RaftId(12), name: "b".into() }];
         let troubles = BTreeMap::from([(Arc::from("b"), "connection refused".to_owned())]);
         let told = of_group(&RaftStatus { joiners, ..follower(Some(RaftId(3))) }, &[], &troubles).join("\n");
-        assert!(told.contains("where a calls it: connection refused") && !told.contains("replace"), "{told}");
+        assert!(told.contains("at its address: connection refused") && !told.contains("replace"), "{told}");
     }
 }

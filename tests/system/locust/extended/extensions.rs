@@ -187,6 +187,29 @@ class Visitor(FastHttpUser):
 }
 
 #[test]
+fn a_locustfile_keeps_the_options_that_share_a_cluster() {
+    let code = "
+@events.init_command_line_parser.add_listener
+def add_options(parser):
+    parser.add_argument('--workers')
+    parser.add_argument('--detach', action='store_true')
+
+class Visitor(FastHttpUser):
+    wait_time = constant(60)
+
+    @task
+    def home(self):
+        options = self.environment.parsed_options
+        note('seen', f'{options.workers} {options.detach}')
+";
+    let (target, akrida) = (Target::start(&[]), with_code(code, 0));
+    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let cluster = cluster_for(&file);
+    summary(start_run(&cluster, &target, &file, &["--workers", "many", "--detach", "-t", "2s"]), &cluster);
+    assert_eq!(notes(akrida.folder(), "seen"), ["many True"]);
+}
+
+#[test]
 fn a_bad_data_file_is_reported_with_the_call_and_its_own_line() {
     let (target, akrida) = (Target::start(&[]), with_code(ACCOUNTS, 0));
     fs::write(akrida.folder().join("accounts.csv"), "id,name\n1,a\n2,\"b\n").unwrap();

@@ -185,13 +185,13 @@ fn each_invalid_duration_has_its_message() {
     for (texts, reason) in [
         (
             &["", "s", "-1s", "+1s", ".5s", "5.s", "1.2.3x", "9999999999999999999us", too_long][..],
-            "expected one such as 300ms, 1.5s or 1m30s",
+            "invalid duration TEXT, expected one such as 300ms, 1.5s or 1m30s",
         ),
-        (&["1d", "1H", "1ns", "1sec", "1e3s"], "has an unknown unit (us, ms, s, m, h)"),
-        (&["0.5us", "0.0000001s", "999999999999999999h"], "is not a whole number of microseconds"),
+        (&["1d", "1H", "1ns", "1sec", "1e3s"], "TEXT has an unknown unit (us, ms, s, m, h)"),
+        (&["0.5us", "0.0000001s", "999999999999999999h"], "TEXT is not a whole number of microseconds"),
     ] {
         for text in texts {
-            assert_eq!(time_us(text), Err(format!("{text:?} {reason}")));
+            assert_eq!(time_us(text), Err(reason.replace("TEXT", &format!("{text:?}"))));
         }
     }
     for text in ["0", "300", "1m30", "1 0s", "5%", "1µs"] {
