@@ -48,49 +48,6 @@ fn fetched(cluster: &Cluster, worker: usize, parts: usize) -> bool {
     cluster.worker_log(worker).contains(&format!("{parts} of its {PARTS} chunks were fetched"))
 }
 
-#[test]
-fn a_large_file_outlives_its_leaders_and_no_row_is_used_twice() {
-    let log = tempfile::NamedTempFile::new().expect("a file");
-    let target = Target::start(&["--access-log", log.path().to_str().expect("text")]);
-    let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    write_rows(&cluster);
-    let run = Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &ALL_ROWS);
-    // While the file is sent.
-    let first = cluster.leader();
-    cluster.await_that("a part of the file", || (parts(&cluster, first) > 0).then_some(()));
-    cluster.kill_master(first);
-    await_requests(&target, 300);
-    assert!(parts(&cluster, first) < PARTS, "it was killed too late");
-    cluster.start_master(first);
-    // It gets what it has missed, because the run needs it.
-    cluster.await_that("all parts on the one that was away", || (parts(&cluster, first) == PARTS).then_some(()));
-    let second = cluster.leader();
-    cluster.kill_master(second);
-    cluster.leader_other_than(Some(second));
-    cluster.start_master(second);
-    let ended = run.end(&cluster);
-    assert_exact(&ended, &cluster, &target);
-    let text = fs::read_to_string(log.path()).expect("the log");
-    let rows: BTreeSet<_> = text.lines().filter_map(|line| line.split(' ').nth(2)).collect();
-    assert_eq!(rows.len(), ROWS, "{}", cluster.logs());
-    assert_eq!((text.lines().count(), ended.exchanges()), (ROWS, ROWS as u64), "{}", cluster.logs());
-    assert!((0..2).all(|worker| fetched(&cluster, worker, PARTS)), "{}", cluster.logs());
-
-    // The second run finds the file where it was, but for a worker that has lost its disk.
-    cluster.kill_worker(0);
-    fs::remove_dir_all(cluster.folder().join("data/worker-1")).expect("its data");
-    cluster.start_worker(0);
-    cluster.await_workers(2);
-    let before = target.received();
-    let again = Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &["-u", "4", "-r", "100", "-t", "1s"]);
-    let ended = again.end(&cluster);
-    assert_eq!(ended.exchanges(), target.received() - before, "{}", cluster.logs());
-    assert!(ended.text().contains("uploading the 0 that"), "{}", ended.text());
-    assert!(fetched(&cluster, 1, 0), "{}", cluster.logs());
-    let log = cluster.worker_log(0);
-    assert_eq!(log.matches(&format!("{PARTS} of its {PARTS} chunks were fetched")).count(), 2, "{log}");
-}
-
 /// Sends a part of a file.
 fn put(cluster: &Cluster, hash: &str, content: &[u8]) -> Reply {
     let path = format!("/api/v1/chunks/{hash}");
@@ -146,4 +103,52 @@ fn what_is_not_what_was_said_is_refused() {
     assert_eq!(longer.status, 400, "{}", longer.text());
     assert!(longer.text().contains("its size differs"), "{}", longer.text());
     assert_eq!(start(5).status, 201, "{}", cluster.logs());
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_large_file_outlives_its_leaders_and_no_row_is_used_twice() {
+        let log = tempfile::NamedTempFile::new().expect("a file");
+        let target = Target::start(&["--access-log", log.path().to_str().expect("text")]);
+        let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
+        write_rows(&cluster);
+        let run = Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &ALL_ROWS);
+        // While the file is sent.
+        let first = cluster.leader();
+        cluster.await_that("a part of the file", || (parts(&cluster, first) > 0).then_some(()));
+        cluster.kill_master(first);
+        await_requests(&target, 300);
+        assert!(parts(&cluster, first) < PARTS, "it was killed too late");
+        cluster.start_master(first);
+        // It gets what it has missed, because the run needs it.
+        cluster.await_that("all parts on the one that was away", || (parts(&cluster, first) == PARTS).then_some(()));
+        let second = cluster.leader();
+        cluster.kill_master(second);
+        cluster.leader_other_than(Some(second));
+        cluster.start_master(second);
+        let ended = run.end(&cluster);
+        assert_exact(&ended, &cluster, &target);
+        let text = fs::read_to_string(log.path()).expect("the log");
+        let rows: BTreeSet<_> = text.lines().filter_map(|line| line.split(' ').nth(2)).collect();
+        assert_eq!(rows.len(), ROWS, "{}", cluster.logs());
+        assert_eq!((text.lines().count(), ended.exchanges()), (ROWS, ROWS as u64), "{}", cluster.logs());
+        assert!((0..2).all(|worker| fetched(&cluster, worker, PARTS)), "{}", cluster.logs());
+
+        // The second run finds the file where it was, but for a worker that has lost its disk.
+        cluster.kill_worker(0);
+        fs::remove_dir_all(cluster.folder().join("data/worker-1")).expect("its data");
+        cluster.start_worker(0);
+        cluster.await_workers(2);
+        let before = target.received();
+        let again =
+            Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &["-u", "4", "-r", "100", "-t", "1s"]);
+        let ended = again.end(&cluster);
+        assert_eq!(ended.exchanges(), target.received() - before, "{}", cluster.logs());
+        assert!(ended.text().contains("uploading the 0 that"), "{}", ended.text());
+        assert!(fetched(&cluster, 1, 0), "{}", cluster.logs());
+        let log = cluster.worker_log(0);
+        assert_eq!(log.matches(&format!("{PARTS} of its {PARTS} chunks were fetched")).count(), 2, "{log}");
+    }
 }

@@ -125,27 +125,6 @@ fn a_master_that_was_removed_while_it_was_away_is_told_so() {
 }
 
 #[test]
-fn a_change_that_cannot_be_made_says_why_and_leaves_no_trace() {
-    let mut cluster = Cluster::with_workers(&[]);
-    let refused = |arguments: &[&str], why: &str| {
-        let output = cluster.operate(arguments);
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(!output.status.success() && said.contains(why), "cluster {arguments:?}: {said}");
-    };
-    refused(&["remove", "master-9"], "unknown master master-9; there are");
-    refused(&["replace", "master-9"], "unknown master master-9; there are");
-    refused(&["transfer", "master-9"], "unknown master master-9; there are");
-    refused(&["replace", "master-2"], "no master named master-2 with an empty data directory is waiting to join");
-    refused(&["add", "master-2", "127.0.0.1"], "master-2 is a master already");
-    refused(&["add", "master-9", "127.0.0.1", "--port", "1"], "master-9 is not waiting to join at 127.0.0.1:1");
-    assert_eq!(cluster.member_names(), Some(names(3)));
-    let new = cluster.new_master();
-    cluster.start_master(new.number);
-    cluster.add(&new);
-    assert_eq!(cluster.member_names(), Some(names(4)), "what was refused is not in the way");
-}
-
-#[test]
 fn a_change_that_comes_again_after_a_change_of_leader_is_answered_as_done() {
     let mut cluster = Cluster::with_workers(&[]);
     let new = cluster.new_master();
@@ -284,5 +263,30 @@ impl Poller {
     fn stop(self) -> Result<usize, String> {
         self.is_over.store(true, Ordering::Relaxed);
         self.thread.join().expect("it does not panic")
+    }
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_change_that_cannot_be_made_says_why_and_leaves_no_trace() {
+        let mut cluster = Cluster::with_workers(&[]);
+        let refused = |arguments: &[&str], why: &str| {
+            let output = cluster.operate(arguments);
+            let said = String::from_utf8_lossy(&output.stderr);
+            assert!(!output.status.success() && said.contains(why), "cluster {arguments:?}: {said}");
+        };
+        refused(&["remove", "master-9"], "unknown master master-9; there are");
+        refused(&["replace", "master-9"], "unknown master master-9; there are");
+        refused(&["transfer", "master-9"], "unknown master master-9; there are");
+        refused(&["replace", "master-2"], "no master named master-2 with an empty data directory is waiting to join");
+        refused(&["add", "master-2", "127.0.0.1"], "master-2 is a master already");
+        refused(&["add", "master-9", "127.0.0.1", "--port", "1"], "master-9 is not waiting to join at 127.0.0.1:1");
+        assert_eq!(cluster.member_names(), Some(names(3)));
+        let new = cluster.new_master();
+        cluster.start_master(new.number);
+        cluster.add(&new);
+        assert_eq!(cluster.member_names(), Some(names(4)), "what was refused is not in the way");
     }
 }

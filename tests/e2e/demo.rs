@@ -25,20 +25,25 @@ fn a_demo_that_is_stopped_in_its_live_view_ends() {
     assert!(!terminal.seen().contains("until Ctrl-C"), "{:?}", terminal.seen());
 }
 
-#[test]
-fn on_a_terminal_the_pages_stay_until_control_c() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let temporary = folder.path().to_str().expect("a path in UTF-8");
-    let mut terminal = Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("TMPDIR", temporary)]);
-    terminal.wait_for("watch it in a browser at ");
-    terminal.wait_for(": they agree.");
-    terminal.wait_for("the web UI stays at ");
-    let address = terminal.wait_for("/ until Ctrl-C");
-    let page = raw_http::get(&address, "/");
-    assert_eq!(page.status, 200, "{}", page.text());
+mod extended {
+    use super::*;
 
-    terminal.press("\x03");
-    assert_eq!(terminal.ended().code(), Some(0), "{:?}", terminal.seen());
-    let left: Vec<_> = fs::read_dir(folder.path()).expect("a folder").collect();
-    assert!(left.is_empty(), "{left:?}");
+    #[test]
+    fn on_a_terminal_the_pages_stay_until_control_c() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let temporary = folder.path().to_str().expect("a path in UTF-8");
+        let mut terminal =
+            Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("TMPDIR", temporary)]);
+        terminal.wait_for("watch it in a browser at ");
+        terminal.wait_for(": they agree.");
+        terminal.wait_for("the web UI stays at ");
+        let address = terminal.wait_for("/ until Ctrl-C");
+        let page = raw_http::get(&address, "/");
+        assert_eq!(page.status, 200, "{}", page.text());
+
+        terminal.press("\x03");
+        assert_eq!(terminal.ended().code(), Some(0), "{:?}", terminal.seen());
+        let left: Vec<_> = fs::read_dir(folder.path()).expect("a folder").collect();
+        assert!(left.is_empty(), "{left:?}");
+    }
 }

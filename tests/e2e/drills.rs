@@ -24,27 +24,6 @@ fn text(output: &Output) -> String {
 }
 
 #[test]
-fn a_cluster_of_its_own_loses_no_sample() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let mut drill = program();
-    drill.current_dir(folder.path()).args(["drill", "--local", "kill-leader", "kill-worker", "--json", "out.json"]);
-    let output = drill.args(ANYTHING_GOES).output().expect("the program starts");
-    let report = fs::read_to_string(folder.path().join("out.json")).unwrap_or_else(|_| panic!("{}", text(&output)));
-    let report: Value = serde_json::from_str(&report).expect("JSON");
-    let [leader, worker] = &report["drills"].as_array().expect("a list")[..] else { panic!("{report}") };
-    assert_eq!((&leader["drill"], &worker["drill"]), (&"kill-leader".into(), &"kill-worker".into()));
-    assert_ne!(leader["leader_before"], leader["leader_after"], "{}", text(&output));
-    assert!(leader["leaderless_ms"].as_u64() > Some(0), "{leader}");
-    for drill in [leader, worker] {
-        let samples = &drill["samples"];
-        assert!(samples["received_by_target"].as_u64() > Some(1_000), "{drill}");
-        assert_eq!(samples["doubled"], 0, "{drill}");
-        assert!(drill["workers_attached_ms"].is_u64(), "{drill}");
-    }
-    assert_eq!(leader["samples"]["lost"], 0, "{leader}");
-}
-
-#[test]
 fn a_drill_that_is_told_to_end_takes_its_cluster_along() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut drill = program();
@@ -100,30 +79,6 @@ fn a_master_that_is_to_start_again_ends_as_if_it_had_failed() {
 }
 
 #[test]
-fn a_worker_that_nobody_starts_again_is_not_killed() {
-    let options = Options {
-        masters: 1,
-        master: "  drills: { enabled: true }\n".to_owned(),
-        worker: "  drills: { supervised: \"${SUPERVISED:-false}\" }\n".to_owned(),
-        variables: vec![["worker-2", "SUPERVISED", "true"].map(str::to_owned)],
-        ..Options::default()
-    };
-    let mut cluster = Cluster::start(&options, &["worker-1", "worker-2"]);
-    let order = |worker: &str, is_question: bool| {
-        let fault = format!(r#"{{"node":"{worker}","kind":"die","is_question":{is_question}}}"#);
-        raw_http::send(&cluster.url(0), "POST", "/api/v1/faults", &[], fault.as_bytes()).expect("an answer")
-    };
-    for is_question in [true, false] {
-        let refused = order("worker-1", is_question);
-        assert_eq!(refused.status, 409, "{}", refused.text());
-        assert!(refused.text().contains("no supervisor is known to restart worker-1"), "{}", refused.text());
-    }
-    assert_eq!(order("worker-2", false).status, 200);
-    assert_eq!(cluster.await_worker(1), Some(137), "it died as if it had been killed\n{}", cluster.logs());
-    cluster.await_workers(1);
-}
-
-#[test]
 fn masters_that_were_not_told_to_do_drills_refuse_them() {
     let cluster = Cluster::start(&Options::default(), &[]);
     let output = cluster.command(&["drill", "pause-leader", "--masters", &cluster.addresses()]).output();
@@ -153,18 +108,67 @@ fn no_drill_is_done_if_a_later_one_is_not_possible() {
     assert!(!cluster.logs().contains("starting a requested drill"), "{}", cluster.logs());
 }
 
-#[test]
-fn the_json_keeps_the_drills_that_were_finished_before_an_error() {
-    let cluster = Cluster::start(&Options::default(), &[]);
-    let mut drill = cluster.command(&["drill", "transfer", "--rounds", "100", "--json", "out.json"]);
-    drill.args(["--masters", &cluster.addresses()]).args(ANYTHING_GOES).stdout(Stdio::piped());
-    let mut drill = drill.spawn().expect("the program starts");
-    let mut lines = BufReader::new(drill.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
-    let has_finished_one = lines.any(|line| line.starts_with("transfer"));
-    kill(Pid::from_raw(drill.id().cast_signed()), Signal::SIGTERM).expect("a process of ours");
-    assert_eq!((has_finished_one, drill.wait().expect("it ends").code()), (true, Some(1)));
-    let report = fs::read_to_string(cluster.folder().join("out.json")).expect("a report");
-    let report: Value = serde_json::from_str(&report).expect("JSON");
-    assert_eq!((&report["passed"], &report["error"]), (&false.into(), &"cut off by SIGTERM".into()));
-    assert_eq!((&report["drills"][0]["drill"], &report["drills"][0]["round"]), (&"transfer".into(), &1.into()));
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_cluster_of_its_own_loses_no_sample() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let mut drill = program();
+        drill.current_dir(folder.path()).args(["drill", "--local", "kill-leader", "kill-worker", "--json", "out.json"]);
+        let output = drill.args(ANYTHING_GOES).output().expect("the program starts");
+        let report = fs::read_to_string(folder.path().join("out.json")).unwrap_or_else(|_| panic!("{}", text(&output)));
+        let report: Value = serde_json::from_str(&report).expect("JSON");
+        let [leader, worker] = &report["drills"].as_array().expect("a list")[..] else { panic!("{report}") };
+        assert_eq!((&leader["drill"], &worker["drill"]), (&"kill-leader".into(), &"kill-worker".into()));
+        assert_ne!(leader["leader_before"], leader["leader_after"], "{}", text(&output));
+        assert!(leader["leaderless_ms"].as_u64() > Some(0), "{leader}");
+        for drill in [leader, worker] {
+            let samples = &drill["samples"];
+            assert!(samples["received_by_target"].as_u64() > Some(1_000), "{drill}");
+            assert_eq!(samples["doubled"], 0, "{drill}");
+            assert!(drill["workers_attached_ms"].is_u64(), "{drill}");
+        }
+        assert_eq!(leader["samples"]["lost"], 0, "{leader}");
+    }
+
+    #[test]
+    fn a_worker_that_nobody_starts_again_is_not_killed() {
+        let options = Options {
+            masters: 1,
+            master: "  drills: { enabled: true }\n".to_owned(),
+            worker: "  drills: { supervised: \"${SUPERVISED:-false}\" }\n".to_owned(),
+            variables: vec![["worker-2", "SUPERVISED", "true"].map(str::to_owned)],
+            ..Options::default()
+        };
+        let mut cluster = Cluster::start(&options, &["worker-1", "worker-2"]);
+        let order = |worker: &str, is_question: bool| {
+            let fault = format!(r#"{{"node":"{worker}","kind":"die","is_question":{is_question}}}"#);
+            raw_http::send(&cluster.url(0), "POST", "/api/v1/faults", &[], fault.as_bytes()).expect("an answer")
+        };
+        for is_question in [true, false] {
+            let refused = order("worker-1", is_question);
+            assert_eq!(refused.status, 409, "{}", refused.text());
+            assert!(refused.text().contains("no supervisor is known to restart worker-1"), "{}", refused.text());
+        }
+        assert_eq!(order("worker-2", false).status, 200);
+        assert_eq!(cluster.await_worker(1), Some(137), "it died as if it had been killed\n{}", cluster.logs());
+        cluster.await_workers(1);
+    }
+
+    #[test]
+    fn the_json_keeps_the_drills_that_were_finished_before_an_error() {
+        let cluster = Cluster::start(&Options::default(), &[]);
+        let mut drill = cluster.command(&["drill", "transfer", "--rounds", "100", "--json", "out.json"]);
+        drill.args(["--masters", &cluster.addresses()]).args(ANYTHING_GOES).stdout(Stdio::piped());
+        let mut drill = drill.spawn().expect("the program starts");
+        let mut lines = BufReader::new(drill.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
+        let has_finished_one = lines.any(|line| line.starts_with("transfer"));
+        kill(Pid::from_raw(drill.id().cast_signed()), Signal::SIGTERM).expect("a process of ours");
+        assert_eq!((has_finished_one, drill.wait().expect("it ends").code()), (true, Some(1)));
+        let report = fs::read_to_string(cluster.folder().join("out.json")).expect("a report");
+        let report: Value = serde_json::from_str(&report).expect("JSON");
+        assert_eq!((&report["passed"], &report["error"]), (&false.into(), &"cut off by SIGTERM".into()));
+        assert_eq!((&report["drills"][0]["drill"], &report["drills"][0]["round"]), (&"transfer".into(), &1.into()));
+    }
 }

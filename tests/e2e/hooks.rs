@@ -199,36 +199,40 @@ fn a_change_of_leader_repeats_neither_setup_nor_teardown() {
     assert!(!format!("{logs}{}", ended.summary()).contains(TOKEN));
 }
 
-#[test]
-fn a_lost_setup_is_not_repeated_and_a_later_worker_gets_the_values() {
-    let options =
-        Options { master: "  load_distribution: { rebalance_interval: 1s }\n".to_owned(), ..Options::default() };
-    let (target, mut cluster) = (Target::start(&[]), Cluster::start(&options, &["worker-1", "worker-2"]));
-    let start = |cluster: &Cluster, more: &str| {
-        let teardown = "teardown: [ DELETE /fixtures ]";
-        let scenario = format!("setup: [ {SETUP}{more} ]\n{teardown}\n{USERS}");
-        Run::start_by(&cluster.addresses(), cluster, &target, &scenario, &["-u", "4", "-r", "50"])
-    };
-    let run = start(&cluster, ", { wait: 1h }");
-    await_received(&target, "/fixtures", 1);
-    let lost = usize::from(!cluster.worker_log(0).contains("running the setup"));
-    cluster.kill_worker(lost);
-    let ended = run.end(&cluster);
-    assert!(ended.code() == Some(1) && ended.text().contains("the setup may be incomplete"), "{}", ended.text());
-    assert_eq!(["/token", "/fixtures", "/account"].map(|path| received(&target, path)), [1, 2, 0]);
+mod extended {
+    use super::*;
 
-    // The worker of the next setup is replaced by one that joins later, which also runs the teardown.
-    let run = start(&cluster, "");
-    await_received(&target, "/account", 5);
-    cluster.start_worker(lost);
-    cluster.await_that("the worker to join", || {
-        let workers = cluster.status()?["workers"].to_string();
-        (workers.matches("\"running\"").count() == 2).then_some(())
-    });
-    cluster.end_worker(1 - lost);
-    await_requests(&target, 50);
-    let ended = run.stop(&cluster);
-    assert!(ended.passed(), "{}\n{}", ended.text(), cluster.logs());
-    assert_eq!(ended.summary()["hooks"]["teardown"]["worker"], format!("worker-{}", lost + 1));
-    assert_eq!(["/token", "/fixtures"].map(|path| received(&target, path)), [2, 4]);
+    #[test]
+    fn a_lost_setup_is_not_repeated_and_a_later_worker_gets_the_values() {
+        let options =
+            Options { master: "  load_distribution: { rebalance_interval: 1s }\n".to_owned(), ..Options::default() };
+        let (target, mut cluster) = (Target::start(&[]), Cluster::start(&options, &["worker-1", "worker-2"]));
+        let start = |cluster: &Cluster, more: &str| {
+            let teardown = "teardown: [ DELETE /fixtures ]";
+            let scenario = format!("setup: [ {SETUP}{more} ]\n{teardown}\n{USERS}");
+            Run::start_by(&cluster.addresses(), cluster, &target, &scenario, &["-u", "4", "-r", "50"])
+        };
+        let run = start(&cluster, ", { wait: 1h }");
+        await_received(&target, "/fixtures", 1);
+        let lost = usize::from(!cluster.worker_log(0).contains("running the setup"));
+        cluster.kill_worker(lost);
+        let ended = run.end(&cluster);
+        assert!(ended.code() == Some(1) && ended.text().contains("the setup may be incomplete"), "{}", ended.text());
+        assert_eq!(["/token", "/fixtures", "/account"].map(|path| received(&target, path)), [1, 2, 0]);
+
+        // The worker of the next setup is replaced by one that joins later, which also runs the teardown.
+        let run = start(&cluster, "");
+        await_received(&target, "/account", 5);
+        cluster.start_worker(lost);
+        cluster.await_that("the worker to join", || {
+            let workers = cluster.status()?["workers"].to_string();
+            (workers.matches("\"running\"").count() == 2).then_some(())
+        });
+        cluster.end_worker(1 - lost);
+        await_requests(&target, 50);
+        let ended = run.stop(&cluster);
+        assert!(ended.passed(), "{}\n{}", ended.text(), cluster.logs());
+        assert_eq!(ended.summary()["hooks"]["teardown"]["worker"], format!("worker-{}", lost + 1));
+        assert_eq!(["/token", "/fixtures"].map(|path| received(&target, path)), [2, 4]);
+    }
 }

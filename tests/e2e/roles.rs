@@ -177,17 +177,6 @@ fn failures_are_the_exit_code_of_a_headless_master() {
 }
 
 #[test]
-fn a_master_does_not_wait_for_workers_longer_than_it_was_told() {
-    let (target, flags) = (Target::start(&[]), Flags::new());
-    let run = ["-f", "x.yml", "-H", target.url(), "--expect-workers", "2", "--expect-workers-max-wait", "12"];
-    let mut worker = flags.worker("worker");
-    let mut master = flags.master(&[&LOAD[..], &run].concat());
-    assert_eq!(master.ended(), Some(1), "{}", master.log());
-    assert!(master.log().contains("gave up waiting for workers to connect"), "{}", master.log());
-    assert_eq!((worker.ended(), target.received()), (Some(0), 0), "{}", worker.log());
-}
-
-#[test]
 fn nothing_to_run_is_an_error_of_usage() {
     let flags = Flags::new();
     for (arguments, problem) in
@@ -433,4 +422,19 @@ fn a_worker_without_the_code_of_the_users_is_left_out() {
     assert_eq!(target.received(), 0);
     assert!(other_program.log().contains("no user class Visitor, Customer"), "{}", other_program.log());
     assert!(no_program.log().contains("are compiled into that program"), "{}", no_program.log());
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_master_does_not_wait_for_workers_longer_than_it_was_told() {
+        let (target, flags) = (Target::start(&[]), Flags::new());
+        let run = ["-f", "x.yml", "-H", target.url(), "--expect-workers", "2", "--expect-workers-max-wait", "12"];
+        let mut worker = flags.worker("worker");
+        let mut master = flags.master(&[&LOAD[..], &run].concat());
+        assert_eq!(master.ended(), Some(1), "{}", master.log());
+        assert!(master.log().contains("gave up waiting for workers to connect"), "{}", master.log());
+        assert_eq!((worker.ended(), target.received()), (Some(0), 0), "{}", worker.log());
+    }
 }

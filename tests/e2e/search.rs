@@ -31,26 +31,6 @@ fn assert_found(summary: &Value, capacity: f64) {
 }
 
 #[test]
-fn a_search_goes_on_through_a_killed_leader_and_refuses_a_reset() {
-    let target = Target::start(&["--capacity", "100/s"]);
-    let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    let run = Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &["--html", "out.html"]);
-    // The first step has 180 arrivals.
-    await_requests(&target, 200);
-    let leader = cluster.leader();
-    let reset = get(&cluster.url(leader), "/stats/reset");
-    assert!(reset.text().contains("the run is a capacity search"), "{}", reset.text());
-    cluster.kill_master(leader);
-    let ended = run.end(&cluster);
-    assert_found(ended.summary(), 100.0);
-    assert_exact(&ended, &cluster, &target);
-    assert!(ended.summary()["incidents"]["leader_changes_s"][0].is_number(), "{}", ended.text());
-    assert!(ended.text().contains("/s; the target fails at "), "{}", ended.text());
-    let html = std::fs::read_to_string(cluster.folder().join("out.html")).expect("the report");
-    assert!(html.contains("Latency by achieved rate"));
-}
-
-#[test]
 fn a_search_that_fails_at_its_lowest_rate_is_a_failed_run() {
     let target = Target::start(&["--capacity", "40/s"]);
     let ended = Akrida::with_scenario(SCENARIO).run(&["-H", target.url()]);
@@ -133,5 +113,25 @@ mod extended {
         let ended = run.end(&cluster);
         assert_found(ended.summary(), 100.0);
         assert!(ended.text().contains("was discarded: a worker was lost"), "{}", ended.text());
+    }
+
+    #[test]
+    fn a_search_goes_on_through_a_killed_leader_and_refuses_a_reset() {
+        let target = Target::start(&["--capacity", "100/s"]);
+        let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
+        let run = Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &["--html", "out.html"]);
+        // The first step has 180 arrivals.
+        await_requests(&target, 200);
+        let leader = cluster.leader();
+        let reset = get(&cluster.url(leader), "/stats/reset");
+        assert!(reset.text().contains("the run is a capacity search"), "{}", reset.text());
+        cluster.kill_master(leader);
+        let ended = run.end(&cluster);
+        assert_found(ended.summary(), 100.0);
+        assert_exact(&ended, &cluster, &target);
+        assert!(ended.summary()["incidents"]["leader_changes_s"][0].is_number(), "{}", ended.text());
+        assert!(ended.text().contains("/s; the target fails at "), "{}", ended.text());
+        let html = std::fs::read_to_string(cluster.folder().join("out.html")).expect("the report");
+        assert!(html.contains("Latency by achieved rate"));
     }
 }

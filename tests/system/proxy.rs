@@ -35,27 +35,31 @@ fn plain_and_encrypted_requests_go_through_it_and_the_target_counts_them() {
     assert!(log.contains("GET http://127.0.0.1") && log.contains("CONNECT 127.0.0.1"), "{log}");
 }
 
-#[test]
-fn a_proxy_that_refuses_or_is_not_there_is_named_in_the_failure() {
-    let proxy = Tinyproxy::start();
-    let nginx = Nginx::start();
-    let (ca, wrong) = (nginx.ca_path(), format!("user:wrong@{}", proxy.address()));
-    let tls = ["-H", &nginx.tls_url(), "--cacert", ca.to_str().expect("text")];
-    let text = "proxy: credentials are missing or wrong (status 407)";
-    for (through, arguments, text) in [
-        (proxy.address(), &["-H", &nginx.url()][..], text),
-        // What it says to wrong credentials.
-        (&wrong, &tls, "proxy: no tunnel, status was 401"),
-        (proxy.address(), &tls, text),
-        ("127.0.0.1:1", &tls, "proxy: connection refused"),
-        ("127.0.0.1:1", &["-H", &nginx.url()], "proxy: connection refused"),
-    ] {
-        let ended = run(through, arguments);
-        assert_eq!(ended.code, Some(1), "{}", ended.stderr);
-        assert!(ended.total("failures") > 0, "{}", ended.stderr);
-        for (failure, _) in ended.errors() {
-            assert_eq!(failure, text, "{through}");
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_proxy_that_refuses_or_is_not_there_is_named_in_the_failure() {
+        let proxy = Tinyproxy::start();
+        let nginx = Nginx::start();
+        let (ca, wrong) = (nginx.ca_path(), format!("user:wrong@{}", proxy.address()));
+        let tls = ["-H", &nginx.tls_url(), "--cacert", ca.to_str().expect("text")];
+        let text = "proxy: credentials are missing or wrong (status 407)";
+        for (through, arguments, text) in [
+            (proxy.address(), &["-H", &nginx.url()][..], text),
+            // What it says to wrong credentials.
+            (&wrong, &tls, "proxy: no tunnel, status was 401"),
+            (proxy.address(), &tls, text),
+            ("127.0.0.1:1", &tls, "proxy: connection refused"),
+            ("127.0.0.1:1", &["-H", &nginx.url()], "proxy: connection refused"),
+        ] {
+            let ended = run(through, arguments);
+            assert_eq!(ended.code, Some(1), "{}", ended.stderr);
+            assert!(ended.total("failures") > 0, "{}", ended.stderr);
+            for (failure, _) in ended.errors() {
+                assert_eq!(failure, text, "{through}");
+            }
         }
+        assert_eq!(nginx.requests_logged(), 0);
     }
-    assert_eq!(nginx.requests_logged(), 0);
 }

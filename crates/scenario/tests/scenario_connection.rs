@@ -57,7 +57,10 @@ fn what_makes_no_sense_is_refused_with_what_is_allowed() {
         ("max_requests: 0", "f:1:29: connection.max_requests: "),
         ("source: []", "f:1:23: connection.source: expected 1 to 4096 IP addresses"),
         ("source: localhost", "f:1:23: connection.source: invalid IP address \"localhost\""),
-        ("proxy: 'socks5://a:1'", "f:1:22: connection.proxy: invalid proxy: a proxy URL must begin with http://, expected "),
+        (
+            "proxy: 'socks5://a:1'",
+            "f:1:22: connection.proxy: invalid proxy: a proxy URL must begin with http://, expected ",
+        ),
         ("http2: yes please", "f:1:22: connection.http2: found \"yes please\", expected `auto`, `always` or `never`"),
         (
             "dns: 0s",

@@ -72,17 +72,6 @@ fn what_a_master_refuses_is_not_repeated() {
 }
 
 #[test]
-fn a_login_is_not_repeated_once_it_was_sent() {
-    for kind in BOTH {
-        for path in ["/login", "/api/v1/login", "/api/v1/tokens"] {
-            let front = first_does(kind, Answer::Close);
-            let reply = front.client.send("POST", path, &[], b"{}").unwrap();
-            assert_eq!((reply.status, front.seen().len()), (502, 1), "{kind:?} {path}");
-        }
-    }
-}
-
-#[test]
 fn all_masters_answering_503_are_asked_again_at_the_next_request() {
     for kind in BOTH {
         let is_election = Arc::new(AtomicBool::new(true));
@@ -200,4 +189,19 @@ fn haproxy_cuts_the_live_feeds_of_a_master_that_fails_its_checks() {
     let ended = stream.read_to_end(&mut rest);
     let ended_in_time = ended.map_or_else(|error| error.kind() == std::io::ErrorKind::UnexpectedEof, |_| true);
     assert!(ended_in_time);
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_login_is_not_repeated_once_it_was_sent() {
+        for kind in BOTH {
+            for path in ["/login", "/api/v1/login", "/api/v1/tokens"] {
+                let front = first_does(kind, Answer::Close);
+                let reply = front.client.send("POST", path, &[], b"{}").unwrap();
+                assert_eq!((reply.status, front.seen().len()), (502, 1), "{kind:?} {path}");
+            }
+        }
+    }
 }

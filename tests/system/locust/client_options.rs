@@ -39,17 +39,21 @@ fn a_run_with_allowed_hosts_warns_that_other_python_code_is_not_covered() {
     assert!(ended.summary["validity"]["reasons"].to_string().contains(warning), "{}", ended.summary["validity"]);
 }
 
-#[test]
-fn the_client_that_akrida_run_chooses_is_that_of_all_workers() {
-    let target = Target::start(&[]);
-    let akrida = with_locustfile(&LOCUSTFILE.replace("self.environment.runner.quit()", "time.sleep(0.1)"));
-    let file = akrida.folder().join("locustfile.py").display().to_string();
-    let cluster = cluster_for(&file);
-    for (client, is_native) in [("stock", false), ("native", true)] {
-        let load = ["-H", target.url(), "-u", "4", "-r", "100", "-t", "2s", "--locust-client", client];
-        let totals = &summary(start_run_of(&cluster, &file, &load), &cluster)["totals"];
-        let requests = totals["requests"].as_u64().unwrap();
-        assert!(requests > 0, "{totals}");
-        assert_eq!(totals["first_byte_us"]["count"], if is_native { requests } else { 0 }, "{client}");
+mod extended {
+    use super::*;
+
+    #[test]
+    fn the_client_that_akrida_run_chooses_is_that_of_all_workers() {
+        let target = Target::start(&[]);
+        let akrida = with_locustfile(&LOCUSTFILE.replace("self.environment.runner.quit()", "time.sleep(0.1)"));
+        let file = akrida.folder().join("locustfile.py").display().to_string();
+        let cluster = cluster_for(&file);
+        for (client, is_native) in [("stock", false), ("native", true)] {
+            let load = ["-H", target.url(), "-u", "4", "-r", "100", "-t", "2s", "--locust-client", client];
+            let totals = &summary(start_run_of(&cluster, &file, &load), &cluster)["totals"];
+            let requests = totals["requests"].as_u64().unwrap();
+            assert!(requests > 0, "{totals}");
+            assert_eq!(totals["first_byte_us"]["count"], if is_native { requests } else { 0 }, "{client}");
+        }
     }
 }

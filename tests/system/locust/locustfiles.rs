@@ -205,35 +205,6 @@ class Visitor(FastHttpUser):
 }
 
 #[test]
-fn what_a_locust_process_did_not_send_while_it_stood_still_is_said() {
-    let nginx = Nginx::start();
-    let akrida = with_locustfile(
-        "
-from gevent import monkey
-from locust import FastHttpUser, constant, task
-
-stand_still = monkey.get_original('time', 'sleep')
-
-class Visitor(FastHttpUser):
-    wait_time = constant(0.02)
-    sent = 0
-
-    @task
-    def home(self):
-        self.client.get('/')
-        Visitor.sent += 1
-        if Visitor.sent == 300:
-            stand_still(5)
-        if Visitor.sent == 450:
-            self.environment.runner.quit()
-",
-    );
-    let ended = run(&akrida, &["-H", &nginx.url(), "-u", "3", "-r", "3", "-t", "60s", "--processes", "1"]);
-    let reasons = ended.summary["validity"]["reasons"].to_string();
-    assert!(reasons.contains("a Locust process stalled"), "{reasons} {}", ended.stderr);
-}
-
-#[test]
 fn a_load_shape_decides_the_users_and_their_classes() {
     let mut nginx = Nginx::start();
     let shape = "
@@ -396,7 +367,10 @@ fn what_is_wrong_is_said_before_anything_starts() {
     let (file, python) = (akrida.folder().join("locustfile.py"), environment());
     let check = |file: &Path| program().arg("check").arg(file).arg("--python").arg(&python).output().unwrap();
     let good = String::from_utf8(check(&file).stdout).unwrap();
-    assert!(good.contains("locustfile.py: OK, user classes Visitor, Buyer, Walker, Caller, loaded by Locust 2."), "{good}");
+    assert!(
+        good.contains("locustfile.py: OK, user classes Visitor, Buyer, Walker, Caller, loaded by Locust 2."),
+        "{good}"
+    );
     fs::write(&file, "class A(:\n").unwrap();
     let bad = check(&file);
     assert!(bad.status.code() == Some(2) && String::from_utf8_lossy(&bad.stderr).contains("SyntaxError"), "{bad:?}");
@@ -421,4 +395,37 @@ fn what_is_wrong_is_said_before_anything_starts() {
     assert!(without.stderr.contains("python -m pip install locust"), "{}", without.stderr);
     let nowhere = akrida.run(&["-f", "locustfile.py"]);
     assert!(nowhere.code == Some(2) && nowhere.stderr.contains("--python names"), "{}", nowhere.stderr);
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn what_a_locust_process_did_not_send_while_it_stood_still_is_said() {
+        let nginx = Nginx::start();
+        let akrida = with_locustfile(
+            "
+from gevent import monkey
+from locust import FastHttpUser, constant, task
+
+stand_still = monkey.get_original('time', 'sleep')
+
+class Visitor(FastHttpUser):
+    wait_time = constant(0.02)
+    sent = 0
+
+    @task
+    def home(self):
+        self.client.get('/')
+        Visitor.sent += 1
+        if Visitor.sent == 300:
+            stand_still(5)
+        if Visitor.sent == 450:
+            self.environment.runner.quit()
+",
+        );
+        let ended = run(&akrida, &["-H", &nginx.url(), "-u", "3", "-r", "3", "-t", "60s", "--processes", "1"]);
+        let reasons = ended.summary["validity"]["reasons"].to_string();
+        assert!(reasons.contains("a Locust process stalled"), "{reasons} {}", ended.stderr);
+    }
 }

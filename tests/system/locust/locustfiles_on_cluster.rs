@@ -67,95 +67,6 @@ fn the_load_goes_on_when_the_leader_dies_and_no_sample_is_lost_or_doubled() {
 }
 
 #[test]
-fn a_worker_that_ends_in_mid_run_leaves_its_users_to_the_other_one_and_loses_nothing() {
-    let target = Target::start(&[]);
-    let folder = tempfile::tempdir().unwrap();
-    let file = locustfile_in(folder.path());
-    let mut cluster = cluster_for(&file);
-    let memory = || figure_of(&cluster, "worker-1", "memory_bytes").filter(|bytes| *bytes > 0);
-    let idle_bytes = cluster.await_that("the memory of a worker", memory);
-
-    let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
-    cluster.await_that("users on both workers", || {
-        let [one, other] = [users_of(&cluster, "worker-1")?, users_of(&cluster, "worker-2")?];
-        (one > 0 && other > 0 && one + other == 10).then_some(())
-    });
-    let with_python = || memory().filter(|bytes| *bytes > idle_bytes + PYTHON_BYTES_MIN);
-    cluster.await_that("the memory of its Locust process", with_python);
-    await_requests(&target, 300);
-    assert_eq!(cluster.end_worker_as_a_service(0), Some(0), "{}", cluster.logs());
-    cluster.await_that("all users on the other worker", || (users_of(&cluster, "worker-2")? == 10).then_some(()));
-    await_requests(&target, 300);
-    stop_run(&cluster);
-    assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
-    cluster.agreed_state();
-}
-
-#[test]
-fn a_worker_whose_locustfile_quits_leaves_its_users_to_the_other_one() {
-    let target = Target::start(&[]);
-    let folder = tempfile::tempdir().unwrap();
-    let (file, sign) = (locustfile_in(folder.path()), folder.path().join("quit"));
-    let quits = format!(
-        "
-        try:
-            os.rmdir('{}')
-        except OSError:
-            return
-        self.environment.runner.quit()
-",
-        sign.display()
-    );
-    fs::write(&file, format!("import os\n{}{quits}", LOCUSTFILE.trim_end())).unwrap();
-    let cluster = cluster_for(&file);
-
-    let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
-    let users = || ["worker-1", "worker-2"].map(|name| users_of(&cluster, name).unwrap_or(0));
-    cluster.await_that("users on both workers", || users().iter().all(|users| *users > 0).then_some(()));
-    // The first user that finds it ends its process.
-    fs::create_dir(&sign).unwrap();
-    cluster.await_that("all users on one worker", || users().contains(&10).then_some(()));
-    await_requests(&target, 100);
-    stop_run(&cluster);
-    assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
-    cluster.agreed_state();
-}
-
-#[test]
-fn each_process_of_all_workers_has_a_number_of_its_own() {
-    let target = Target::start(&[]);
-    let folder = tempfile::tempdir().unwrap();
-    let (file, signs) = (locustfile_in(folder.path()), folder.path().join("signs"));
-    fs::create_dir(&signs).unwrap();
-    let begins = format!(
-        "
-from locust import events
-
-@events.test_start.add_listener
-def begin(environment, **_):
-    number, count = environment.runner.worker_index, environment.parsed_options.expect_workers
-    open(f'{}/{{number}} of {{count}}', 'w').close()
-",
-        signs.display()
-    );
-    fs::write(&file, format!("{LOCUSTFILE}{begins}")).unwrap();
-    let cluster = cluster_for(&file);
-
-    let run = start_run(&cluster, &target, &file, &["-u", "4", "-r", "10"]);
-    await_users(&cluster, 4);
-    cluster.await_that("a number for each", || {
-        let names = fs::read_dir(&signs).ok()?.map(|sign| sign.ok()?.file_name().into_string().ok());
-        let mut names: Vec<String> = names.collect::<Option<_>>()?;
-        // The master has a number too, which is no worker's.
-        names.retain(|name| !name.starts_with("-1 "));
-        names.sort();
-        (names == ["0 of 2", "1 of 2"]).then_some(())
-    });
-    stop_run(&cluster);
-    assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
-}
-
-#[test]
 fn locust_workers_that_connect_to_a_bridge_serve_run_after_run() {
     let (target, own) = (Target::start(&[]), Target::start(&[]));
     let folder = tempfile::tempdir().unwrap();
@@ -179,39 +90,6 @@ fn locust_workers_that_connect_to_a_bridge_serve_run_after_run() {
     let of_own_host = reported(run, &cluster);
     assert_eq!((of_own_host, all), (own.received(), target.received()), "{}", cluster.logs());
     assert!(of_own_host > 0);
-}
-
-#[test]
-fn the_workers_of_a_lost_bridge_go_on_behind_another_one() {
-    let target = Target::start(&[]);
-    let folder = tempfile::tempdir().unwrap();
-    let file = locustfile_in(folder.path());
-    let ports = free_ports(3);
-    let listening = |bridge, port: u16| {
-        let told = |name, value| told(bridge, name, value);
-        [told("AKRIDA_LISTEN", &format!("127.0.0.1:{port}")), told("LOCUST_LOCUSTFILE", &file)]
-    };
-    let variables = [listening("bridge-1", ports[1]), listening("bridge-2", ports[2])].concat();
-    let options = Options { masters: 1, variables, ..Options::default() };
-    let mut cluster = Cluster::start(&options, &["bridge-1", "bridge-2"]);
-    let _balancer = TcpBalancer::start(folder.path(), ports[0], &ports[1..]);
-    let address = ports[0].to_string();
-    // Each connects once, and so to a bridge of its own.
-    let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, &file, &address));
-
-    let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
-    await_users(&cluster, 10);
-    await_requests(&target, 300);
-    cluster.kill_worker(0);
-    cluster.await_workers(1);
-    await_users(&cluster, 10);
-    await_requests(&target, 300);
-    stop_run(&cluster);
-    let summary = summary(run, &cluster);
-    let (reported, received) = (exchanges(&summary), target.received());
-    assert!((received.saturating_sub(LOST_MAX)..=received).contains(&reported), "{reported} of {received}");
-    let reasons = summary["validity"]["reasons"].to_string();
-    assert!(reasons.contains("worker bridge-1 ") && reasons.contains("rounded by Locust"), "{reasons}");
 }
 
 #[test]
@@ -309,4 +187,130 @@ pub(super) fn await_users(cluster: &Cluster, users: u64) {
         let stats = (0..3).find_map(|master| cluster.try_get(master, "/stats/requests"))?;
         (stats.status == 200 && stats.json()["user_count"] == users).then_some(())
     });
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn the_workers_of_a_lost_bridge_go_on_behind_another_one() {
+        let target = Target::start(&[]);
+        let folder = tempfile::tempdir().unwrap();
+        let file = locustfile_in(folder.path());
+        let ports = free_ports(3);
+        let listening = |bridge, port: u16| {
+            let told = |name, value| told(bridge, name, value);
+            [told("AKRIDA_LISTEN", &format!("127.0.0.1:{port}")), told("LOCUST_LOCUSTFILE", &file)]
+        };
+        let variables = [listening("bridge-1", ports[1]), listening("bridge-2", ports[2])].concat();
+        let options = Options { masters: 1, variables, ..Options::default() };
+        let mut cluster = Cluster::start(&options, &["bridge-1", "bridge-2"]);
+        let _balancer = TcpBalancer::start(folder.path(), ports[0], &ports[1..]);
+        let address = ports[0].to_string();
+        // Each connects once, and so to a bridge of its own.
+        let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, &file, &address));
+
+        let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
+        await_users(&cluster, 10);
+        await_requests(&target, 300);
+        cluster.kill_worker(0);
+        cluster.await_workers(1);
+        await_users(&cluster, 10);
+        await_requests(&target, 300);
+        stop_run(&cluster);
+        let summary = summary(run, &cluster);
+        let (reported, received) = (exchanges(&summary), target.received());
+        assert!((received.saturating_sub(LOST_MAX)..=received).contains(&reported), "{reported} of {received}");
+        let reasons = summary["validity"]["reasons"].to_string();
+        assert!(reasons.contains("worker bridge-1 ") && reasons.contains("rounded by Locust"), "{reasons}");
+    }
+
+    #[test]
+    fn each_process_of_all_workers_has_a_number_of_its_own() {
+        let target = Target::start(&[]);
+        let folder = tempfile::tempdir().unwrap();
+        let (file, signs) = (locustfile_in(folder.path()), folder.path().join("signs"));
+        fs::create_dir(&signs).unwrap();
+        let begins = format!(
+            "
+from locust import events
+
+@events.test_start.add_listener
+def begin(environment, **_):
+    number, count = environment.runner.worker_index, environment.parsed_options.expect_workers
+    open(f'{}/{{number}} of {{count}}', 'w').close()
+",
+            signs.display()
+        );
+        fs::write(&file, format!("{LOCUSTFILE}{begins}")).unwrap();
+        let cluster = cluster_for(&file);
+
+        let run = start_run(&cluster, &target, &file, &["-u", "4", "-r", "10"]);
+        await_users(&cluster, 4);
+        cluster.await_that("a number for each", || {
+            let names = fs::read_dir(&signs).ok()?.map(|sign| sign.ok()?.file_name().into_string().ok());
+            let mut names: Vec<String> = names.collect::<Option<_>>()?;
+            // The master has a number too, which is no worker's.
+            names.retain(|name| !name.starts_with("-1 "));
+            names.sort();
+            (names == ["0 of 2", "1 of 2"]).then_some(())
+        });
+        stop_run(&cluster);
+        assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
+    }
+
+    #[test]
+    fn a_worker_whose_locustfile_quits_leaves_its_users_to_the_other_one() {
+        let target = Target::start(&[]);
+        let folder = tempfile::tempdir().unwrap();
+        let (file, sign) = (locustfile_in(folder.path()), folder.path().join("quit"));
+        let quits = format!(
+            "
+        try:
+            os.rmdir('{}')
+        except OSError:
+            return
+        self.environment.runner.quit()
+",
+            sign.display()
+        );
+        fs::write(&file, format!("import os\n{}{quits}", LOCUSTFILE.trim_end())).unwrap();
+        let cluster = cluster_for(&file);
+
+        let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
+        let users = || ["worker-1", "worker-2"].map(|name| users_of(&cluster, name).unwrap_or(0));
+        cluster.await_that("users on both workers", || users().iter().all(|users| *users > 0).then_some(()));
+        // The first user that finds it ends its process.
+        fs::create_dir(&sign).unwrap();
+        cluster.await_that("all users on one worker", || users().contains(&10).then_some(()));
+        await_requests(&target, 100);
+        stop_run(&cluster);
+        assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
+        cluster.agreed_state();
+    }
+
+    #[test]
+    fn a_worker_that_ends_in_mid_run_leaves_its_users_to_the_other_one_and_loses_nothing() {
+        let target = Target::start(&[]);
+        let folder = tempfile::tempdir().unwrap();
+        let file = locustfile_in(folder.path());
+        let mut cluster = cluster_for(&file);
+        let memory = || figure_of(&cluster, "worker-1", "memory_bytes").filter(|bytes| *bytes > 0);
+        let idle_bytes = cluster.await_that("the memory of a worker", memory);
+
+        let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
+        cluster.await_that("users on both workers", || {
+            let [one, other] = [users_of(&cluster, "worker-1")?, users_of(&cluster, "worker-2")?];
+            (one > 0 && other > 0 && one + other == 10).then_some(())
+        });
+        let with_python = || memory().filter(|bytes| *bytes > idle_bytes + PYTHON_BYTES_MIN);
+        cluster.await_that("the memory of its Locust process", with_python);
+        await_requests(&target, 300);
+        assert_eq!(cluster.end_worker_as_a_service(0), Some(0), "{}", cluster.logs());
+        cluster.await_that("all users on the other worker", || (users_of(&cluster, "worker-2")? == 10).then_some(()));
+        await_requests(&target, 300);
+        stop_run(&cluster);
+        assert_eq!(reported(run, &cluster), target.received(), "{}", cluster.logs());
+        cluster.agreed_state();
+    }
 }

@@ -146,25 +146,6 @@ fn below_version_5_there_is_one_run_and_no_queue() {
 }
 
 #[test]
-fn a_long_run_outlasts_the_history_and_stays_in_it_after_its_end() {
-    let mut log = Log::shared(&["a", "b"]);
-    log.has_twin = false;
-    log.launch(RUN.0, sized(1));
-    let short_runs = |log: &mut Log, runs: std::ops::Range<u64>| {
-        for run in runs {
-            log.launch(run, sized(1));
-            log.end(run);
-        }
-    };
-    short_runs(&mut log, 1_000..1_010 + limits::RUNS_KEPT_MAX as u64);
-    log.end(RUN.0);
-    assert_eq!(log.run().id(), RUN, "it ended last");
-    short_runs(&mut log, 5_000..5_010);
-    assert_eq!((log.state.runs().count(), log.state.open_runs().count()), (limits::RUNS_KEPT_MAX, 1));
-    assert!(log.state.find_run(RUN).is_some());
-}
-
-#[test]
 fn a_teardown_keeps_the_workers_of_its_run_and_takes_none_of_another() {
     let mut log = Log::shared(&["a", "b"]);
     log.launch(RUN.0, RunSpec { hooks: HookPlan { teardown_timeout_ms: Some(1), ..HookPlan::default() }, ..sized(1) });
@@ -201,4 +182,29 @@ fn a_restore_ends_all_runs_and_empties_the_queue() {
     log.state.begin_anew(member::Member { id, name, host, port: 1, web_port: 2, priority: 0 });
     assert!(!log.state.has_active_run() && log.state.queue().next().is_none());
     assert_eq!(log.state.dequeue_reason(RunId(3)), Some(DequeueReason::Restored));
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_long_run_outlasts_the_history_and_stays_in_it_after_its_end() {
+        let mut log = Log::shared(&["a", "b"]);
+        log.has_twin = false;
+        log.launch(RUN.0, sized(1));
+        let short_runs = |log: &mut Log, runs: std::ops::Range<u64>| {
+            for run in runs {
+                log.launch(run, sized(1));
+                log.end(run);
+            }
+        };
+        short_runs(&mut log, 1_000..1_010 + limits::RUNS_KEPT_MAX as u64);
+        // A run ends no earlier than its launch, which is shortly after its entry.
+        log.time_ms += 1_000;
+        log.end(RUN.0);
+        assert_eq!(log.run().id(), RUN, "it ended last");
+        short_runs(&mut log, 5_000..5_010);
+        assert_eq!((log.state.runs().count(), log.state.open_runs().count()), (limits::RUNS_KEPT_MAX, 1));
+        assert!(log.state.find_run(RUN).is_some());
+    }
 }

@@ -98,17 +98,25 @@ fn fifty_usual_runs_are_all_kept() {
     assert_eq!(log.state.runs().count(), 50);
 }
 
-#[test]
-fn the_largest_run_that_goes_on_leaves_room_for_the_history() {
-    let mut log = Log::with_workers(&["a"]);
-    log.has_twin = false;
-    begin(&mut log, 1, &["p95 < 1s for 30s", "rps > 1 for 30s", "max(/api/v1/resources/of/some/kind/7) < 1s for 30s"]);
-    // Fifty million requests so far, and 500 000 a second.
-    merge_second(&mut log, 1, 1, measured(ENDPOINTS_LEGACY, 100_000));
-    let second = measured(ENDPOINTS_LEGACY, 1_000);
-    let seconds_kept = (CURRENT_WINDOW + WATERMARK_WAIT).as_secs();
-    (2..seconds_kept + 5).for_each(|seq| merge_second(&mut log, 1, seq, second.clone()));
-    let bytes = log.state.to_bytes().len();
-    assert!(bytes < FRAME_BYTES_MAX - HISTORY_BYTES_MAX, "{bytes} bytes");
-    assert!(bytes > FRAME_BYTES_MAX / 5, "{bytes} bytes: the test measures something else than it says");
+mod extended {
+    use super::*;
+
+    #[test]
+    fn the_largest_run_that_goes_on_leaves_room_for_the_history() {
+        let mut log = Log::with_workers(&["a"]);
+        log.has_twin = false;
+        begin(
+            &mut log,
+            1,
+            &["p95 < 1s for 30s", "rps > 1 for 30s", "max(/api/v1/resources/of/some/kind/7) < 1s for 30s"],
+        );
+        // Fifty million requests so far, and 500 000 a second.
+        merge_second(&mut log, 1, 1, measured(ENDPOINTS_LEGACY, 100_000));
+        let second = measured(ENDPOINTS_LEGACY, 1_000);
+        let seconds_kept = (CURRENT_WINDOW + WATERMARK_WAIT).as_secs();
+        (2..seconds_kept + 5).for_each(|seq| merge_second(&mut log, 1, seq, second.clone()));
+        let bytes = log.state.to_bytes().len();
+        assert!(bytes < FRAME_BYTES_MAX - HISTORY_BYTES_MAX, "{bytes} bytes");
+        assert!(bytes > FRAME_BYTES_MAX / 5, "{bytes} bytes: the test measures something else than it says");
+    }
 }

@@ -10,6 +10,7 @@ mod paper;
 mod returning;
 mod runs;
 mod scenario;
+mod sessions;
 mod sharing;
 mod troubles;
 pub(super) mod true_figures;
