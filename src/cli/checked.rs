@@ -55,6 +55,7 @@ pub(super) fn check(
         problems.push(Problem::new(effective.origin("request-log"), "request-log", message.to_owned()));
     }
     let scenario = or_noted(source.scenario(flags, effective, environment, role), &mut problems);
+    problems.extend(request_log_conflict(flags, effective, environment, &scenario));
     // A program may bear the name of a folder.
     let is_python = !source.is_program() && is_locustfile(&scenario, &environment.current_dir);
     if !source.is_program() && !is_python {
@@ -88,6 +89,29 @@ pub(super) fn check(
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
         .collect();
     Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel, otlp }))
+}
+
+/// The request log is appended to its file, which would damage a scenario and be overwritten by a report.
+fn request_log_conflict(
+    flags: &Flags,
+    effective: &Effective,
+    environment: &Environment,
+    scenario: &Path,
+) -> Option<Problem> {
+    let log = environment.current_dir.join(flags.capture.request_log.as_ref()?);
+    let Outputs { html, json_file, summary_json, junit, .. } = outputs(&flags.output);
+    let files = [
+        ("--locustfile", Some(scenario.to_owned())),
+        ("--html", html),
+        ("--json-file", json_file),
+        ("--summary-json", summary_json),
+        ("--junit", junit),
+        ("--logfile", flags.logging.logfile.clone()),
+    ];
+    let is_log = |file: &PathBuf| environment.current_dir.join(file) == log;
+    let (option, _) = files.iter().find(|(_, file)| file.as_ref().is_some_and(is_log))?;
+    let message = format!("{option} names the same file; the request log needs its own");
+    Some(Problem::new(effective.origin("request-log"), "request-log", message))
 }
 
 /// Why an option for Python projects has no effect.

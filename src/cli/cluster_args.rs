@@ -127,7 +127,7 @@ pub(crate) struct ClusterRunArgs {
     #[arg(long, value_name = "POLICY")]
     pub(crate) on_worker_loss: Option<OnWorkerLoss>,
     /// Run on this many workers, and leave the others to other runs [default: all that are selected]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "N", value_parser = super::values::workers)]
     pub(crate) workers: Option<u32>,
     /// Print the id of the run and return; 'akrida runs follow' picks it up
     #[arg(long, conflicts_with = "keep_scenario")]

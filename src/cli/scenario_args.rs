@@ -76,7 +76,7 @@ pub struct StartChanges {
     #[arg(long, value_name = "LABEL")]
     pub profile: Option<String>,
     /// Run on this many workers [default: all that match]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = super::values::workers)]
     pub workers: Option<u32>,
     /// Run on workers with all these tags only [default: all workers]
     #[arg(long, value_name = "TAG,...", value_delimiter = ',')]

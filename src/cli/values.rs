@@ -52,6 +52,11 @@ pub(crate) fn max_names(text: &str) -> Result<u32, String> {
     whole_number(text, 1, limits::ENDPOINTS_MAX as u64).map(|names| names as u32)
 }
 
+/// The number of workers of a run.
+pub(crate) fn workers(text: &str) -> Result<u32, String> {
+    whole_number(text, 1, akrida_state::limits::WORKERS_MAX as u64).map(|workers| workers as u32)
+}
+
 /// An exit code of a process.
 pub(crate) fn exit_code(text: &str) -> Result<i32, String> {
     whole_number(text, 0, 255).map(|code| code as i32)

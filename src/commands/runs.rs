@@ -52,6 +52,12 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Compare { base, new, tolerance, json } => {
             let new = view(client, new).await?;
             let base = if base == BASELINE { baseline(client, &new).await? } else { view(client, base).await? };
+            for active in [&base, &new].into_iter().filter(|view| view.run.status != Status::Stopped) {
+                print_to_stderr(&format!(
+                    "warning: run {} is still active; its results are incomplete\n",
+                    active.run.id
+                ));
+            }
             let comparison = Comparison::of(&base, &new, *tolerance);
             print_all(if *json { format!("{:#}\n", comparison.to_json()) } else { comparison.to_text() })?;
             if comparison.has_regressed() || comparison.has_no_base() {
@@ -81,7 +87,16 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
 }
 
 async fn view(client: &ClusterClient, name: &str) -> anyhow::Result<RunView> {
-    Ok(client.view(named(client, name).await?).await?)
+    let id = named(client, name).await?;
+    let error = match client.view(id).await {
+        Ok(view) => return Ok(view),
+        Err(error) => error,
+    };
+    let queue = client.queue().await.unwrap_or_default();
+    match queue.iter().position(|entry| run_id(&entry.id) == Some(id)) {
+        Some(ahead) => bail!("run {id} is queued at position {}; 'akrida runs follow {id}' waits for it", ahead + 1),
+        None => Err(error.into()),
+    }
 }
 
 /// The run that a stop is for. Of several active runs, only an id tells which one is meant.

@@ -67,6 +67,7 @@ fn two_runs_go_on_side_by_side_and_a_third_waits_for_both() {
     assert!(fail(run(&cluster, &targets[2], &["--workers", "1"])).contains("not enough free workers"));
     let [cancelled, third] = [(); 2].map(|()| detach(&cluster, &targets[2], &["-t", "1s", "--wait-for-turn", "1m"]));
     assert_eq!(ids(&json_of(&cluster, &["queue"])), [&cancelled, &third]);
+    assert!(fail(akrida(&cluster, &["runs", "show", &third])).contains("is queued at position 2"));
     assert_eq!(ids(&json_of(&cluster, &["list"])), [&second, &first]);
     succeed(akrida(&cluster, &["runs", "cancel", &cancelled]));
     assert!(fail(akrida(&cluster, &["runs", "follow", &cancelled])).contains("it was cancelled"));

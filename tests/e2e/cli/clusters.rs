@@ -122,6 +122,12 @@ fn what_is_wrong_is_a_usage_error() {
     assert!(problems(&["run"])[0].contains("needs --masters or AKRIDA_MASTERS"));
     assert!(problems(&["run", "--masters", "a:0"])[0].starts_with("--masters: invalid master address \"a:0\""));
     assert!(problems(&["run", "--masters", "a", "--users", "ten"])[0].starts_with("--users"));
+    assert!(problems(&["run", "--masters", "a", "--workers", "two"])[0].contains("allowed: 1 to 10000"));
+    assert!(problems(&["--workers", "2"])[0].contains("it is for 'akrida run'"));
+    assert!(
+        problems(&["--request-log", "./out", "--summary-json", "out"])[0].contains("--summary-json names the same")
+    );
+    assert!(problems(&["--request-log", "akrida.yml"])[0].contains("--locustfile names the same"));
     for arguments in [
         &["run", "--masters"][..],
         &["run", "--masters", "a", "--on-worker-loss", "cry"],

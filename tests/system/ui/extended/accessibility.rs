@@ -16,8 +16,8 @@ const SERIOUS: &str = "window.broken.filter(rule => ['serious', 'critical'].incl
 /// More places than the keyboard stops at on any page.
 const PLACES_MAX: usize = 150;
 
-#[test]
-fn every_page_is_usable_by_everybody_in_both_colours() {
+/// Signs in and starts a run by keyboard.
+fn browse_a_run() -> (Site, Browser) {
     let login = Some("ann:of-ann".to_owned());
     let site = Site::start_as(&["-u", "2", "-r", "50", "-t", "10m"], Options { login, ..Options::default() });
     let browser = site.browse(site.cluster.leader());
@@ -34,22 +34,37 @@ fn every_page_is_usable_by_everybody_in_both_colours() {
     browser.type_keys(ESCAPE);
     browser.await_that("document.querySelector('.chooser[open]') === null");
     assert_eq!(browser.value("document.activeElement.innerText"), "Columns", "it has the focus again");
-    for (width, height) in [(1_400, 1_000), (400, 900)] {
-        browser.resize(width, height);
-        for page in PAGES {
-            show(&browser, page);
-            assert_usable(&browser, page);
-        }
-        for button in ["Edit", "New run", "?"] {
-            browser.press(button);
-            browser.await_that("document.querySelector('dialog') !== null");
-            assert_usable(&browser, button);
-            browser.type_keys(ESCAPE);
-            browser.await_that("document.querySelector('dialog') === null");
-            assert_eq!(browser.value("document.activeElement.innerText"), button, "it has the focus again");
-        }
-        browser.click(".actions [aria-label^=Switch]");
+    (site, browser)
+}
+
+fn assert_all_are_usable(browser: &Browser) {
+    for page in PAGES {
+        show(browser, page);
+        assert_usable(browser, page);
     }
+    for button in ["Edit", "New run", "?"] {
+        browser.press(button);
+        browser.await_that("document.querySelector('dialog') !== null");
+        assert_usable(browser, button);
+        browser.type_keys(ESCAPE);
+        browser.await_that("document.querySelector('dialog') === null");
+        assert_eq!(browser.value("document.activeElement.innerText"), button, "it has the focus again");
+    }
+}
+
+#[test]
+fn every_page_is_usable_on_a_phone_in_the_other_theme() {
+    let (_site, browser) = browse_a_run();
+    browser.click(".actions [aria-label^=Switch]");
+    browser.resize(400, 900);
+    assert_all_are_usable(&browser);
+}
+
+#[test]
+fn every_page_is_usable_on_a_large_screen() {
+    let (_site, browser) = browse_a_run();
+    browser.resize(1_400, 1_000);
+    assert_all_are_usable(&browser);
     browser.resize(2_560, 1_440);
     PAGES.iter().for_each(|page| show(&browser, page));
     // The first place of the page.

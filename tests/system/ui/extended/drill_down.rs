@@ -18,7 +18,9 @@ const MARKUP: &str = "</pre><script>document.title='owned'</script><img src=y on
 fn site_with_failures() -> (Site, Value) {
     let site = Site::start_on(&["worker-1", "worker-2"], &[], Options { masters: 1, ..Options::default() });
     let evil = json!({
-        "post": "/echo", "name": NAME, "headers": {"X-Evil": MARKUP}, "body": MARKUP, "check": {"status": 201},
+        "post": "/echo", "name": NAME, "headers": {"X-Evil": MARKUP}, "body": MARKUP,
+        // Below status 400, a response's body is kept only if a check reads it.
+        "check": {"status": 201, "body": "{"},
     });
     let mut steps = vec![evil.clone(), evil, json!({"get": "/delay/50", "name": "/slow"})];
     steps
