@@ -59,11 +59,11 @@ fn await_idle(cluster: &Cluster) {
     cluster.await_that("the end of the run", is_idle);
 }
 
-/// Writes a scenario of three requests to this path, with a secret.
+/// Writes a scenario of three requests below this path, to the number in a secret.
 fn write_shop(cluster: &Cluster, path: &str) {
     let text = format!(
         "variables: {{ key: '${{SHOP_KEY}}' }}\nload: {{ iterations: 3 }}\n\
-         users: {{ A: {{ tasks: {{ t: 'GET {path}?key={{{{ key }}}}' }} }} }}\n"
+         users: {{ A: {{ tasks: {{ t: 'GET {path}/{{{{ key[4:] }}}}' }} }} }}\n"
     );
     fs::write(cluster.folder().join("shop.yml"), text).unwrap();
 }
@@ -74,7 +74,7 @@ fn a_run_is_repeated_with_its_own_version_after_the_name_and_the_leader_have_cha
     let target = Target::start(&["--access-log", log.path().to_str().unwrap()]);
     let mut cluster = shared_cluster(3);
     let save = format!("scenarios save shop -f shop.yml -H {} -u 1 --profile nightly", target.url());
-    write_shop(&cluster, "/products/1");
+    write_shop(&cluster, "/products");
     expect(&cluster, "ann", &save, 0);
     let report = expect(&cluster, "ann", "scenarios start shop", 0);
     assert!(report.contains("Started by         ann"), "{report}");
@@ -92,7 +92,7 @@ fn a_run_is_repeated_with_its_own_version_after_the_name_and_the_leader_have_cha
     expect(&cluster, "bob", "runs again previous", 0);
 
     let requests = || fs::read_to_string(log.path()).unwrap();
-    let counts = || ["/products/1?key=key-1", "/gone?key=key-1"].map(|path| requests().matches(path).count());
+    let counts = || ["/products/1 ", "/gone/1 "].map(|path| requests().matches(path).count());
     cluster.await_that("the target's log", || (counts().iter().sum::<usize>() >= 9).then_some(()));
     assert_eq!(counts(), [6, 3], "{}", requests());
     let trend = printed_json(&cluster, "runs trend shop --json");

@@ -50,6 +50,7 @@ pub struct SaveScenario {
     pub text: Option<String>,
     /// The defaults of its starts; unchanged if `None`.
     #[serde(default)]
+    #[schema(inline)]
     pub load: Option<RunParams>,
     /// The name to record if the cluster requires no authentication.
     #[serde(default)]

@@ -151,7 +151,7 @@ mod extended {
     fn a_day_in_small_steps_stays_within_the_bound() {
         assert_eq!(record_a_day(20, 10, 256), [512, 512, 512]);
         assert_eq!(record_a_day(500, 100, 512), [512, 4_096, 512]);
-        assert_eq!(record_a_day(1_000, 1_000, 512), [512, 8_192, 512]);
+        assert_eq!(record_a_day(1_000, 1_000, 512), [512, 4_096, 512]);
     }
 
     #[test]

@@ -75,7 +75,7 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
     for (label, position) in [("third", 1), ("fourth", 2)] {
         start_on_one_worker(&browser, label);
         let text = format!("({label}) is number {position} in the queue");
-        browser.await_that(&format!("document.querySelector('.queued')?.innerText.includes('{text}') === true"));
+        browser.await_that(&format!("document.querySelector('.card.queued')?.innerText.includes('{text}') === true"));
     }
     assert_usable(&browser, "a queued run");
     browser.press("Queue");
@@ -152,7 +152,8 @@ fn a_named_scenario_is_run_repeated_exactly_and_shown_as_a_trend() {
     browser.click("[aria-label='Named scenarios'] tbody a");
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Buyer') === true");
     edit(&site.text, "Seller");
-    browser.press("Save");
+    // By its text, the column "Saved" would be found first.
+    browser.click(".scenario .tools button:nth-of-type(2)");
     browser.await_that("!document.querySelector('.scenario h2').innerText.includes('unsaved')");
     assert_usable(&browser, "named scenarios");
     browser.press("Overview");
