@@ -52,7 +52,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Compare { base, new, tolerance, json } => {
             let new = view(client, new).await?;
             let base = if base == BASELINE { baseline(client, &new).await? } else { view(client, base).await? };
-            for active in [&base, &new].into_iter().filter(|view| view.run.status != Status::Stopped) {
+            for active in [&base, &new].into_iter().filter(|view| view.status != Status::Stopped) {
                 print_to_stderr(&format!(
                     "warning: run {} is still active; its results are incomplete\n",
                     active.run.id
