@@ -14,14 +14,14 @@ use crate::support::target::Target;
 /// The sum of a figure over the points of a series.
 fn sum(series: &Value, figure: &str) -> u64 {
     let points = series["points"].as_array().unwrap_or_else(|| panic!("no series: {series}"));
-    points.iter().map(|point| point[figure].as_u64().unwrap()).sum()
+    points.iter().map(|point| point[figure].as_u64().expect("a count")).sum()
 }
 
 /// The requests in a CSV file of series, within the warm-up or after it.
 fn requests_in(file: &Path, is_warm_up: bool) -> u64 {
-    let text = std::fs::read_to_string(file).unwrap();
+    let text = std::fs::read_to_string(file).expect("a file");
     let rows = text.lines().map(|row| row.split(',').collect::<Vec<_>>());
-    rows.filter(|row| row[4] == is_warm_up.to_string()).map(|row| row[5].parse::<u64>().unwrap()).sum()
+    rows.filter(|row| row[4] == is_warm_up.to_string()).map(|row| row[5].parse::<u64>().expect("a count")).sum()
 }
 
 #[test]
