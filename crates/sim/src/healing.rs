@@ -20,8 +20,9 @@ use crate::world::World;
 
 /// How often the world looks.
 const LOOK_EVERY_US: u64 = 200 * MS;
-/// How long any stage may take. Longer than a lease, a drain, a rebalance and a few time-outs together.
-const STAGE_US_MAX: u64 = 90 * SECOND;
+/// How long any stage may take. Longer than a lease, a drain, a rebalance and a few timeouts together, and than loads
+/// that follow each other while workers report every 10 s.
+const STAGE_US_MAX: u64 = 120 * SECOND;
 /// How long the new run goes on once all users are there.
 const SERVED_US: u64 = 6 * SECOND;
 

@@ -123,7 +123,10 @@ impl World {
         if now_us < host.stalled_until_us {
             return;
         }
-        host.status.take_if(|status| status.run != run);
+        // One process hosts one run. Otherwise it could return to a run as its owner, having forgotten its setup.
+        if host.status.take_if(|status| status.run != run).is_some() && self.features.is_shared {
+            *host = Host::new(host.id.kind, &host.id.name, host.id.incarnation.0 + 1);
+        }
         if let Some(action) = host.next_action(now_us, is_chaos, self.bug, &mut self.random)
             && let Some(status) = &host.status
         {
