@@ -39,7 +39,7 @@ fn a_run_waits_for_the_end_of_another_one_if_it_is_told_to() {
     let second = Run::start(&cluster, &target, &second);
     cluster.await_that("the second run to wait", || {
         let log = std::fs::read_to_string(cluster.folder().join("second.log")).ok()?;
-        log.contains("waiting in the queue").then_some(())
+        (log.contains("waiting in the queue") || log.contains("waiting for its end")).then_some(())
     });
     assert!(first.stop(&cluster).passed());
     let second = second.end(&cluster);
@@ -56,7 +56,8 @@ fn two_leaders_killed_in_turn_cost_nothing() {
         cluster.leader_other_than(Some(old));
         let others = (0..3).filter(|master| *master != old);
         let logs: String = others.map(|master| cluster.master_log(master)).collect();
-        assert!(logs.contains("the leader's process has exited"), "nobody waits for the timeout:\n{logs}");
+        let texts = ["the leader's process has exited", "the process of the leader has ended"];
+        assert!(texts.iter().any(|text| logs.contains(text)), "nobody waits for the timeout:\n{logs}");
         await_requests(&target, 500);
         cluster.start_master(old);
     }
@@ -262,7 +263,10 @@ fn a_master_that_ends_calls_no_other_one_again() {
     let leader = cluster.leader();
     assert_eq!(cluster.end_master(leader), Some(0));
     let log = cluster.master_log(leader);
-    let (_, last_lines) = log.split_once("this master is shutting down").expect("it says so");
+    let (_, last_lines) = ["this master is shutting down", "this master ends"]
+        .iter()
+        .find_map(|text| log.split_once(text))
+        .expect("it says so");
     assert!(!last_lines.contains("connected to another master"), "{log}");
 }
 

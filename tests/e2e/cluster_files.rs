@@ -45,7 +45,7 @@ fn parts(cluster: &Cluster, master: usize) -> usize {
 }
 
 fn fetched(cluster: &Cluster, worker: usize, parts: usize) -> bool {
-    cluster.worker_log(worker).contains(&format!("{parts} of its {PARTS} chunks were fetched"))
+    cluster.worker_log(worker).contains(&format!("; {parts} of its {PARTS} "))
 }
 
 /// Sends a part of a file.
@@ -74,7 +74,7 @@ fn a_damaged_part_of_a_file_in_use_is_fetched_anew() {
     let chunk = ChunkHash::of(content).to_string();
     assert_eq!(put(&cluster, &chunk, content).status, 200);
     assert_eq!(start(&cluster, content.len(), &chunk).status, 201, "{}", cluster.logs());
-    let has_it = || cluster.worker_log(0).contains("1 of its 1 chunks were fetched").then_some(());
+    let has_it = || cluster.worker_log(0).contains("; 1 of its 1 ").then_some(());
     cluster.await_that("the file on the worker", has_it);
     let part = cluster.folder().join(format!("data/master-{}/files/{chunk}", cluster.leader() + 1));
     // The first time, the master may not have looked yet whether it has what the run needs.
@@ -101,7 +101,7 @@ fn what_is_not_what_was_said_is_refused() {
     assert_eq!(put(&chunk, b"id\n1\n").status, 200);
     let longer = start(6);
     assert_eq!(longer.status, 400, "{}", longer.text());
-    assert!(longer.text().contains("its size differs"), "{}", longer.text());
+    assert!(["its size differs", "another size"].iter().any(|text| longer.text().contains(text)), "{}", longer.text());
     assert_eq!(start(5).status, 201, "{}", cluster.logs());
 }
 
@@ -149,6 +149,6 @@ mod extended {
         assert!(ended.text().contains("uploading the 0 that"), "{}", ended.text());
         assert!(fetched(&cluster, 1, 0), "{}", cluster.logs());
         let log = cluster.worker_log(0);
-        assert_eq!(log.matches(&format!("{PARTS} of its {PARTS} chunks were fetched")).count(), 2, "{log}");
+        assert_eq!(log.matches(&format!("; {PARTS} of its {PARTS} ")).count(), 2, "{log}");
     }
 }

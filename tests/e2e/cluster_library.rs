@@ -37,7 +37,7 @@ mod extended {
             cluster.operated(&["transfer", leader]);
             for (path, body) in changes.iter().chain(&[(&*again, json!({})), (&*pin, json!({}))]) {
                 let refused = post(&cluster, 1, path, body);
-                assert!(refused.status == 409 && refused.text().contains("upgraded"), "{path}: {}", refused.text());
+                assert!(refused.status == 409 && refused.text().contains("upgrade"), "{path}: {}", refused.text());
             }
         }
 

@@ -28,7 +28,7 @@ pub(super) async fn start(
             Err(error) if error.is_run_active() && may_wait() => error,
             done => return done,
         };
-        tracing::info!("another run goes on; this one waits for its end, in no order: not all masters know the queue");
+        tracing::info!("another run is active; waiting for its end, in no order, as not all masters support the queue");
         loop {
             // First, so that a cluster which refuses the run without being busy is not asked without a pause.
             sleep(limits::CLIENT_TURN_EVERY).await;
