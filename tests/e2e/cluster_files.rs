@@ -136,7 +136,7 @@ mod extended {
         assert_eq!((text.lines().count(), ended.exchanges()), (ROWS, ROWS as u64), "{}", cluster.logs());
         assert!((0..2).all(|worker| fetched(&cluster, worker, PARTS)), "{}", cluster.logs());
 
-        // The second run finds the file where it was, but for a worker that has lost its disk.
+        // The second run finds the file where it was, except on a worker that has lost its disk.
         cluster.kill_worker(0);
         fs::remove_dir_all(cluster.folder().join("data/worker-1")).expect("its data");
         cluster.start_worker(0);

@@ -14,7 +14,7 @@ use super::{At, Coordinator, Now};
 pub(super) struct RunControl {
     pub(super) clock: PlanClock,
     pub(super) deltas: Deltas,
-    /// Whether this leader took the lead in mid-run, or went on after it had stood still, until that is noted.
+    /// Whether this master became leader in mid-run, or resumed after a pause, until that is recorded.
     pub(super) took_over: bool,
     /// Since when the participants get ready.
     pub(super) preparing_since_us: u64,

@@ -32,7 +32,7 @@ impl Timeline {
         let is_final = view.status == Status::Stopped;
         let last = self.0.filter(|last| last.run == run);
         let is_stale = last.is_some_and(|last| {
-            // The launch sets the start of the statistics anew, possibly by another master's clock.
+            // The launch resets the start of the statistics, possibly by another master's clock.
             let is_behind = last.requests > 0 && (since_unix_ms, requests) < (last.since_unix_ms, last.requests);
             last.is_final || (is_behind && !is_final)
         });
