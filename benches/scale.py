@@ -138,7 +138,7 @@ def measure(akrida: Path, stubs: Path, workers: int, endpoints: int, watch_s: fl
         took_s, leader_s, follower_s, stubs_s, written, elections, requests = (
             after - first for first, after in zip(before, counters()))
         leader_bytes, detail = leader.peak_rss_bytes(), detail_of(cluster)
-        waits = waits_of(crowds, before[0], before[0] + took_s)
+        waits = waits_of(crowds, before[0])
     fifth = max(1, len(waits) // 5)
     growth_ms = percentile(waits[-fifth:], 0.5) - percentile(waits[:fifth], 0.5)
     deltas = max(1, requests / (endpoints * SAMPLES))
@@ -176,17 +176,19 @@ def detail_of(cluster: Cluster) -> str:
     return ", ".join(word for sign, word in signs.items() if sign in notes) or "full"
 
 
-def waits_of(crowds: list[Process], from_unix_s: float, to_unix_s: float) -> list[Counter[int]]:
-    """Ends the stubs. For each second in which they sealed deltas: how many waited how many milliseconds."""
-    # Deltas that are still on their way count with what they have waited, which should be more than a goal.
-    time.sleep(2)
+def waits_of(crowds: list[Process], from_unix_s: float) -> list[Counter[int]]:
+    """Ends the stubs. For each second: how many deltas were acknowledged after how many milliseconds.
+
+    Those that are still on their way count in the last second, with what they have waited.
+    """
     for crowd in crowds:
         crowd.interrupt()
     seconds: dict[int, Counter[int]] = {}
     for crowd in crowds:
-        crowd.wait(SETTLE_S)
+        if crowd.wait(SETTLE_S) != 0:
+            raise BenchError(f"the stubs failed\n{crowd.last_words()}")
         for second, waits in json.loads(crowd.log.read_text().splitlines()[-1]).items():
-            if from_unix_s <= int(second) < to_unix_s:
+            if int(second) >= from_unix_s:
                 seconds.setdefault(int(second), Counter()).update({int(ms): count for ms, count in waits.items()})
     if not seconds:
         raise BenchError("the stubs sealed no deltas")

@@ -166,17 +166,18 @@ class Cluster:
 
     def _status_of(self, master: int, path: str) -> int:
         with suppress(OSError, http.client.HTTPException):
-            return self._get(master, path)[0]
+            return self._get(master, path, 1)[0]
         return 0
 
     def _json_of(self, master: int, path: str) -> dict | None:
         with suppress(OSError, http.client.HTTPException, ValueError):
-            status, body = self._get(master, path)
+            # A status lists all workers.
+            status, body = self._get(master, path, 10)
             return json.loads(body) if status == 200 else None
         return None
 
-    def _get(self, master: int, path: str) -> tuple[int, bytes]:
-        client = http.client.HTTPConnection("127.0.0.1", self._web[master], timeout=1)
+    def _get(self, master: int, path: str, timeout_s: float) -> tuple[int, bytes]:
+        client = http.client.HTTPConnection("127.0.0.1", self._web[master], timeout=timeout_s)
         try:
             client.request("GET", path)
             answer = client.getresponse()

@@ -3,7 +3,7 @@
 //!
 //! Each has the links and the decisions of a real worker, and reports so many samples of each endpoint each second. They
 //! are numbered from `FIRST`, and run until they are interrupted. Then the time from sealing a delta to its
-//! acknowledgement is printed as JSON: counts by the Unix second of the sealing, and by milliseconds.
+//! acknowledgement is printed as JSON: counts by the Unix second of the acknowledgement, and by milliseconds.
 
 mod measured;
 
@@ -42,15 +42,15 @@ struct Pending {
     /// They bypass the worker's outbox, and are added when the delta is sent.
     endpoints: PackedEndpoints,
     sealed: Instant,
-    unix_s: u64,
 }
 
 impl Shared {
     /// Records how long a stub's deltas up to this one have waited.
     fn settle(&mut self, stub: usize, seq: Seq) {
+        let unix_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         while let Some(done) = self.pending[stub].pop_front_if(|pending| pending.seq <= seq) {
             let waited_ms = done.sealed.elapsed().as_millis() as u64;
-            *self.waits.entry(done.unix_s).or_default().entry(waited_ms).or_default() += 1;
+            *self.waits.entry(unix_s).or_default().entry(waited_ms).or_default() += 1;
         }
     }
 }
@@ -136,8 +136,7 @@ impl Stub {
         self.sealed = Some((seq, sealed));
         let mut shared = self.shared.borrow_mut();
         let (endpoints, measurements) = shared.pool.next(seconds);
-        let unix_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-        shared.pending[self.number].push_back(Pending { seq, endpoints, sealed, unix_s });
+        shared.pending[self.number].push_back(Pending { seq, endpoints, sealed });
         RunEvent::Sealed(Box::new(Sealed { users: vec![1], cpu_permille: 10, measurements, ..Sealed::default() }))
     }
 

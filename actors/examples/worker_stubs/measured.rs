@@ -7,6 +7,7 @@ use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::{EndpointMeasurements, ErrorCount, ErrorKey, Measurements};
+use akrida_model::stats::resolution::Resolution;
 
 /// Endpoints in all draws of a pool, at least. With few draws the totals would fill too few buckets.
 const ENDPOINTS_MIN: usize = 500_000;
@@ -29,14 +30,14 @@ pub(super) struct Pool {
 impl Pool {
     pub(super) fn new(workers: usize, endpoints: usize, samples_per_s: u64) -> Self {
         let count = (workers + workers / 2).max((ENDPOINTS_MIN / endpoints.max(1)).min(2_000));
-        let draws = (0..count).map(|_| draw(endpoints, samples_per_s)).collect();
+        let draws = (0..count).map(|_| draw(endpoints, samples_per_s, 1)).collect();
         Self { endpoints, samples_per_s, draws: [(1, draws)].into(), turn: 0 }
     }
 
     /// What a worker measures in about so many seconds.
     pub(super) fn next(&mut self, seconds: u64) -> Draw {
         let seconds = [10, 5, 2].into_iter().find(|width_s| *width_s <= seconds).unwrap_or(1);
-        let wide = || (0..WIDE_DRAWS).map(|_| draw(self.endpoints, self.samples_per_s * seconds)).collect();
+        let wide = || (0..WIDE_DRAWS).map(|_| draw(self.endpoints, self.samples_per_s, seconds)).collect();
         let draws = self.draws.entry(seconds).or_insert_with(wide);
         self.turn += 1;
         draws[self.turn % draws.len()].clone()
@@ -44,8 +45,10 @@ impl Pool {
 }
 
 /// Log-normal latencies with medians from 5 to 80 ms, and their times to the first byte. One request in 100 opens a
-/// connection, and one in 1000 fails.
-fn draw(endpoints: usize, samples: u64) -> Draw {
+/// connection, and one in 1000 fails. They are rounded as a worker's are in an interval of so many seconds.
+fn draw(endpoints: usize, samples_per_s: u64, seconds: u64) -> Draw {
+    let samples = samples_per_s * seconds;
+    let digits = Resolution { interval_s: seconds as u32, ..Resolution::default() }.interval_digits();
     let mut rest = Measurements { http_exchanges: endpoints as u64 * samples, ..Measurements::default() };
     let mut all = BTreeMap::new();
     for number in 0..endpoints {
@@ -65,6 +68,7 @@ fn draw(endpoints: usize, samples: u64) -> Draw {
             let count = ErrorCount { occurrences: measured.failures(), first_seen_us: 0, last_seen_us: 0 };
             rest.errors.insert(ErrorKey::bounded(key.clone(), "status was 503"), count);
         }
+        measured.round(digits);
         all.insert(key, measured);
     }
     let lag = rest.schedule_lag.insert(Histogram::new(PHASE_DIGITS));

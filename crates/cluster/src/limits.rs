@@ -118,9 +118,9 @@ pub const PROPOSAL_WAIT: Duration = Duration::from_secs(5);
 pub const PROPOSALS_MAX: usize = 1_024;
 
 /// Statistics that a leader replicates per second at full detail.
-pub const STATISTICS_BYTES_PER_S: u64 = 4_000_000;
+pub const STATISTICS_BYTES_PER_S: u64 = 3_000_000;
 
-/// How many seconds' worth of that may be exceeded before latencies are rounded.
+/// How many seconds' worth of that may be exceeded, with the next entry, before its latencies are rounded.
 pub const ROUND_BEYOND_S: u64 = 2;
 
 /// How many before entries are delayed. No entry is larger, unless it has a single delta.
@@ -154,7 +154,7 @@ pub const LAG_MAX: Duration = Duration::from_secs(3);
 pub const NARROW_AFTER: Duration = Duration::from_secs(60);
 
 /// How long each hundred workers delay the leader's next check of all workers' timers.
-pub const SWEEP_PAUSE_PER_100_WORKERS: Duration = Duration::from_millis(10);
+pub const SWEEP_PAUSE_PER_100_WORKERS: Duration = Duration::from_millis(50);
 
 /// How long each hundred workers delay the next confirmation of leadership, so that one serves many heartbeats.
 pub const CONFIRM_PAUSE_PER_100_WORKERS: Duration = Duration::from_millis(5);
@@ -165,9 +165,9 @@ pub const CONFIRM_PAUSE_MAX: Duration = Duration::from_millis(40);
 /// The widest interval between two entries of statistics.
 pub const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Size of the deltas that a leader keeps until they are proposed; workers send further ones again. One entry merges
-/// up to half of it.
-pub const DELTAS_BUFFERED_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Size of the deltas that a leader keeps until they are proposed; workers send further ones again. It outlasts an
+/// election or a slow disk: deltas that come again are of few workers and many seconds, and merge badly.
+pub const DELTAS_BUFFERED_BYTES_MAX: usize = 512 * 1024 * 1024;
 
 /// How long a new leader waits for a majority of the participants to say where they are in plan time; then one is enough.
 pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);

@@ -4,6 +4,7 @@ use akrida_cluster::wire::body::unpack;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::MergedIntervals;
@@ -25,7 +26,7 @@ fn commands() -> Vec<Command> {
     [1_000, 2_000, 90_000].into_iter().for_each(|latency_us| endpoint.ok_latency.record(latency_us));
     let (interval, mut intervals) = (first_second(measurements), MergedIntervals::default());
     intervals.add(&worker, &interval);
-    intervals.count_worker(&worker, &interval);
+    intervals.credit_worker(&worker, &interval, Counts::of_requests(&interval.measurements));
     let (first, last) = (Seq(1), Seq(1));
     let part = DeltaPart { worker: worker.clone(), incarnation, first, last, finished: false, exchanges_so_far: 0 };
     let spec = RunSpec::of_one_class("shop.yml", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));

@@ -2,6 +2,7 @@
 
 use akrida_model::ids::WorkerId;
 use akrida_model::stats::breakdown::Breakdown;
+use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::run::MergedIntervals;
@@ -26,7 +27,7 @@ fn view(endpoints: &[String], workers: &[String], seconds: u64) -> RunView {
             }
             let worker = WorkerId((**worker).into());
             intervals.add(&worker, &interval);
-            intervals.count_worker(&worker, &interval);
+            intervals.credit_worker(&worker, &interval, Counts::of_requests(&interval.measurements));
         }
         breakdown.add(&intervals, &intervals.seconds[&(0, second)].measurements);
     }

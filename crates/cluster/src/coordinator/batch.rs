@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::WorkerId;
-use akrida_model::limits::ENDPOINTS_DEFAULT;
+use akrida_model::limits::{ENDPOINTS_DEFAULT, ROUNDED_LATENCY_DIGITS};
 use akrida_model::samples::Samples;
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::endpoint::EndpointKey;
@@ -43,6 +43,14 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) ->
         downgrade(second, cluster_version);
     }
     DeltaBatch { run: run.id(), parts: parts.into_values().collect(), intervals }
+}
+
+/// Rounds the latencies of a batch, and records that.
+pub(super) fn round(batch: &mut DeltaBatch) {
+    for MergedInterval { measurements, .. } in batch.intervals.seconds.values_mut() {
+        measurements.resolution.rounded_requests = measurements.requests();
+        measurements.round_latencies(ROUNDED_LATENCY_DIGITS);
+    }
 }
 
 /// The endpoints of each second. A name that the run's totals have keeps its row, however many new ones come with it.

@@ -18,14 +18,13 @@ use crate::wire::packed_delta::PackedDelta;
 /// A statistics segment, and a second of plan time.
 type Second = (u32, u64);
 
-/// Size of the deltas that one entry merges.
-const BATCH_INPUT_BYTES_MAX: usize = limits::DELTAS_BUFFERED_BYTES_MAX / 2;
+/// Size of the deltas that one entry merges. The coordinator does nothing else meanwhile.
+fn batch_input_bytes_max(settings: &Settings) -> usize {
+    settings.buffered_bytes_max / 4
+}
 
 /// What a delta counts as beyond its serialized size.
 const DELTA_OVERHEAD_BYTES: usize = 256;
-
-/// The usual size of a serialized bucket.
-const BUCKET_BYTES: u64 = 2;
 
 /// Deltas of one run that came and are not applied. They are proposed one batch at a time: the next one gathers while one
 /// is under way. A batch takes whole deltas, the oldest seconds first, since deltas of one second merge best.
@@ -78,7 +77,7 @@ pub(super) enum Receipt {
 
 impl Deltas {
     /// Takes a delta of a worker of which everything up to `applied` is safe.
-    pub(super) fn receive(&mut self, packed: PackedDelta, applied: Seq, now_us: u64) -> Receipt {
+    pub(super) fn receive(&mut self, packed: PackedDelta, applied: Seq, settings: &Settings, now_us: u64) -> Receipt {
         let delta = &packed.delta;
         let open = self.last_open.get(&delta.worker).copied().filter(|last| last.0 == delta.incarnation);
         let proposed = self.last_proposed.get(&delta.worker).filter(|last| last.0 == delta.incarnation);
@@ -92,7 +91,7 @@ impl Deltas {
         }
         let bytes = packed.endpoints.bytes().len() + packed_size(&delta.interval) as usize + DELTA_OVERHEAD_BYTES;
         self.overload.count(bytes, delta.interval.measurements.resolution.interval_s);
-        let is_full = self.open_bytes + bytes > limits::DELTAS_BUFFERED_BYTES_MAX && !self.open.is_empty();
+        let is_full = self.open_bytes + bytes > settings.buffered_bytes_max && !self.open.is_empty();
         if is_full || delta.seq != last.next() {
             let missing = (delta.seq.0 - last.0).min(limits::DELTAS_IN_FLIGHT_MAX as u64) as usize;
             self.turned_away.entry(delta.worker.clone()).or_insert((now_us, 0)).1 = bytes * missing;
@@ -119,16 +118,18 @@ impl Deltas {
             return None;
         }
         let version = at.state.cluster_version();
-        // An earlier version could not tell the user about it.
-        let rounds = version >= DETAILS && self.unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us);
-        let mut deltas = self.oldest();
-        let (batch, bytes, freed_buckets) = loop {
+        let mut deltas = self.oldest(settings);
+        let (batch, bytes, unrounded_bytes) = loop {
             let mut batch = batch::merge(&deltas, run, version);
-            let rounded = batch.intervals.seconds.values_mut().filter(|_| rounds);
-            let freed_buckets: usize = rounded.map(|second| second.measurements.round_latencies()).sum();
-            let bytes = packed_size(&batch);
+            let (mut bytes, mut unrounded_bytes) = (packed_size(&batch), self.unrounded_bytes);
+            unrounded_bytes.propose(bytes, rate, now_us);
+            // An earlier version could not tell the user about it.
+            if version >= DETAILS && unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us) {
+                batch::round(&mut batch);
+                bytes = packed_size(&batch);
+            }
             if bytes <= rate.saturating_mul(limits::DELAY_BEYOND_S) || deltas.len() == 1 {
-                break (batch, bytes, freed_buckets);
+                break (batch, bytes, unrounded_bytes);
             }
             deltas.truncate(deltas.len() / 2);
         };
@@ -136,7 +137,7 @@ impl Deltas {
             self.open.pop_first();
         }
         self.proposed_bytes.propose(bytes, rate, now_us);
-        self.unrounded_bytes.propose(bytes + freed_buckets as u64 * BUCKET_BYTES, rate, now_us);
+        self.unrounded_bytes = unrounded_bytes;
         let parts = batch.parts.iter();
         self.last_proposed = parts.map(|part| (part.worker.clone(), (part.incarnation, part.last))).collect();
         self.recount();
@@ -148,7 +149,7 @@ impl Deltas {
     fn is_due(&self, run: &Run, settings: &Settings, now_us: u64) -> bool {
         let Some(since_us) = self.open_since_us else { return false };
         let waited = Duration::from_micros(now_us.saturating_sub(since_us));
-        if waited >= settings.sync_interval || self.open_bytes > BATCH_INPUT_BYTES_MAX || self.open_ends > 0 {
+        if waited >= settings.sync_interval || self.open_bytes > batch_input_bytes_max(settings) || self.open_ends > 0 {
             return true;
         }
         // Counted once a second: this runs for every delta.
@@ -159,10 +160,10 @@ impl Deltas {
     }
 
     /// The deltas of the next batch: at least one.
-    fn oldest(&self) -> Vec<&PackedDelta> {
+    fn oldest(&self, settings: &Settings) -> Vec<&PackedDelta> {
         let mut bytes = 0;
         let fits = |open: &&OpenDelta| {
-            let has_room = bytes <= BATCH_INPUT_BYTES_MAX;
+            let has_room = bytes <= batch_input_bytes_max(settings);
             bytes += open.bytes;
             has_room
         };
@@ -202,12 +203,12 @@ impl Deltas {
 
     /// Workers whose deltas were turned away, longest waiting first, as far as there is room again. If all were asked at
     /// once, most would send in vain again.
-    pub(super) fn take_turned_away(&mut self) -> Vec<WorkerId> {
+    pub(super) fn take_turned_away(&mut self, settings: &Settings) -> Vec<WorkerId> {
         let mut waiting: Vec<_> = self.turned_away.iter().collect();
         waiting.sort_by_key(|(_, (since_us, _))| *since_us);
         let mut bytes = self.open_bytes;
         let fits = |(_, (_, missing_bytes)): &(&WorkerId, &(u64, usize))| {
-            let has_room = bytes < BATCH_INPUT_BYTES_MAX;
+            let has_room = bytes < batch_input_bytes_max(settings);
             bytes += missing_bytes;
             has_room
         };

@@ -89,6 +89,8 @@ pub struct Settings {
     pub sync_interval: Duration,
     /// Statistics of a run that are replicated per second at full detail.
     pub statistics_bytes_per_s: u64,
+    /// Size of the deltas of a run that wait to be proposed.
+    pub buffered_bytes_max: usize,
 }
 
 impl Default for Settings {
@@ -102,6 +104,7 @@ impl Default for Settings {
             ready_wait: limits::READY_WAIT,
             sync_interval: limits::SYNC_INTERVAL,
             statistics_bytes_per_s: limits::STATISTICS_BYTES_PER_S,
+            buffered_bytes_max: limits::DELTAS_BUFFERED_BYTES_MAX,
         }
     }
 }

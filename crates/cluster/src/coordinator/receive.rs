@@ -108,15 +108,15 @@ impl Coordinator {
         else {
             return Vec::new();
         };
-        if let Some(session) = self.sessions.get_mut(worker) {
-            session.ready = Some(run);
-        }
+        let is_repeated = self.sessions.get_mut(worker).is_some_and(|session| session.ready.replace(run) == Some(run));
         match (&participant.state, active.phase()) {
             (ParticipantState::Joining, _) => {
                 self.propose(Command::AdmitWorker { run, worker: worker.clone(), incarnation })
             }
             // Workers get ready roughly in order, so looking ahead spares a scan of those before, for each of them.
-            (_, RunPhase::Preparing) if self.is_any_unready(&active.participants()[position..], run) => Vec::new(),
+            (_, RunPhase::Preparing) if is_repeated || self.is_any_unready(&active.participants()[position..], run) => {
+                Vec::new()
+            }
             (_, RunPhase::Preparing) => self.launch_if_all_are_ready(active, at),
             _ => self.set_off(worker, active, position, at),
         }
@@ -193,12 +193,15 @@ impl Coordinator {
             // Nothing is added to a final result, or taken of who was given up.
             _ => return vec![to(&worker, ToWorker::Leave { run })],
         }
-        let receipt = self.control(run, at).deltas.receive(packed, applied, at.now.mono_us);
+        let settings = self.settings.clone();
+        let receipt = self.control(run, at).deltas.receive(packed, applied, &settings, at.now.mono_us);
         self.work.repeated_deltas += u64::from(matches!(receipt, Receipt::Safe | Receipt::UnderWay));
-        if matches!(receipt, Receipt::Kept | Receipt::TurnedAway)
-            && let Some(session) = self.sessions.get_mut(&worker)
-        {
-            (session.progress_us, session.delta_us) = (at.now.mono_us, Some(at.now.mono_us));
+        if let Some(session) = self.sessions.get_mut(&worker).filter(|_| receipt != Receipt::Gap) {
+            // Repeated deltas count, too: asking for them again while they still arrive would never end.
+            session.progress_us = at.now.mono_us;
+            if matches!(receipt, Receipt::Kept | Receipt::TurnedAway) {
+                session.delta_us = Some(at.now.mono_us);
+            }
         }
         match receipt {
             Receipt::Kept => self.propose_batch(run, at),
@@ -232,6 +235,7 @@ impl Coordinator {
     }
 
     pub(super) fn resend_turned_away(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
-        self.control(run, at).deltas.take_turned_away().iter().map(|worker| self.welcome(worker, at)).collect()
+        let settings = self.settings.clone();
+        self.control(run, at).deltas.take_turned_away(&settings).iter().map(|worker| self.welcome(worker, at)).collect()
     }
 }

@@ -36,9 +36,9 @@ pub(super) struct Session {
     pub(super) values_sent: Option<(u32, u64)>,
     /// The version of them that it confirmed, and of which run.
     pub(super) values_confirmed: Option<(RunId, u32)>,
-    /// When its deltas went on last, or it was asked for them.
+    /// When a delta came that left no gap, or it was asked for them.
     pub(super) progress_us: u64,
-    /// When its last delta came.
+    /// When its last new delta came.
     pub(super) delta_us: Option<u64>,
     /// The run in which its users have nothing left to do, and since when, in plan time.
     pub(super) idle: Option<(RunId, u64)>,

@@ -14,6 +14,7 @@ use akrida_model::bundle::BundleKind;
 use akrida_model::positional::is_set;
 use akrida_model::samples::{CaptureSettings, Samples};
 use akrida_model::stats::client_paths::ClientPaths;
+use akrida_model::stats::delta::Interval;
 use akrida_model::stats::resolution::Resolution;
 
 use super::frame::FrameKind;
@@ -30,12 +31,10 @@ impl ToWorker {
         match self {
             Self::IntervalWidth { .. } if protocol < 5 => None,
             // Such a worker keeps 500 names apart.
-            Self::Begin(mut assignment) if protocol < 5 && assignment.max_names.is_some() => {
-                assignment.max_names = None;
-                Self::Begin(assignment).for_protocol(protocol)
-            }
-            Self::Begin(mut assignment) if protocol < 5 && is_set(&assignment.capture) => {
-                assignment.capture = CaptureSettings::default();
+            Self::Begin(mut assignment)
+                if protocol < 5 && (assignment.max_names.is_some() || is_set(&assignment.capture)) =>
+            {
+                (assignment.max_names, assignment.capture) = (None, CaptureSettings::default());
                 Self::Begin(assignment).for_protocol(protocol)
             }
             Self::Hook(_) if protocol < 4 => None,
@@ -73,32 +72,29 @@ impl FromWorker {
                 Self::Delta(delta) => Some(Self::PackedDelta(PackedDelta { delta, endpoints })),
                 other => Some(other),
             },
-            Self::Delta(mut delta)
-                if protocol < 5 && delta.interval.measurements.resolution != Resolution::default() =>
-            {
-                delta.interval.measurements.resolution = Resolution::default();
-                Self::Delta(delta).for_protocol(protocol)
-            }
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
-            Self::Delta(mut delta) if protocol < 5 && !delta.interval.measurements.samples.is_empty() => {
-                delta.interval.measurements.samples = Samples::default();
-                Self::Delta(delta).for_protocol(protocol)
-            }
-            Self::Delta(mut delta) if protocol < 4 && !delta.interval.measurements.metrics.is_empty() => {
-                delta.interval.measurements.metrics.0.clear();
-                Self::Delta(delta).for_protocol(protocol)
-            }
             Self::Hook(_) if protocol < 4 => None,
-            Self::Delta(mut delta) if protocol < 3 => {
-                delta.interval.load = None;
-                delta.interval.measurements.client_paths = ClientPaths::default();
-                if protocol < 2 {
-                    delta.interval.measurements.fold_untimed();
-                }
+            Self::Delta(mut delta) => {
+                downgrade(&mut delta.interval, protocol);
                 Some(Self::Delta(delta))
             }
             other => Some(other),
         }
+    }
+}
+
+fn downgrade(Interval { measurements, load, .. }: &mut Interval, protocol: u8) {
+    if protocol < 5 {
+        (measurements.resolution, measurements.samples) = (Resolution::default(), Samples::default());
+    }
+    if protocol < 4 {
+        measurements.metrics.0.clear();
+    }
+    if protocol < 3 {
+        (*load, measurements.client_paths) = (None, ClientPaths::default());
+    }
+    if protocol < 2 {
+        measurements.fold_untimed();
     }
 }
 

@@ -13,7 +13,7 @@ pub struct Outbox {
     deltas: VecDeque<Delta>,
     /// How many of them, from the oldest, were sent to the current leader.
     sent: usize,
-    /// When something was acknowledged last, or the first of those that are on their way was sent last.
+    /// When something was acknowledged last, or the first of those that are on their way was sent, or a probe.
     moved_us: u64,
     /// The same, but however often it was sent since then. `None` when nothing is on its way.
     unanswered_since_us: Option<u64>,
@@ -62,16 +62,16 @@ impl Outbox {
         (self.sent, self.unanswered_since_us, self.answer_took_us) = (0, None, 0);
     }
 
-    /// Has what has had no answer for too long sent again. A leader with much to merge takes long, and the same deltas again
-    /// and again would only add to that. So it gets twice the time that its last answer took, and after each attempt in vain
-    /// as long again as all of them together. If a delta is lost, it asks for that by itself when the next one comes.
-    pub fn rewind_if_stuck(&mut self, now_us: u64) {
+    /// Has the newest delta that was sent go again when no answer came for too long. It is a probe, as for a tail loss in
+    /// TCP: a leader that lacks earlier ones asks for them, and one that is only slow is not sent all of them twice. It gets
+    /// twice the time that its last answer took, and after each probe as long again as all of them together.
+    pub fn probe_if_stuck(&mut self, now_us: u64) {
         let tried_us = self.unanswered_since_us.map_or(0, |since_us| self.moved_us.saturating_sub(since_us));
         let patience_us = tried_us
             .max(self.answer_took_us.saturating_mul(2))
             .clamp(limits::SAY_AGAIN.as_micros() as u64, limits::DELTAS_AGAIN_MAX.as_micros() as u64);
-        if now_us.saturating_sub(self.moved_us) >= patience_us {
-            self.sent = 0;
+        if self.sent > 0 && now_us.saturating_sub(self.moved_us) >= patience_us {
+            (self.sent, self.moved_us) = (self.sent - 1, now_us);
         }
     }
 

@@ -163,6 +163,7 @@ impl Sealing {
         let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
         load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
         sealed.measurements.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);
+        sealed.measurements.round_latencies(sealed.measurements.resolution.interval_digits());
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.http_exchanges);
         let interval = Interval {

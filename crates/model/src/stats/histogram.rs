@@ -7,6 +7,7 @@
 use hdrhistogram::Histogram as Dense;
 use serde::{Deserialize, Serialize};
 
+use super::buckets::{Buckets, add_up_equal};
 use super::packed_histogram::PackedHistogram;
 use super::varint;
 
@@ -14,8 +15,7 @@ use super::varint;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Histogram {
     digits: u8,
-    /// Bucket index and count, by ascending index, no zero counts.
-    pub(super) buckets: Vec<(u32, u64)>,
+    pub(super) buckets: Buckets,
     count: u64,
     sum_us: u64,
     min_us: u64,
@@ -38,7 +38,7 @@ impl Histogram {
     #[must_use]
     pub fn new(digits: u8) -> Self {
         debug_assert!((1..=5).contains(&digits), "digits are 1 to 5");
-        Self { digits, buckets: Vec::new(), count: 0, sum_us: 0, min_us: 0, max_us: 0 }
+        Self { digits, buckets: Buckets::Empty, count: 0, sum_us: 0, min_us: 0, max_us: 0 }
     }
 
     /// The content of a dense histogram of the same digits.
@@ -51,7 +51,8 @@ impl Histogram {
         sparse.buckets = dense
             .iter_recorded()
             .map(|step| (bucket_of(dense.sigfig(), step.value_iterated_to()), step.count_at_value()))
-            .collect();
+            .collect::<Vec<_>>()
+            .into();
         sparse.count = dense.len();
         (sparse.sum_us, sparse.min_us, sparse.max_us) = (exact.sum_us, exact.min_us, exact.max_us);
         sparse
@@ -72,15 +73,24 @@ impl Histogram {
         }
         let count = buckets.iter().fold(0_u64, |sum, (_, count)| sum.saturating_add(*count));
         let Exact { sum_us, min_us, max_us } = exact;
-        Self { buckets, count, sum_us, min_us: min_us.min(max_us), max_us, ..Self::new(digits) }
+        Self { buckets: buckets.into(), count, sum_us, min_us: min_us.min(max_us), max_us, digits }
+    }
+
+    /// What merging these into an empty one gives. Their buckets are added up when those of the sum are first read.
+    #[must_use]
+    pub fn sum_of<'a>(digits: u8, parts: impl IntoIterator<Item = &'a Self>) -> Self {
+        let parts: Vec<&Self> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        let mut sum = Self { buckets: Buckets::sum_of(digits, &parts), ..Self::new(digits) };
+        parts.iter().for_each(|part| sum.merge_totals(part.count, part.exact()));
+        sum
     }
 
     /// Records one value. For tests and rare values; the hot path records into a dense histogram.
     pub fn record(&mut self, value_us: u64) {
-        let index = bucket_of(self.digits, value_us);
-        match self.buckets.binary_search_by_key(&index, |(bucket, _)| *bucket) {
-            Ok(at) => self.buckets[at].1 += 1,
-            Err(at) => self.buckets.insert(at, (index, 1)),
+        let (index, buckets) = (bucket_of(self.digits, value_us), self.buckets.to_mut());
+        match buckets.binary_search_by_key(&index, |(bucket, _)| *bucket) {
+            Ok(at) => buckets[at].1 += 1,
+            Err(at) => buckets.insert(at, (index, 1)),
         }
         self.min_us = if self.count == 0 { value_us } else { self.min_us.min(value_us) };
         self.max_us = self.max_us.max(value_us);
@@ -98,11 +108,11 @@ impl Histogram {
         if self.digits != other.digits {
             let mapped = |&(bucket, count): &(u32, u64)| (convert(bucket, other.digits, self.digits), count);
             let added: Vec<_> = other.buckets.iter().map(mapped).collect();
-            add_buckets(&mut self.buckets, &added);
+            self.buckets.add(&added);
         } else if self.buckets.is_empty() {
-            self.buckets.clone_from(&other.buckets);
+            self.buckets = other.buckets.clone();
         } else {
-            add_buckets(&mut self.buckets, &other.buckets);
+            self.buckets.add(&other.buckets);
         }
     }
 
@@ -120,15 +130,19 @@ impl Histogram {
         Exact { sum_us: self.sum_us, min_us: self.min_us, max_us: self.max_us }
     }
 
-    /// Rounds the values up to fewer significant digits, and returns how many buckets that frees. The bucket layout,
-    /// count, sum, minimum and maximum stay as they are.
-    pub fn round(&mut self, digits: u8) -> usize {
-        let (own, before) = (self.digits, self.buckets.len());
-        for (bucket, _) in &mut self.buckets {
-            *bucket = convert(convert(*bucket, own, digits), digits, own);
+    /// Rounds the values up to fewer significant digits. The bucket layout, count, sum, minimum and maximum stay.
+    pub fn round(&mut self, digits: u8) {
+        if digits >= self.digits || self.is_empty() {
+            return;
         }
-        add_up_equal(&mut self.buckets);
-        before - self.buckets.len()
+        let (own, mut rounded) = (self.digits, Vec::new());
+        for &(bucket, count) in self.buckets.iter() {
+            match rounded.last_mut() {
+                Some((highest, sum)) if bucket <= *highest => *sum = count.saturating_add(*sum),
+                _ => rounded.push((convert(convert(bucket, own, digits), digits, own), count)),
+            }
+        }
+        self.buckets = rounded.into();
     }
 
     /// What was recorded since an earlier state of this histogram. Minimum and maximum are those of the buckets.
@@ -140,7 +154,7 @@ impl Histogram {
         };
         let mut since = Self::new(self.digits);
         let grown = self.buckets.iter().map(|&(bucket, count)| (bucket, count.saturating_sub(before(bucket))));
-        since.buckets = grown.filter(|(_, count)| *count > 0).collect();
+        since.buckets = grown.filter(|(_, count)| *count > 0).collect::<Vec<_>>().into();
         since.count = since.buckets.iter().fold(0_u64, |sum, (_, count)| sum.saturating_add(*count));
         since.sum_us = self.sum_us.saturating_sub(earlier.sum_us);
         since.min_us = since.buckets.first().map_or(0, |(bucket, _)| lowest_of(self.digits, *bucket));
@@ -200,7 +214,7 @@ impl Histogram {
         }
         let wanted = ((quantile.clamp(0.0, 1.0) * self.count as f64).ceil() as u64).clamp(1, self.count);
         let mut seen = 0_u64;
-        for &(bucket, count) in &self.buckets {
+        for &(bucket, count) in self.buckets.iter() {
             seen = seen.saturating_add(count);
             if seen >= wanted {
                 return Some(highest_of(self.digits, bucket).clamp(self.min_us, self.max_us));
@@ -214,56 +228,6 @@ impl Histogram {
         self.buckets
             .iter()
             .map(|&(bucket, count)| (lowest_of(self.digits, bucket), highest_of(self.digits, bucket), count))
-    }
-}
-
-/// Joins neighbours with the same index.
-fn add_up_equal(buckets: &mut Vec<(u32, u64)>) {
-    buckets.dedup_by(|next, kept| {
-        let is_same = next.0 == kept.0;
-        kept.1 = if is_same { kept.1.saturating_add(next.1) } else { kept.1 };
-        is_same
-    });
-}
-
-/// The ratio of two lists' lengths from which a binary search in the longer one beats a scan.
-const SEARCH_RATIO: usize = 32;
-
-/// Adds buckets, which come by ascending index, to others. Most of those that are merged are known: it is the latencies of
-/// the same endpoint a second later.
-fn add_buckets(all: &mut Vec<(u32, u64)>, added: &[(u32, u64)]) {
-    let (mut new, mut at) = (Vec::new(), 0);
-    let is_sparse = added.len() * SEARCH_RATIO < all.len();
-    for &(index, count) in added {
-        let is_below = |bucket: &(u32, u64)| bucket.0 < index;
-        let rest = &all[at..];
-        at += if is_sparse { rest.partition_point(is_below) } else { rest.iter().take_while(|b| is_below(b)).count() };
-        match all.get_mut(at) {
-            Some((found, sum)) if *found == index => *sum = sum.saturating_add(count),
-            _ => new.push((index, count)),
-        }
-    }
-    // With other digits, several may be mapped to the same one.
-    add_up_equal(&mut new);
-    put_in_place(all, &new);
-}
-
-/// Puts new buckets between others, both by ascending index.
-fn put_in_place(all: &mut Vec<(u32, u64)>, new: &[(u32, u64)]) {
-    let mut end = all.len();
-    let is_sparse = new.len() * SEARCH_RATIO < end;
-    all.resize(end + new.len(), (0, 0));
-    for (before, bucket) in new.iter().enumerate().rev() {
-        if is_sparse {
-            let at = all[..end].partition_point(|(index, _)| *index < bucket.0);
-            all.copy_within(at..end, at + before + 1);
-            end = at;
-        }
-        while end > 0 && all[end - 1].0 > bucket.0 {
-            all[end + before] = all[end - 1];
-            end -= 1;
-        }
-        all[end + before] = *bucket;
     }
 }
 
@@ -306,13 +270,13 @@ impl Histogram {
     /// the previous index and the count, all as LEB128 variable-length integers.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(8 + self.buckets.len() * 3);
+        let mut bytes = Vec::with_capacity(32 + self.buckets.len() * 3);
         bytes.push(self.digits);
         for value in [self.buckets.len() as u64, self.min_us, self.max_us, self.sum_us] {
             varint::write(&mut bytes, value);
         }
         let mut previous = 0;
-        for &(bucket, count) in &self.buckets {
+        for &(bucket, count) in self.buckets.iter() {
             varint::write(&mut bytes, u64::from(bucket - previous));
             varint::write(&mut bytes, count);
             previous = bucket;
@@ -329,7 +293,7 @@ impl Histogram {
         let mut buckets = Vec::with_capacity(packed.bucket_count());
         let count = packed.read_buckets(|bucket, count| buckets.push((bucket, count)))?;
         let Exact { sum_us, min_us, max_us } = packed.exact();
-        Ok(Self { digits: packed.digits(), buckets, count, sum_us, min_us, max_us })
+        Ok(Self { digits: packed.digits(), buckets: buckets.into(), count, sum_us, min_us, max_us })
     }
 }
 
@@ -445,6 +409,23 @@ mod tests {
         }
 
         #[test]
+        fn a_sum_equals_the_merge_whatever_its_parts_become(
+            values in prop::collection::vec(prop::collection::vec(0_u64..10_000, 0..50), 3),
+            is_read in any::<bool>(),
+        ) {
+            let mut parts: Vec<_> = values.iter().map(|values| recorded(3, values)).collect();
+            let inner = Histogram::sum_of(3, &parts[..2]);
+            if is_read {
+                prop_assert_eq!(&inner, &recorded(3, &values[..2].concat()));
+            }
+            let outer = Histogram::sum_of(3, [&inner, &parts[2]]);
+            let mut changed = outer.clone();
+            parts.iter_mut().chain([&mut changed]).for_each(|histogram| histogram.record(7));
+            prop_assert_eq!(outer, recorded(3, &values.concat()));
+            prop_assert_eq!(changed, recorded(3, &[values.concat(), vec![7]].concat()));
+        }
+
+        #[test]
         fn a_few_values_merge_into_many(
             many in prop::collection::vec(0_u64..4_000, 300..600),
             few in prop::collection::vec(0_u64..5_000, 1..8),
@@ -457,8 +438,8 @@ mod tests {
         #[test]
         fn rounding_equals_recording_with_fewer_digits(values in prop::collection::vec(0_u64..1_000_000, 1..100)) {
             let (mut rounded, coarse) = (recorded(3, &values), recorded(2, &values));
-            let buckets = rounded.buckets().count();
-            prop_assert_eq!(rounded.round(2), buckets - coarse.buckets().count());
+            rounded.round(2);
+            prop_assert_eq!(rounded.buckets().count(), coarse.buckets().count());
             prop_assert_eq!((rounded.count(), rounded.exact()), (coarse.count(), coarse.exact()));
             for quantile in [0.0, 0.5, 0.99, 1.0] {
                 prop_assert_eq!(rounded.quantile_us(quantile), coarse.quantile_us(quantile));

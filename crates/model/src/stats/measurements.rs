@@ -6,11 +6,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::client_paths::ClientPaths;
-use super::endpoint::EndpointKey;
+use super::endpoint::{EndpointKey, EndpointKind};
 use super::histogram::{Exact, Histogram};
 use super::metrics::Metrics;
 use super::resolution::{NameQuota, Resolution};
-use super::sum::EndpointSum;
 use super::text::{error_text, traceback_text};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -211,12 +210,42 @@ impl EndpointMeasurements {
         if self.corrected.is_empty() { self.service_latency() } else { self.corrected.clone() }
     }
 
+    /// The histograms that [`Self::latency`] is the sum of.
+    pub fn latencies(&self) -> impl Iterator<Item = &Histogram> {
+        let Self { ok_latency, failed_latency, corrected, .. } = self;
+        let parts =
+            if corrected.is_empty() { [Some(ok_latency), Some(failed_latency)] } else { [Some(corrected), None] };
+        parts.into_iter().flatten()
+    }
+
     /// Latencies of all requests from when they were sent.
     #[must_use]
     pub fn service_latency(&self) -> Histogram {
-        let mut all = self.ok_latency.clone();
-        all.merge(&self.failed_latency);
-        all
+        Histogram::sum_of(self.ok_latency.digits(), [&self.ok_latency, &self.failed_latency])
+    }
+
+    /// What merging these gives, with the histograms of [`Histogram::sum_of`].
+    #[must_use]
+    pub fn sum_of<'a>(parts: impl IntoIterator<Item = &'a Self>) -> Self {
+        let parts: Vec<&Self> = parts.into_iter().collect();
+        let sum = |digits, of: fn(&Self) -> &Histogram| Histogram::sum_of(digits, parts.iter().map(|part| of(part)));
+        let count = |of: fn(&Self) -> u64| parts.iter().map(|part| of(part)).fold(0, u64::saturating_add);
+        Self {
+            ok_latency: sum(limits::LATENCY_DIGITS, |part| &part.ok_latency),
+            failed_latency: sum(limits::LATENCY_DIGITS, |part| &part.failed_latency),
+            corrected: sum(limits::LATENCY_DIGITS, |part| &part.corrected),
+            content_bytes: count(|part| part.content_bytes),
+            connect: sum(limits::PHASE_DIGITS, |part| &part.connect),
+            tls: sum(limits::PHASE_DIGITS, |part| &part.tls),
+            first_byte: sum(limits::PHASE_DIGITS, |part| &part.first_byte),
+            untimed: Untimed { ok: count(|part| part.untimed.ok), failed: count(|part| part.untimed.failed) },
+        }
+    }
+
+    /// Rounds all histograms as [`Histogram::round`] does.
+    pub fn round(&mut self, digits: u8) {
+        let Self { ok_latency, failed_latency, corrected, connect, tls, first_byte, .. } = self;
+        [ok_latency, failed_latency, corrected, connect, tls, first_byte].into_iter().for_each(|all| all.round(digits));
     }
 
     /// Adds what was measured elsewhere or at another time.
@@ -311,28 +340,18 @@ impl Measurements {
     /// How many requests there were, failed ones included.
     #[must_use]
     pub fn requests(&self) -> u64 {
-        let requests = self.endpoints.iter().filter(|(key, _)| key.kind == super::endpoint::EndpointKind::Request);
-        requests.map(|(_, measured)| measured.requests()).fold(0, u64::saturating_add)
+        requests_of(&self.endpoints).map(EndpointMeasurements::requests).fold(0, u64::saturating_add)
     }
 
     /// All requests together: the line "Aggregated".
     #[must_use]
     pub fn total(&self) -> EndpointMeasurements {
-        let mut total = EndpointSum::default();
-        for (key, measured) in &self.endpoints {
-            if key.kind == super::endpoint::EndpointKind::Request {
-                total.add(measured);
-            }
-        }
-        total.take()
+        EndpointMeasurements::sum_of(requests_of(&self.endpoints))
     }
 
-    /// Rounds all latencies to `limits::ROUNDED_LATENCY_DIGITS`, and returns how many buckets that frees.
-    pub fn round_latencies(&mut self) -> usize {
-        self.resolution.rounded_requests = self.requests();
-        let latencies =
-            self.endpoints.values_mut().flat_map(|of| [&mut of.ok_latency, &mut of.failed_latency, &mut of.corrected]);
-        latencies.map(|latency| latency.round(limits::ROUNDED_LATENCY_DIGITS)).sum()
+    /// Rounds all latencies and phases up to so many digits.
+    pub fn round_latencies(&mut self, digits: u8) {
+        self.endpoints.values_mut().for_each(|measured| measured.round(digits));
     }
 
     fn merge_error(&mut self, key: &ErrorKey, count: ErrorCount) {
@@ -356,6 +375,13 @@ impl Measurements {
         known.count = known.count.saturating_add(count.count);
         known.nodes.extend(count.nodes.iter().cloned());
     }
+}
+
+/// What was measured of requests, without transactions.
+pub fn requests_of(
+    endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>,
+) -> impl Iterator<Item = &EndpointMeasurements> {
+    endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request).map(|(_, measured)| measured)
 }
 
 impl ErrorCount {
@@ -409,7 +435,7 @@ mod tests {
         let count = limits::ENDPOINTS_LEGACY + 50;
         (0..count).for_each(|at| all.merge_batch(&one(&format!("/{at}"))));
         assert_eq!(all.endpoints.len(), limits::ENDPOINTS_LEGACY + 1);
-        let other = &all.endpoints[&EndpointKey::other(super::super::endpoint::EndpointKind::Request)];
+        let other = &all.endpoints[&EndpointKey::other(EndpointKind::Request)];
         assert_eq!(other.requests(), 50);
         assert_eq!((all.total().requests(), all.total().failures()), (count as u64, count as u64));
         assert!(all.errors.len() <= limits::ERRORS_MAX + 1);

@@ -6,6 +6,7 @@
 //! equals recording in one place.
 
 pub mod breakdown;
+mod buckets;
 pub mod client_paths;
 pub mod delta;
 pub mod endpoint;

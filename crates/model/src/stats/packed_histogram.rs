@@ -68,17 +68,33 @@ impl<'a> PackedHistogram<'a> {
     pub(super) fn read_buckets(&self, mut visit: impl FnMut(u32, u64)) -> Result<u64, Malformed> {
         let bucket_max = u64::from(bucket_of(self.digits, u64::MAX));
         let (mut rest, mut bucket, mut total) = (self.buckets, 0_u64, 0_u64);
-        for at in 0..self.bucket_count {
-            let (distance, count) = read_pair(&mut rest).ok_or(Malformed)?;
+        let mut take = |distance: u64, count: u64, is_first: bool| {
             bucket = bucket.saturating_add(distance);
-            if bucket > bucket_max || count == 0 || (distance == 0 && at > 0) {
+            if bucket > bucket_max || count == 0 || (distance == 0 && !is_first) {
                 return Err(Malformed);
             }
             // As `merge` does: what it made of two hostile histograms is in the log, and every master must read it.
             total = total.saturating_add(count);
             visit(bucket as u32, count);
+            Ok(())
+        };
+        let mut left = self.bucket_count;
+        while left > 0 && (left == self.bucket_count || rest.len() != 2 * left) {
+            let (distance, count) = read_pair(&mut rest).ok_or(Malformed)?;
+            take(distance, count, left == self.bucket_count)?;
+            left -= 1;
         }
-        if rest.is_empty() { Ok(total) } else { Err(Malformed) }
+        // Each number that is left has one byte, so reading one need not wait for the one before.
+        if rest.len() != 2 * left {
+            return Err(Malformed);
+        }
+        for pair in rest.chunks_exact(2) {
+            if (pair[0] | pair[1]) >= 0x80 {
+                return Err(Malformed);
+            }
+            take(pair[0].into(), pair[1].into(), false)?;
+        }
+        Ok(total)
     }
 }
 

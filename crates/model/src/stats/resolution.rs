@@ -27,6 +27,17 @@ impl Resolution {
         self.interval_s = self.interval_s.max(other.interval_s);
     }
 
+    /// The significant digits that workers round latencies to in intervals this wide. Width alone saves the leader
+    /// little: at three digits, a few hundred latencies share hardly any buckets.
+    #[must_use]
+    pub fn interval_digits(self) -> u8 {
+        match self.interval_s {
+            0 | 1 => limits::LATENCY_DIGITS,
+            2..10 => limits::ROUNDED_LATENCY_DIGITS,
+            _ => 1,
+        }
+    }
+
     /// The number of names of each kind that are kept apart.
     #[must_use]
     pub fn names_limit(self) -> usize {

@@ -12,10 +12,9 @@ use super::endpoint::EndpointKey;
 use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::load_report::MergedLoadReports;
-use super::measurements::{EndpointMeasurements, Measurements};
+use super::measurements::{EndpointMeasurements, Measurements, requests_of};
 use super::resolution::Resolution;
 use super::series::{BucketKey, Point, Series};
-use super::sum::{EndpointSum, HistogramSum};
 use crate::ids::WorkerId;
 use crate::limits;
 
@@ -91,11 +90,6 @@ impl MergedIntervals {
     }
 
     /// Credits a worker with the requests of an interval that was added.
-    pub fn count_worker(&mut self, worker: &WorkerId, interval: &Interval) {
-        self.credit_worker(worker, interval, Counts::of_requests(&interval.measurements));
-    }
-
-    /// The same for requests that were counted elsewhere.
     pub fn credit_worker(&mut self, worker: &WorkerId, interval: &Interval, counts: Counts) {
         if let Some(figures) = self.seconds.get_mut(&interval.key()).and_then(|merged| merged.workers.get_mut(worker)) {
             figures.counts.get_or_insert_default().merge(counts);
@@ -210,9 +204,8 @@ impl RunStats {
     pub fn merge(&mut self, intervals: &MergedIntervals) {
         for (&(segment, second), interval) in &intervals.seconds {
             if (self.series_since_segment..=self.segment).contains(&segment) {
-                let mut latency = HistogramSum::new(limits::LATENCY_DIGITS);
-                requests_of(&interval.measurements.endpoints).for_each(|measured| latency.add_latency(measured));
-                self.heat.add(second, &latency.take());
+                let latencies = requests_of(&interval.measurements.endpoints).flat_map(EndpointMeasurements::latencies);
+                self.heat.add(second, &Histogram::sum_of(limits::LATENCY_DIGITS, latencies));
             }
             if segment == self.segment {
                 self.merge_second(second, interval);
@@ -333,12 +326,7 @@ impl RunStats {
     pub fn current(&self) -> BTreeMap<EndpointKey, EndpointMeasurements> {
         let mut seconds: BTreeMap<&EndpointKey, Vec<&EndpointMeasurements>> = BTreeMap::new();
         self.current_seconds().flatten().for_each(|(key, measured)| seconds.entry(key).or_default().push(measured));
-        let mut sum = EndpointSum::default();
-        let add_up = |(key, seconds): (&EndpointKey, Vec<&EndpointMeasurements>)| {
-            seconds.into_iter().for_each(|measured| sum.add_latencies(measured));
-            (key.clone(), sum.take())
-        };
-        seconds.into_iter().map(add_up).collect()
+        seconds.into_iter().map(|(key, seconds)| (key.clone(), EndpointMeasurements::sum_of(seconds))).collect()
     }
 
     /// The width of the current window in seconds: shorter at the start of a run and in a second that is not over, as
@@ -378,17 +366,10 @@ impl WorkerStats {
     }
 }
 
-/// The latencies of all requests of some endpoints, without their phases.
+/// The sum of the requests of some endpoints.
 #[must_use]
 pub fn latencies_of_all(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> EndpointMeasurements {
-    let mut all = EndpointSum::default();
-    requests_of(endpoints).for_each(|measured| all.add_latencies(measured));
-    all.take()
-}
-
-fn requests_of(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> impl Iterator<Item = &EndpointMeasurements> {
-    let requests = endpoints.iter().filter(|(key, _)| key.kind == super::endpoint::EndpointKind::Request);
-    requests.map(|(_, measured)| measured)
+    EndpointMeasurements::sum_of(requests_of(endpoints))
 }
 
 /// The point of what was measured at all endpoints in the span of an interval.

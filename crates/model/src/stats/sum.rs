@@ -1,9 +1,12 @@
 //! Adds up many histograms. Each costs its own buckets, where a merge also costs those of the result.
 
+use super::buckets::Bucket;
 use super::histogram::{Histogram, Malformed, convert};
 use super::measurements::EndpointMeasurements;
 use super::packed_histogram::PackedHistogram;
 use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
+
+const BLOCK: usize = 16;
 
 /// Dense counters. Their sum equals what [`Histogram::merge`] makes of the same histograms.
 #[derive(Clone, Debug)]
@@ -12,31 +15,21 @@ pub struct HistogramSum {
     totals: Histogram,
     /// By bucket index.
     counts: Vec<u64>,
-    /// A bit for each count above zero.
-    occupied: Vec<u64>,
+    /// For each block of counts, whether any is above zero.
+    is_touched: Vec<bool>,
 }
 
 impl HistogramSum {
     /// An empty sum with this many significant digits.
     #[must_use]
     pub fn new(digits: u8) -> Self {
-        Self { totals: Histogram::new(digits), counts: Vec::new(), occupied: Vec::new() }
+        Self { totals: Histogram::new(digits), counts: Vec::new(), is_touched: Vec::new() }
     }
 
     /// Adds a histogram.
     pub fn add(&mut self, histogram: &Histogram) {
         self.totals.merge_totals(histogram.count(), histogram.exact());
         histogram.buckets.iter().for_each(|&(bucket, count)| self.add_bucket(histogram.digits(), bucket, count));
-    }
-
-    /// Adds [`EndpointMeasurements::latency`], without building it.
-    pub fn add_latency(&mut self, measured: &EndpointMeasurements) {
-        if measured.corrected.is_empty() {
-            self.add(&measured.ok_latency);
-            self.add(&measured.failed_latency);
-        } else {
-            self.add(&measured.corrected);
-        }
     }
 
     /// Adds a serialized histogram.
@@ -59,15 +52,26 @@ impl HistogramSum {
     pub fn take(&mut self) -> Histogram {
         let empty = Histogram::new(self.totals.digits());
         let mut sum = std::mem::replace(&mut self.totals, empty);
-        sum.buckets.reserve_exact(self.occupied.iter().map(|word| word.count_ones() as usize).sum());
-        for (at, word) in self.occupied.iter_mut().enumerate() {
-            while *word != 0 {
-                let bucket = at * 64 + word.trailing_zeros() as usize;
-                sum.buckets.push((bucket as u32, std::mem::take(&mut self.counts[bucket])));
-                *word &= *word - 1;
+        sum.buckets = self.take_buckets().into();
+        sum
+    }
+
+    pub(super) fn take_buckets(&mut self) -> Vec<Bucket> {
+        let mut buckets = Vec::with_capacity(self.is_touched.iter().filter(|is_touched| **is_touched).count() * BLOCK);
+        for (at, (is_touched, counts)) in self.is_touched.iter_mut().zip(self.counts.chunks_mut(BLOCK)).enumerate() {
+            if std::mem::take(is_touched) {
+                // Which counts are zero is unpredictable, so it is no branch.
+                let (mut block, mut length) = ([(0, 0); BLOCK], 0);
+                for (offset, count) in counts.iter_mut().enumerate() {
+                    let count = std::mem::take(count);
+                    block[length % BLOCK] = ((at * BLOCK + offset) as u32, count);
+                    length += usize::from(count > 0);
+                }
+                buckets.extend_from_slice(&block[..length]);
             }
         }
-        sum
+        buckets.shrink_to_fit();
+        buckets
     }
 
     #[inline(always)]
@@ -78,19 +82,19 @@ impl HistogramSum {
             self.grow(at);
         }
         self.counts[at] = self.counts[at].saturating_add(count);
-        self.occupied[at / 64] |= 1 << (at % 64);
+        self.is_touched[at / BLOCK] = true;
     }
 
     #[cold]
     fn grow(&mut self, bucket: usize) {
-        let mut counts = vec![0; (bucket + 1).next_power_of_two().max(64)];
+        let mut counts = vec![0; (bucket + 1).next_power_of_two().max(BLOCK)];
         counts[..self.counts.len()].copy_from_slice(&self.counts);
-        self.occupied.resize(counts.len() / 64, 0);
+        self.is_touched.resize(counts.len() / BLOCK, false);
         self.counts = counts;
     }
 }
 
-/// The sum of what was measured at endpoints, as [`EndpointMeasurements::merge`] makes it.
+/// The sum of serialized measurements of an endpoint, as [`EndpointMeasurements::merge`] makes it.
 #[derive(Clone, Debug)]
 pub struct EndpointSum {
     /// In the order of their fields in [`EndpointMeasurements`].
@@ -107,21 +111,6 @@ impl Default for EndpointSum {
 }
 
 impl EndpointSum {
-    /// Adds everything.
-    pub fn add(&mut self, measured: &EndpointMeasurements) {
-        self.add_latencies(measured);
-        self.add_counters(measured.content_bytes, 0, 0);
-        let phases = [&measured.connect, &measured.tls, &measured.first_byte];
-        self.histograms[3..].iter_mut().zip(phases).for_each(|(sum, phase)| sum.add(phase));
-    }
-
-    /// Adds latencies and request counts, without phases and bytes.
-    pub fn add_latencies(&mut self, measured: &EndpointMeasurements) {
-        self.add_counters(0, measured.untimed.ok, measured.untimed.failed);
-        let latencies = [&measured.ok_latency, &measured.failed_latency, &measured.corrected];
-        self.histograms.iter_mut().zip(latencies).for_each(|(sum, latency)| sum.add(latency));
-    }
-
     /// Adds bytes, and requests without a response time.
     #[inline]
     pub fn add_counters(&mut self, content_bytes: u64, untimed_ok: u64, untimed_failed: u64) {

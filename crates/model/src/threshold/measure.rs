@@ -13,7 +13,6 @@ use crate::stats::histogram::Histogram;
 use crate::stats::measurements::Measurements;
 use crate::stats::metrics::{Fixed, MetricValues};
 use crate::stats::run::RunStats;
-use crate::stats::sum::HistogramSum;
 
 /// What thresholds are judged on.
 #[derive(Clone, Copy, Debug)]
@@ -152,13 +151,13 @@ impl Threshold {
             return None;
         }
         let mut sample = Sample { values: measured.metrics.0.get(name).cloned(), ..Sample::default() };
-        let mut latency = HistogramSum::new(LATENCY_DIGITS);
+        let mut latencies = Vec::new();
         for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
             sample.requests = sample.requests.saturating_add(measured.requests());
             sample.failures = sample.failures.saturating_add(measured.failures());
-            latency.add_latency(measured);
+            latencies.extend(measured.latencies());
         }
-        sample.latency = latency.take();
+        sample.latency = Histogram::sum_of(LATENCY_DIGITS, latencies);
         Some(sample)
     }
 }

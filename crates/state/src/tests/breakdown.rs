@@ -21,7 +21,7 @@ fn counted_batch(seq: u64, segment: u32, workers: &[(&str, u64)]) -> Command {
         let (from_us, to_us) = ((seq - 1) * SECOND, seq * SECOND);
         let interval = Interval { from_us, to_us, segment, measurements, ..Interval::default() };
         intervals.add(&worker(name), &interval);
-        intervals.count_worker(&worker(name), &interval);
+        intervals.credit_worker(&worker(name), &interval, Counts::of_requests(&interval.measurements));
     }
     let parts = workers.iter().map(|(name, _)| part(name, seq, seq)).collect();
     Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts, intervals }))

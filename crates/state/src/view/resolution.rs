@@ -16,7 +16,11 @@ pub(super) fn notes(total: &Measurements) -> Vec<(Verdict, String)> {
         )
     });
     let widened = (interval_s > 1).then(|| {
-        format!("the leader fell behind, so workers reported in intervals of up to {interval_s} s instead of 1 s")
+        let percent = if total.resolution.interval_digits() == 1 { "6.3" } else { "0.8" };
+        format!(
+            "the leader fell behind, so workers reported in intervals of up to {interval_s} s instead of 1 s, and \
+             rounded their latencies up by less than {percent} %"
+        )
     });
     let notes = [overflow(total, EndpointKind::Request), overflow(total, EndpointKind::Group), rounded, widened];
     notes.into_iter().flatten().map(|note| (Verdict::Valid, note)).collect()

@@ -7,7 +7,7 @@ use akrida_state::view::{Audit, RunView};
 use proptest::prelude::*;
 
 use super::*;
-use crate::limits::{DELAY_BEYOND_S, DELTAS_BUFFERED_BYTES_MAX, DELTAS_OVERDUE, REMIND_EVERY};
+use crate::limits::{DELAY_BEYOND_S, DELTAS_OVERDUE, REMIND_EVERY};
 
 #[test]
 fn nothing_is_acknowledged_before_it_is_applied() {
@@ -127,10 +127,11 @@ fn a_gap_is_answered_with_what_is_safe_once() {
 
 #[test]
 fn who_was_turned_away_is_asked_for_more_when_there_is_room_and_not_before() {
-    let mut leader = Leader::running(&["a", "b"], endless());
+    let settings = Settings { buffered_bytes_max: 100_000, ..Settings::default() };
+    let name = "x".repeat(settings.buffered_bytes_max);
+    let mut leader = Leader::running_with(&["a", "b"], settings, endless());
     leader.say("a", delta("a", 1, false));
     // It waits for the batch before it, and leaves no room.
-    let name = "x".repeat(DELTAS_BUFFERED_BYTES_MAX);
     leader.say("a", FromWorker::Delta(Box::new(delta_of(&worker("a"), Incarnation(1), 2, &name, false))));
     for seq in 1..=10 {
         leader.heartbeat("a", in_run(None));
@@ -141,9 +142,21 @@ fn who_was_turned_away_is_asked_for_more_when_there_is_room_and_not_before() {
     leader.commit_all();
     assert_eq!(leader.last_welcome("b"), Some(Seq(0)));
     (1..=10).for_each(|seq| leader.say("b", delta("b", seq, false)));
-    // After so large an entry the next one takes its time.
     leader.advance_with(&["a", "b"], 15);
     assert_eq!(leader.requests(), 12);
+}
+
+#[test]
+fn a_worker_whose_deltas_still_arrive_a_second_time_is_not_asked_for_them_again() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.say("a", delta("a", 1, false));
+    leader.commit_all();
+    leader.last_welcome("a");
+    for _ in 0..2 * DELTAS_OVERDUE.as_secs() {
+        leader.say("a", delta("a", 1, false));
+        leader.advance_with(&["a"], 1);
+        assert_eq!(leader.last_welcome("a"), None);
+    }
 }
 
 #[test]

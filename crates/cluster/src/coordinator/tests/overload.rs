@@ -102,7 +102,7 @@ fn beyond_the_rate_of_the_log_latencies_are_rounded_and_totals_stay_exact() {
         // The exact median is 1522.
         assert_eq!(latency.quantile_us(0.5) > Some(1_522), version == DETAILS);
         assert!(latency.quantile_us(0.5) <= Some(1_527));
-        assert_eq!(leader.verdict().1.contains("the leader rounded 8000 of 10000 latencies"), version == DETAILS);
+        assert_eq!(leader.verdict().1.contains("the leader rounded 10000 of 10000 latencies"), version == DETAILS);
     }
 }
 
@@ -150,7 +150,8 @@ fn widened_intervals_are_noted_and_fail_neither_a_ramp_nor_a_rate() {
         leader.commit_all();
         from_s += width_s;
     }
-    let note = "the leader fell behind, so workers reported in intervals of up to 10 s instead of 1 s";
+    let note = "the leader fell behind, so workers reported in intervals of up to 10 s instead of 1 s, and \
+                rounded their latencies up by less than 6.3 %";
     assert_eq!(leader.verdict(), (Verdict::Valid, note.to_owned()));
     let results = leader.run().threshold_results();
     assert!(results.iter().all(|result| result.observed.is_some() && result.verdict.is_kept()), "{results:?}");

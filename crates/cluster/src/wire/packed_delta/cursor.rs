@@ -42,8 +42,9 @@ impl<'a> Cursor<'a> {
         (0..count).try_for_each(|_| self.uint().map(drop))
     }
 
+    /// The bytes of a string, which may not be UTF-8.
     #[inline]
-    pub(super) fn text(&mut self) -> Option<&'a str> {
+    pub(super) fn text(&mut self) -> Option<&'a [u8]> {
         let length = match self.marker()? {
             marker @ 0xa0..=0xbf => u64::from(marker & 0x1f),
             0xd9 => self.big_endian::<1>()?,
@@ -51,7 +52,7 @@ impl<'a> Cursor<'a> {
             0xdb => self.big_endian::<4>()?,
             _ => return None,
         };
-        str::from_utf8(self.0.split_off(..length as usize)?).ok()
+        self.0.split_off(..length as usize)
     }
 
     #[inline]

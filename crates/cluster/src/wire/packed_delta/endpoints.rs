@@ -95,7 +95,8 @@ pub fn add_up<'a>(
     let mut rows: BTreeMap<EndpointKey, Vec<&[u8]>> = BTreeMap::new();
     for (key, mut values) in group_by_key(deltas) {
         let (name, method, kind) = read_key(&mut Cursor(key)).expect("the key was validated");
-        let row = row_of(EndpointKey { name: name.into(), method: method.into(), kind });
+        let [name, method] = [name, method].map(|text| String::from_utf8_lossy(text).into());
+        let row = row_of(EndpointKey { name, method, kind });
         rows.entry(row).or_default().append(&mut values);
     }
     let mut sum = EndpointSum::default();
@@ -139,12 +140,13 @@ fn group_by_key<'a>(deltas: impl IntoIterator<Item = &'a PackedEndpoints>) -> Ve
 }
 
 /// Reads an [`EndpointKey`]: name, method and kind.
-fn read_key<'a>(cursor: &mut Cursor<'a>) -> Option<(&'a str, &'a str, EndpointKind)> {
+fn read_key<'a>(cursor: &mut Cursor<'a>) -> Option<(&'a [u8], &'a [u8], EndpointKind)> {
     cursor.array().filter(|fields| *fields == 3)?;
-    let (name, method) = (cursor.text()?, cursor.text()?);
+    let mut text = || cursor.text().filter(|text| text.is_ascii() || str::from_utf8(text).is_ok());
+    let (name, method) = (text()?, text()?);
     match cursor.text()? {
-        "Request" => Some((name, method, EndpointKind::Request)),
-        "Group" => Some((name, method, EndpointKind::Group)),
+        b"Request" => Some((name, method, EndpointKind::Request)),
+        b"Group" => Some((name, method, EndpointKind::Group)),
         _ => None,
     }
 }

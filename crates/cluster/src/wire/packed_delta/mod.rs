@@ -64,7 +64,7 @@ impl FromWorker {
 /// Where `interval.measurements.endpoints` begins, if the body is that of a delta.
 fn endpoints_offset(body: &[u8]) -> Option<usize> {
     let mut cursor = Cursor(body);
-    if cursor.map()? != 1 || cursor.text()? != "Delta" {
+    if cursor.map()? != 1 || cursor.text()? != b"Delta" {
         return None;
     }
     // The delta: run, worker, incarnation, number.

@@ -18,7 +18,7 @@ impl ActiveRun {
 
     /// What had no answer for some time.
     pub(in crate::worker) fn say_again(&mut self, now_us: u64) -> Vec<Output> {
-        self.outbox.rewind_if_stuck(now_us);
+        self.outbox.probe_if_stuck(now_us);
         let mut outputs = self.awaited();
         if let Release::Done { said } = &mut self.release
             && *said < limits::RELEASED_SAID_MAX

@@ -38,6 +38,27 @@ fn intervals_widen_and_narrow_from_the_second_that_the_leader_names() {
 }
 
 #[test]
+fn wider_intervals_have_fewer_digits_and_exact_totals() {
+    use akrida_model::stats::endpoint::EndpointKey;
+
+    use crate::worker::Sealed;
+    use crate::worker::sealing::{Pressure, Sealing};
+
+    for (width_s, buckets) in [(1, 1_024), (2, 128), (5, 128), (10, 16)] {
+        let mut sealed = Sealed::default();
+        let measured = sealed.measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default();
+        (1_024..2_048).for_each(|us| measured.ok_latency.record(us));
+        let mut sealing = Sealing::new(0, 0);
+        sealing.set_width(crate::wire::IntervalWidth { width_s, from_s: 0 });
+        assert!(sealing.takes_end(10 * SECOND, Pressure::Regular));
+        let of = (&akrida_model::ids::WorkerId("a".into()), akrida_model::ids::Incarnation(1), RUN);
+        let latency = sealing.seal(of, sealed, false).expect("asked for").interval.measurements.total().latency();
+        assert_eq!(latency.buckets().count(), buckets);
+        assert_eq!((latency.count(), latency.mean_us(), latency.min_us()), (1_024, Some(1_535.5), Some(1_024)));
+    }
+}
+
+#[test]
 fn one_seal_at_a_time() {
     let mut rig = Rig::running(endless(), None);
     rig.pass(0, false);
@@ -47,13 +68,12 @@ fn one_seal_at_a_time() {
 }
 
 #[test]
-fn deltas_that_have_no_answer_are_sent_again_after_some_time() {
+fn of_deltas_that_have_no_answer_only_the_newest_is_sent_again() {
     let mut rig = Rig::running(endless(), None);
-    rig.pass(SECOND, true);
-    let first = rig.take_deltas();
-    rig.pass(SAY_AGAIN.as_micros() as u64 * 2, true);
-    let again = rig.take_deltas();
-    assert!(again.iter().filter(|delta| **delta == first[0]).count() >= 1, "{again:?}");
+    rig.pass(SAY_AGAIN.as_micros() as u64 * 3, true);
+    let mut seqs: Vec<_> = rig.take_deltas().iter().map(|delta| delta.seq.0).collect();
+    seqs.sort_unstable();
+    assert_eq!(seqs, [1, 2, 3, 4, 5, 5, 6, 7, 8, 9]);
 }
 
 #[test]
@@ -69,8 +89,8 @@ fn a_leader_that_takes_long_to_answer_does_not_get_the_same_deltas_again_and_aga
     assert_eq!([sent_until_it_answers(), sent_until_it_answers()], [10, 10]);
     rig.pass(60 * SECOND, true);
     let deltas = rig.take_deltas();
-    let times = deltas.iter().filter(|delta| delta.seq == deltas[0].seq).count();
-    assert!((2..=5).contains(&times), "sent {times} times in a minute without an answer");
+    let probes = deltas.len() - DELTAS_IN_FLIGHT_MAX;
+    assert!((1..=4).contains(&probes), "{probes} probes in a minute without an answer");
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! A coarse histogram of latencies: 16 bands for each doubling, so the middle of a band is within 3.2 % of its values.
 
-use super::counts::latencies;
 use super::timeline::Cell;
 use crate::stats::histogram::half_bits;
 use crate::stats::measurements::EndpointMeasurements;
@@ -44,7 +43,7 @@ fn middle_us(band: usize) -> u64 {
 
 impl Bands {
     pub(super) fn add(&mut self, measured: &EndpointMeasurements) {
-        for latency in latencies(measured) {
+        for latency in measured.latencies() {
             let (Some(lowest), Some(highest)) = (latency.buckets.first(), latency.buckets.last()) else { continue };
             let half_bits = half_bits(latency.digits());
             self.max_us = self.max_us.max(latency.max_us().unwrap_or(0));
@@ -137,11 +136,7 @@ impl Cell for Bands {
                 bytes.push(0);
                 varint::write(bytes, std::mem::take(&mut empty));
             }
-            match count {
-                ..0x80 => bytes.push(count as u8),
-                0x80..0x4000 => bytes.extend_from_slice(&[count as u8 | 0x80, (count >> 7) as u8]),
-                _ => varint::write(bytes, count),
-            }
+            varint::write(bytes, count);
         }
     }
 }

@@ -3,9 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::timeline::Cell;
-use crate::stats::endpoint::EndpointKind;
-use crate::stats::histogram::Histogram;
-use crate::stats::measurements::{EndpointMeasurements, Measurements};
+use crate::stats::measurements::{EndpointMeasurements, Measurements, requests_of};
 use crate::stats::varint;
 
 /// How many requests there were, and how long they took.
@@ -28,7 +26,7 @@ impl Counts {
     #[must_use]
     pub fn of_endpoint(measured: &EndpointMeasurements) -> Self {
         let mut counts = Self { requests: measured.requests(), failures: measured.failures(), ..Self::default() };
-        for latency in latencies(measured) {
+        for latency in measured.latencies() {
             let (timed, latency_sum_us, max_us) = (latency.count(), latency.sum_us(), latency.max_us().unwrap_or(0));
             counts.merge(Self { timed, latency_sum_us, max_us, ..Self::default() });
         }
@@ -38,8 +36,7 @@ impl Counts {
     /// Those of all endpoints, without transactions.
     #[must_use]
     pub fn of_requests(measurements: &Measurements) -> Self {
-        let requests = measurements.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
-        requests.map(|(_, measured)| Self::of_endpoint(measured)).sum()
+        requests_of(&measurements.endpoints).map(Self::of_endpoint).sum()
     }
 
     /// Adds others.
@@ -76,13 +73,6 @@ impl std::iter::Sum for Counts {
         all.for_each(|counts| sum.merge(counts));
         sum
     }
-}
-
-/// The histograms that [`EndpointMeasurements::latency`] merges, without the copy.
-pub(super) fn latencies(measured: &EndpointMeasurements) -> impl Iterator<Item = &Histogram> {
-    let EndpointMeasurements { ok_latency, failed_latency, corrected, .. } = measured;
-    let parts = if corrected.is_empty() { [Some(ok_latency), Some(failed_latency)] } else { [Some(corrected), None] };
-    parts.into_iter().flatten()
 }
 
 impl Cell for Counts {

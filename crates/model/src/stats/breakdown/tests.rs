@@ -21,7 +21,7 @@ impl Recording {
     fn add(&mut self, worker: &str, interval: &Interval) {
         let (worker, mut intervals) = (WorkerId(worker.into()), MergedIntervals::default());
         intervals.add(&worker, interval);
-        intervals.count_worker(&worker, interval);
+        intervals.credit_worker(&worker, interval, Counts::of_requests(&interval.measurements));
         if interval.segment == self.breakdown.segment {
             self.total.merge(&interval.measurements);
         }
@@ -184,7 +184,7 @@ fn two_intervals_of_a_worker_in_one_second_add_up() {
     let (worker, mut intervals) = (WorkerId("a".into()), MergedIntervals::default());
     for interval in [interval(0, "/", &[10]), interval(0, "/", &[20])] {
         intervals.add(&worker, &interval);
-        intervals.count_worker(&worker, &interval);
+        intervals.credit_worker(&worker, &interval, Counts::of_requests(&interval.measurements));
     }
     assert_eq!(intervals.seconds[&(0, 0)].workers[&worker].counts.map(|counts| counts.requests), Some(2));
 }
