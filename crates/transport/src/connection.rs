@@ -1,7 +1,7 @@
 //! A connection that carries frames: first a handshake in turns, then both directions at once.
 
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use akrida_cluster::limits::{HANDSHAKE_FRAME_BYTES_MAX, PEER_MESSAGE_BYTES_MAX};
@@ -10,15 +10,18 @@ use akrida_state::limits::FRAME_BYTES_MAX;
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, mpsc};
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::LinkError;
 use crate::limits;
 use crate::queue::{FrameQueue, Queued};
 use crate::stream::Io;
 
-/// Pings in the time in which at least something must come.
-const PINGS_PER_IDLE: u32 = 3;
+/// How long a link may be quiet in one direction before a ping is sent: about a third of its idle timeout. It differs
+/// between the two sides, so that one pings and the other only answers. A link with traffic has no pings.
+fn ping_after(idle: Duration) -> Duration {
+    idle.mul_f64((0.85 + 0.15 * fastrand::f64()) / 3.0)
+}
 
 /// A connection whose sides take turns. Its frames are small until [`Connection::open`].
 pub(super) struct Connection {
@@ -65,10 +68,11 @@ impl Connection {
     pub(super) fn open(mut self, version: u8, idle: Duration) -> (FrameReader, FrameWriter) {
         self.decoder.allow(FRAME_BYTES_MAX);
         let (read, write) = tokio::io::split(self.io);
-        // One pong that waits is enough: it answers all pings.
-        let (answer, answers) = mpsc::channel(1);
-        let reader = FrameReader { io: read, decoder: self.decoder, version, idle, pongs: answer, parts: None };
-        (reader, FrameWriter { io: write, version, idle, pongs: answers, out: BytesMut::new(), in_parts: false })
+        // One that waits is enough: whichever it is, the other side hears of this one.
+        let ((keepalives, due), ping_after) = (mpsc::channel(1), ping_after(idle));
+        let (decoder, out) = (self.decoder, BytesMut::new());
+        let reader = FrameReader { io: read, decoder, version, idle, ping_after, keepalives, parts: None };
+        (reader, FrameWriter { io: write, version, idle, ping_after, keepalives: due, out, in_parts: false })
     }
 
     /// The same between masters: long messages go in parts, so that they may be longer than a frame.
@@ -95,7 +99,9 @@ pub(super) struct FrameReader {
     decoder: Decoder,
     version: u8,
     idle: Duration,
-    pongs: mpsc::Sender<()>,
+    ping_after: Duration,
+    /// Pings and pongs for the writer.
+    keepalives: mpsc::Sender<FrameKind>,
     /// What has come so far of a message in parts; `None` where none may come.
     parts: Option<BytesMut>,
 }
@@ -106,21 +112,33 @@ impl FrameReader {
     pub(super) async fn next(&mut self) -> Result<Frame, LinkError> {
         loop {
             let Some(frame) = self.decoder.take()? else {
-                let filled = timeout(self.idle, fill(&mut self.io, &mut self.decoder));
-                filled.await.map_err(|_| LinkError::Silent(self.idle))??;
+                self.fill().await?;
                 continue;
             };
             if frame.version != self.version {
                 return Err(LinkError::OtherVersion { agreed: self.version, version: frame.version });
             }
             match frame.kind {
-                // A pong that is due already answers this ping too.
-                FrameKind::Ping => drop(self.pongs.try_send(())),
+                FrameKind::Ping => drop(self.keepalives.try_send(FrameKind::Pong)),
                 FrameKind::Pong => {}
                 FrameKind::Part => self.keep(&frame.body)?,
                 _ => return self.whole(frame),
             }
         }
+    }
+
+    /// Reads what comes, and has pings sent while nothing does: the other side's idle timeout may be longer.
+    async fn fill(&mut self) -> Result<(), LinkError> {
+        let mut left = self.idle;
+        while !left.is_zero() {
+            let wait = left.min(self.ping_after);
+            if let Ok(filled) = timeout(wait, fill(&mut self.io, &mut self.decoder)).await {
+                return filled;
+            }
+            left -= wait;
+            let _ = self.keepalives.try_send(FrameKind::Ping);
+        }
+        Err(LinkError::Silent(self.idle))
     }
 
     fn keep(&mut self, part: &[u8]) -> Result<(), LinkError> {
@@ -148,7 +166,8 @@ pub(super) struct FrameWriter {
     io: WriteHalf<Box<dyn Io>>,
     version: u8,
     idle: Duration,
-    pongs: mpsc::Receiver<()>,
+    ping_after: Duration,
+    keepalives: mpsc::Receiver<FrameKind>,
     out: BytesMut,
     /// Whether long messages go in parts.
     in_parts: bool,
@@ -170,13 +189,14 @@ impl FrameWriter {
     }
 
     async fn write_all_of(&mut self, queue: &mut FrameQueue, finish: &Notify) -> Result<(), LinkError> {
-        let mut pings = interval(self.idle / PINGS_PER_IDLE);
-        pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        // For a reader that is busy, and answers no ping. Otherwise the reader's own ping comes first.
+        let quiet_max = self.ping_after + self.ping_after / 4;
+        let mut quiet = pin!(sleep(quiet_max));
         loop {
             tokio::select! {
                 biased;
-                Some(()) = self.pongs.recv() => self.put(FrameKind::Pong, Bytes::new()).await?,
-                _ = pings.tick() => self.put(FrameKind::Ping, Bytes::new()).await?,
+                Some(kind) = self.keepalives.recv() => self.put(kind, Bytes::new()).await?,
+                () = &mut quiet => self.put(FrameKind::Ping, Bytes::new()).await?,
                 () = finish.notified() => queue.close(),
                 queued = queue.next() => match queued {
                     Some(Queued { kind, body, .. }) => self.put(kind, body).await?,
@@ -189,6 +209,7 @@ impl FrameWriter {
                 self.put(kind, body).await?;
             }
             self.flush().await?;
+            quiet.as_mut().reset(Instant::now() + quiet_max);
         }
     }
 
