@@ -65,11 +65,13 @@ pub enum Bug {
     SharedBatch,
     /// A queued run loses its mark as detached on the way to the log.
     ForgetDetach,
+    /// A queued run reserves only one group of the workers that it waits for, so later runs overtake it.
+    NarrowReservation,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 27] = [
+    pub const ALL: [Self; 28] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -97,6 +99,7 @@ impl Bug {
         Self::BeginEverywhere,
         Self::SharedBatch,
         Self::ForgetDetach,
+        Self::NarrowReservation,
     ];
 
     /// Its name on the command line.
@@ -130,6 +133,7 @@ impl Bug {
             Self::BeginEverywhere => "begin-everywhere",
             Self::SharedBatch => "shared-batch",
             Self::ForgetDetach => "forget-detach",
+            Self::NarrowReservation => "narrow-reservation",
         }
     }
 
@@ -159,7 +163,7 @@ impl Bug {
             Self::KeepReturnedIterations => &[Invariant::R],
             Self::BeginEverywhere => &[Invariant::T],
             Self::SharedBatch => &[Invariant::U],
-            Self::ForgetDetach => &[Invariant::V],
+            Self::ForgetDetach | Self::NarrowReservation => &[Invariant::V],
         }
     }
 }

@@ -85,11 +85,19 @@ impl World {
 
     /// What the known bugs of a shared cluster make of a proposal.
     pub(crate) fn plant_in_proposal(&mut self, bytes: Bytes) -> Bytes {
-        let Some(bug @ (Bug::SharedBatch | Bug::ForgetDetach)) = self.bug else { return bytes };
+        let Some(bug @ (Bug::SharedBatch | Bug::ForgetDetach | Bug::NarrowReservation)) = self.bug else {
+            return bytes;
+        };
         let mut record = Record::from_bytes(&bytes).expect("written a moment ago");
         match (bug, &mut record.command) {
             (Bug::ForgetDetach, Command::StartRun { spec, .. }) => {
                 spec.distribution.queue.iter_mut().for_each(|queue| queue.is_detached = false);
+            }
+            (Bug::NarrowReservation, Command::StartRun { spec, .. }) => {
+                let policy = &mut spec.distribution;
+                if policy.queue.is_some() && policy.select_tags.is_empty() {
+                    policy.select_tags = vec![TAGS[0].into()];
+                }
             }
             (Bug::SharedBatch, Command::MergeDeltas(batch)) => {
                 let last = self.last_batch.replace(batch.clone());

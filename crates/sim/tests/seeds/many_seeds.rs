@@ -192,6 +192,11 @@ fn a_detached_run_that_expires_with_its_client_is_caught() {
 }
 
 #[test]
+fn a_run_that_overtakes_an_earlier_one_is_caught() {
+    is_caught(Bug::NarrowReservation);
+}
+
+#[test]
 fn a_second_setup_is_caught() {
     is_caught(Bug::SecondSetup);
 }
