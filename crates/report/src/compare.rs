@@ -22,6 +22,9 @@ const RATIO_NOISE: f64 = 0.001;
 /// and one of them is enough to fail it.
 const CHANCE_DEVIATIONS: f64 = 3.0;
 
+/// The probability of exceeding them.
+const CHANCE_MAX: f64 = 0.001_35;
+
 /// A comparison of two runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
@@ -157,6 +160,19 @@ fn lines(base: Option<&EndpointView>, new: Option<&EndpointView>, tolerance: f64
     [Figure::P50, Figure::P95, Figure::P99, Figure::FailRatio, Figure::RequestsPerSecond].map(line).into()
 }
 
+/// Whether every request of the second run is slower than all of the first, and they are too many for that to be chance.
+/// With a dozen requests no share of them is three deviations away, so this is the exact test for the extreme case.
+fn is_separated(base: &EndpointView, new: &EndpointView, tolerance: f64) -> bool {
+    let Some((slowest_us, fastest_us)) = base.latency.max_us().zip(new.latency.min_us()) else { return false };
+    let (few, many) = (base.latency.count().min(new.latency.count()), base.latency.count().max(new.latency.count()));
+    // One of all orders of the requests is such: the product is the reciprocal of a binomial coefficient.
+    let mut chances = (1..=few).scan(1.0, |chance, at| {
+        *chance *= at as f64 / (many as f64 + at as f64);
+        Some(*chance)
+    });
+    fastest_us as f64 > slowest_us as f64 * (1.0 + tolerance) && few > 1 && chances.any(|chance| chance < CHANCE_MAX)
+}
+
 impl Line {
     fn change(&self) -> String {
         match self.values {
@@ -196,7 +212,7 @@ impl Figure {
         let slower = slower.map(|(_, _, count)| count as f64).sum::<f64>();
         let [of_base, of_new] = [base, new].map(|line| line.latency.count() as f64);
         let deviation = (quantile * (1.0 - quantile) * (1.0 / of_base + 1.0 / of_new)).sqrt();
-        slower / of_new <= 1.0 - quantile + CHANCE_DEVIATIONS * deviation
+        slower / of_new <= 1.0 - quantile + CHANCE_DEVIATIONS * deviation && !is_separated(base, new, tolerance)
     }
 
     fn is_worse(self, values: [Option<f64>; 2], tolerance: f64) -> bool {

@@ -55,6 +55,14 @@ fn a_tolerance_is_shown_as_it_was_given() {
 }
 
 #[test]
+fn few_requests_count_if_each_is_slower_than_all_before() {
+    let few = |count, latency_us| run(1, vec![endpoint("GET", "/", &vec![latency_us; count], 0, 60.0)]);
+    let is_median_worse = |count| worse(&few(count, 1_000), &few(count, 600_000)).iter().any(|line| line.1 == "p50");
+    assert!(is_median_worse(7), "one order of 3432");
+    assert!(!is_median_worse(5), "one order of 252");
+}
+
+#[test]
 fn noise_never_counts() {
     assert_eq!(worse(&one(400, 0, 60.0), &one(900, 0, 60.0)), [], "half a millisecond");
     let text = Comparison::of(&one(400, 0, 60.0), &one(900, 0, 60.0), 0.1).to_text();
