@@ -68,11 +68,12 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
         WebhookEvent::RunEnded => "failed",
     };
     let profile = run.profile.as_deref().map(|profile| format!(" ({profile})")).unwrap_or_default();
+    let owner = run.origin.owner.as_deref().map(|owner| format!(" by {owner}"));
     let p95 = total.latency.quantile_us(0.95).map(|us| format!(", p95 {}", Unit::Microseconds.of(us)));
     let (requests, failures) = (grouped(total.requests), grouped(total.failures));
     let mut lines = vec![
         format!("Load test {result}: {}{profile}", run.scenario),
-        format!("Run {}, {}", run.id, view.validity.verdict.as_str()),
+        format!("Run {}{}, {}", run.id, owner.unwrap_or_default(), view.validity.verdict.as_str()),
         format!("{requests} requests, {failures} failures{}", p95.unwrap_or_default()),
     ];
     lines.extend(failure(view).filter(|_| event == WebhookEvent::RunEnded));
@@ -114,9 +115,11 @@ mod tests {
     fn text_of_users_cannot_mention_link_or_add_lines_in_slack() {
         let mut view = view(Status::Stopped, Verdict::Failed, None);
         view.run.scenario = "<!channel> & @here\n<https://a.test|b>".into();
+        view.run.origin.owner = Some("@ops".into());
         let message = slack(WebhookEvent::RunEnded, &view);
         let lines: Vec<_> = message["text"].as_str().unwrap().lines().collect();
         assert_eq!(lines[0], "Load test failed: &lt;!channel&gt; &amp; @\u{200b}here &lt;https://a.test|b&gt;");
+        assert!(lines[1].contains(" by @\u{200b}ops, "), "{lines:?}");
         assert_eq!(lines.last(), Some(&"• p95 &lt; 1s: failed"));
     }
 }
