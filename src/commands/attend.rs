@@ -8,10 +8,9 @@ use akrida_client::ClusterClient;
 use akrida_cluster::verdict::Exit;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
-use anyhow::Context;
 
 use super::follow::{fail, follow};
-use super::queue::await_turn;
+use super::submission::{Interrupt, SubmitError, SubmittedRun, await_start, submit};
 use crate::cli::{FollowArgs, TurnArgs};
 
 /// Keeps the run's place in the queue and follows it to its end, unless it is detached. As in `akrida run`, a signal stops
@@ -22,31 +21,24 @@ pub(super) async fn attend(
     turn: TurnArgs,
 ) -> anyhow::Result<Exit> {
     let mut signals = Signals::listen()?;
-    let (mut start, mut is_unwanted) = (pin!(start), false);
-    let started = loop {
-        tokio::select! {
-            started = &mut start => break started?,
-            () = signals.next() => if std::mem::replace(&mut is_unwanted, true) {
-                return Ok(fail("exiting; the run may have started, see 'akrida runs list'"));
-            },
-        }
+    let start_in_turn = async |interrupt: &Interrupt| {
+        let Started { run, queue_position } = start.await?;
+        let invalid = || SubmitError::Other(format!("the cluster returned an invalid run id {run:?}"));
+        let run = run_id(&run).ok_or_else(invalid)?;
+        if turn.detach || queue_position.is_none() { Ok(run) } else { await_start(client, run, interrupt).await }
     };
-    let run =
-        run_id(&started.run).with_context(|| format!("the cluster returned an invalid run id {:?}", started.run))?;
+    let SubmittedRun { run, is_unwanted } = match submit(&mut signals, start_in_turn).await {
+        Ok(submitted) => submitted,
+        Err(exit) => return Ok(exit),
+    };
     if turn.detach && !is_unwanted {
         print_all(format!("{run}\n"))?;
         return Ok(Exit::Passed);
     }
-    tracing::info!(%run, "submitted to the cluster");
+    tracing::info!(%run, "started on the cluster");
     let TurnArgs { only_summary, fail_on_invalid, .. } = turn;
-    let arguments = FollowArgs { run: started.run, only_summary, exit_code_on_error: 1, fail_on_invalid };
-    let mut following = pin!(async {
-        if started.queue_position.is_some() {
-            // Following reports why it has left the queue.
-            let _ = await_turn(run, async || client.renew_queued(run).await).await?;
-        }
-        follow(client, run, &arguments).await
-    });
+    let arguments = FollowArgs { run: run.to_string(), only_summary, exit_code_on_error: 1, fail_on_invalid };
+    let mut following = pin!(follow(client, run, &arguments));
     if !is_unwanted {
         tokio::select! {
             exit = &mut following => return exit,

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use akrida_client::{ClientError, ClusterClient};
+use akrida_client::{ClientError, ClusterClient, Detail};
 use akrida_cluster::verdict::{Circumstances, Exit, ExitPolicy, Verdict, evaluate};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
@@ -21,7 +21,7 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
         Err(error) => return Err(error.into()),
         Ok(Ok(())) => {}
     }
-    let followed = akrida_client::follow(Rc::clone(client), run);
+    let followed = akrida_client::follow(Rc::clone(client), run, Detail::Brief);
     let view = match (watch(followed.views(), !arguments.only_summary).await, followed.lost()) {
         (Err(_), Some(reason)) => return Ok(fail(&format!("run {run} could not be followed to its end: {reason}"))),
         (view, _) => view?,

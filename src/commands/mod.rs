@@ -20,6 +20,7 @@ mod runs;
 mod runs_text;
 mod scenarios;
 mod status_text;
+mod submission;
 mod target;
 mod trend_text;
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use akrida_api::scenarios::{BASELINE, RepeatRun};
 use akrida_api::{MasterUrl, RunListed, run_id};
-use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_cluster::verdict::{Exit, reason_of_others};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
@@ -80,7 +80,9 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         }
         RunsCommand::Pin { run } => client.set_baseline(named(client, run).await?, true).await?,
         RunsCommand::Unpin { run } => client.set_baseline(named(client, run).await?, false).await?,
-        RunsCommand::Export { run, to } => export(&client.view_with_series(named(client, run).await?).await?, to)?,
+        RunsCommand::Export { run, to } => {
+            export(&client.view(named(client, run).await?, Detail::WithSeries).await?, to)?
+        }
         RunsCommand::Stop { run } => client.stop(to_be_stopped(client, run.as_deref()).await?).await?,
     }
     Ok(Exit::Passed)
@@ -88,7 +90,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
 
 async fn view(client: &ClusterClient, name: &str) -> anyhow::Result<RunView> {
     let id = named(client, name).await?;
-    let error = match client.view(id).await {
+    let error = match client.view(id, Detail::Full).await {
         Ok(view) => return Ok(view),
         Err(error) => error,
     };

@@ -46,7 +46,7 @@ async fn the_first_run_of_a_cluster_is_hosted_and_outlives_its_leader_and_the_ma
     host.repeat(HostRequest::Heartbeat, |status| status.phase == RunPhase::Ended).await;
     host.echo(3, 100).await;
     host.act(HostAction::Finish { exit_code: Some(7) }).await;
-    let view = host.client.view(host.run).await.unwrap();
+    let view = host.client.view(host.run, akrida::client::Detail::Full).await.unwrap();
     let side = view.master_side.unwrap();
     assert_eq!((side.epoch, side.finished), (1, Some(Finished { exit_code: Some(7) })));
     assert_eq!(view.incidents.lost_hosts, []);

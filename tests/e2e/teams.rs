@@ -112,7 +112,7 @@ fn a_run_is_repeated_with_its_own_version_after_the_name_and_the_leader_have_cha
 
     assert!(expect(&cluster, "ann", "scenarios save a/b -f shop.yml", 2).contains("invalid scenario name"));
     expect(&cluster, "ann", "scenarios delete shop", 0);
-    assert!(expect(&cluster, "ann", "scenarios start shop", 1).contains("there is no scenario named shop"));
+    assert!(expect(&cluster, "ann", "scenarios start shop", 2).contains("there is no scenario named shop"));
     assert!(expect(&cluster, "ann", "runs again", 1).contains("its secrets are not stored: ${SHOP_KEY}"));
     cluster.agreed_state();
 }

@@ -40,6 +40,17 @@ impl fmt::Debug for ClusterClient {
     }
 }
 
+/// How much the view of an active run includes. That of a run that has ended has everything.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// Enough for the table of requests: [`RunView::into_brief`].
+    Brief,
+    /// Everything but the series of endpoints and workers.
+    Full,
+    /// Everything.
+    WithSeries,
+}
+
 impl ClusterClient {
     /// A client of these masters; at least one.
     #[must_use]
@@ -120,18 +131,13 @@ impl ClusterClient {
     ///
     /// # Errors
     /// When there is no such run, or the cluster cannot act.
-    pub async fn view(&self, run: RunId) -> Result<RunView, ClientError> {
-        let answer = self.masters.send(&get(&paths::of_run(paths::RUN_VIEW, &run.to_string()))).await?;
-        rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
-    }
-
-    /// The same with the series of endpoints and workers, which the view of an active run otherwise leaves out.
-    ///
-    /// # Errors
-    /// As [`ClusterClient::view`].
-    pub async fn view_with_series(&self, run: RunId) -> Result<RunView, ClientError> {
-        let path = paths::of_run(paths::RUN_VIEW, &run.to_string()) + "?series=true";
-        let answer = self.masters.send(&get(&path)).await?;
+    pub async fn view(&self, run: RunId, detail: Detail) -> Result<RunView, ClientError> {
+        let query = match detail {
+            Detail::Brief => "?brief=true",
+            Detail::Full => "",
+            Detail::WithSeries => "?series=true",
+        };
+        let answer = self.masters.send(&get(&(paths::of_run(paths::RUN_VIEW, &run.to_string()) + query))).await?;
         rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
     }
 

@@ -50,6 +50,12 @@ impl ClientError {
         matches!(self, Self::Refused { error, .. } if error.error == "no_such_run")
     }
 
+    /// Whether the cluster says that no scenario has the name.
+    #[must_use]
+    pub fn is_no_such_scenario(&self) -> bool {
+        matches!(self, Self::Refused { error, .. } if error.error == "no_such_scenario")
+    }
+
     /// Whether the cluster says that it is busy with another run.
     #[must_use]
     pub fn is_run_active(&self) -> bool {

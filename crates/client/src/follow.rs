@@ -11,7 +11,7 @@ use akrida_state::view::{RunView, Status};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use crate::cluster_client::ClusterClient;
+use crate::cluster_client::{ClusterClient, Detail};
 use crate::error::ClientError;
 use crate::limits;
 
@@ -27,7 +27,7 @@ pub struct FollowedRun {
 
 /// Follows a run: its views come once a second. Needs a running actix system.
 #[must_use]
-pub fn follow(client: Rc<ClusterClient>, run: RunId) -> FollowedRun {
+pub fn follow(client: Rc<ClusterClient>, run: RunId, detail: Detail) -> FollowedRun {
     let (sender, views) = watch::channel(None);
     let (orders, waiting) = mpsc::channel(limits::CLIENT_ORDERS_WAITING_MAX);
     let lost = Rc::new(RefCell::new(None));
@@ -35,7 +35,7 @@ pub fn follow(client: Rc<ClusterClient>, run: RunId) -> FollowedRun {
     actix_rt::spawn({
         let (client, lost) = (Rc::clone(&client), Rc::clone(&lost));
         async move {
-            if let Err(reason) = publish(&client, run, &sender).await {
+            if let Err(reason) = publish(&client, run, detail, &sender).await {
                 *lost.borrow_mut() = Some(reason);
             }
             // Whoever waits for the next view learns from the end of the sender that there is none.
@@ -85,6 +85,7 @@ impl FollowedRun {
 async fn publish(
     client: &ClusterClient,
     run: RunId,
+    detail: Detail,
     views: &watch::Sender<Option<Arc<RunView>>>,
 ) -> Result<(), String> {
     let mut due = interval(limits::CLIENT_VIEW_EVERY);
@@ -92,7 +93,7 @@ async fn publish(
     let mut heard = Instant::now();
     while !views.is_closed() {
         due.tick().await;
-        match client.view(run).await {
+        match client.view(run, detail).await {
             Ok(view) => {
                 heard = Instant::now();
                 let has_ended = view.status == Status::Stopped;

@@ -18,7 +18,7 @@ mod queue;
 mod retry;
 mod scenarios;
 
-pub use cluster_client::ClusterClient;
+pub use cluster_client::{ClusterClient, Detail};
 pub use error::ClientError;
 pub use follow::{FollowedRun, follow};
 pub use host_link::host_link;

@@ -122,14 +122,17 @@ pub fn conclude(
 
 /// How a run is shown while it lasts, and which follows this load shape.
 pub fn display(options: &RunOptions, views: ViewReceiver, shape: Option<String>) -> anyhow::Result<Display> {
-    if options.console.only_summary {
-        return Ok(Display::Nothing);
-    }
-    if LiveView::is_possible() && !options.outputs.json_stdout {
+    if has_live_view(options) {
         let (pressed, keys) = mpsc::channel(KEYS_WAITING_MAX);
         return Ok(Display::Live { view: LiveView::start(views, pressed, shape.is_some())?, keys, shape });
     }
-    Ok(Display::Tables)
+    Ok(if options.console.only_summary { Display::Nothing } else { Display::Tables })
+}
+
+/// Whether the run is shown in a live view on the terminal.
+#[must_use]
+pub fn has_live_view(options: &RunOptions) -> bool {
+    !options.console.only_summary && LiveView::is_possible() && !options.outputs.json_stdout
 }
 
 fn warn_of_limits(users: u64) {

@@ -42,6 +42,12 @@ impl Outputs {
         Ok(Self { csv, otlp, otlp_warnings: wanted.otlp.warnings() })
     }
 
+    /// Whether anything is written or exported while the run is active.
+    #[must_use]
+    pub fn follows_figures(&self) -> bool {
+        self.csv.is_some() || self.otlp.is_some()
+    }
+
     /// Hands a view to the OTLP exporter, without waiting for it.
     pub fn export(&mut self, view: &Arc<RunView>, group: &impl RunGroup) {
         self.otlp_warnings.drain(..).for_each(|warning| tracing::warn!("{warning}"));

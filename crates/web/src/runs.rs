@@ -127,6 +127,9 @@ pub(super) struct ViewQuery {
     /// The series of endpoints and workers, although the run is active.
     #[serde(default)]
     series: bool,
+    /// Only what the table of requests shows, while the run is active.
+    #[serde(default)]
+    brief: bool,
 }
 
 /// The whole view of a run.
@@ -136,10 +139,12 @@ pub(super) async fn view(
     query: Query<ViewQuery>,
     site: Data<AppState>,
 ) -> Answer {
-    if query.series {
-        return show(request, &id, &site, |view| packed(&view.clone().with_serialized_breakdown())).await;
-    }
-    show(request, &id, &site, packed).await
+    let render = |view: &RunView| match *query {
+        ViewQuery { series: true, .. } => packed(&view.clone().with_serialized_breakdown()),
+        ViewQuery { brief: true, .. } => packed(&view.clone().into_brief()),
+        ViewQuery { .. } => packed(view),
+    };
+    show(request, &id, &site, render).await
 }
 
 async fn show(request: HttpRequest, id: &str, site: &AppState, render: impl Fn(&RunView) -> Answer) -> Answer {

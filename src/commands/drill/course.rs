@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
-use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_state::view::RunView;
 use anyhow::{Context, bail};
@@ -139,7 +139,7 @@ impl Course {
 
     async fn view(&self, run: Option<RunId>) -> anyhow::Result<Option<RunView>> {
         let Some(run) = run else { return Ok(None) };
-        Ok(Some(self.client.view(run).await?))
+        Ok(Some(self.client.view(run, Detail::Full).await?))
     }
 
     /// Fails if the drill could not be measured, or if a node would refuse its fault.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::StartRun;
-use akrida_client::{ClusterClient, RetryPolicy};
+use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_state::view::{RunView, Status};
@@ -82,7 +82,7 @@ impl LocalSetup {
     async fn await_view(&self, run: RunId, is_so: impl Fn(&RunView) -> bool) -> anyhow::Result<RunView> {
         let since = Instant::now();
         while since.elapsed() < RUN_WAIT {
-            let view = self.client.view(run).await?;
+            let view = self.client.view(run, Detail::Full).await?;
             if is_so(&view) {
                 return Ok(view);
             }

@@ -1,7 +1,7 @@
 //! A run on a cluster, followed from here: the same outputs and exit codes as of a run on this machine.
 
 mod save;
-mod submit;
+mod start;
 mod upload;
 mod wait_for_idle;
 
@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_api::{StartRun, WorkerStatus};
-use akrida_client::{ClientError, ClusterClient, RetryPolicy, follow, limits};
+use akrida_client::{ClientError, ClusterClient, Detail, RetryPolicy, follow, limits};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::verdict::Exit;
 use akrida_model::bundle::Bundle;
@@ -18,7 +18,7 @@ use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
 use akrida_run::bundle_file::{LargeFile, Packed};
 use akrida_run::follow::follow as follow_to_the_end;
-use akrida_run::local_run::{conclude, display};
+use akrida_run::local_run::{conclude, display, has_live_view};
 use akrida_run::locustfile::hosting::{Hosting, judge};
 use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::options::{ExpectedWorkers, RunOptions};
@@ -31,7 +31,8 @@ use akrida_state::view::RunView;
 use anyhow::{Context, anyhow};
 use tokio::time::{Instant, sleep};
 
-use self::submit::SubmittedRun;
+use self::start::start_in_turn;
+use super::submission::{SubmittedRun, submit};
 use crate::cli::ClusterRun;
 
 /// Runs what the options ask for on a cluster.
@@ -86,7 +87,7 @@ async fn detach(
     if let Some(exit) = without_workers(client, start, options, &mut signals).await {
         return Ok(exit);
     }
-    match submit::submit(client, start, files, &mut signals).await {
+    match submit(&mut signals, async |interrupt| start_in_turn(client, start, files, interrupt).await).await {
         Ok(SubmittedRun { run, is_unwanted: true }) => {
             client.stop(run).await?;
             Ok(Exit::Failed { code: 1 })
@@ -146,13 +147,15 @@ pub(super) async fn run_scenario(
     if let Some(exit) = without_workers(&client, start, options, &mut signals).await {
         return Ok(Ended::without_result(exit));
     }
-    let started = match submit::submit(&client, start, files, &mut signals).await {
-        Ok(started) => started,
-        Err(exit) => return Ok(Ended::without_result(exit)),
-    };
+    let started =
+        match submit(&mut signals, async |interrupt| start_in_turn(&client, start, files, interrupt).await).await {
+            Ok(started) => started,
+            Err(exit) => return Ok(Ended::without_result(exit)),
+        };
     let run = started.run;
     tracing::info!(%run, "started on the cluster");
-    let followed = follow(client, run);
+    let is_brief = hosting.is_none() && !outputs.follows_figures() && !has_live_view(options);
+    let followed = follow(client, run, if is_brief { Detail::Brief } else { Detail::Full });
     if let Some(hosting) = hosting {
         hosting.attach_own(&followed, run).await;
     }
@@ -230,6 +233,7 @@ async fn await_workers(client: &ClusterClient, tags: &[String], wanted: Expected
 pub(super) fn exit_of(error: &ClientError) -> Exit {
     match error {
         ClientError::Refused { status: 400, .. } | ClientError::File(_) => Exit::Usage,
+        _ if error.is_no_such_scenario() => Exit::Usage,
         _ => Exit::Failed { code: 1 },
     }
 }

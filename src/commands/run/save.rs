@@ -8,7 +8,7 @@ use akrida_cluster::verdict::Exit;
 use akrida_model::bundle::Bundle;
 use akrida_os::stdio::print_to_stderr;
 use akrida_run::bundle_file::LargeFile;
-use akrida_run::options::RunOptions;
+use akrida_run::options::{Outputs, RunOptions};
 use akrida_state::provenance::short_version;
 
 use super::{exit_of, upload};
@@ -24,6 +24,9 @@ pub(super) async fn save(
 ) -> Exit {
     if !cluster.select_workers.is_empty() || cluster.on_loss.is_some() || cluster.workers.is_some() {
         tracing::warn!("the choice of workers is not saved with a scenario: give it with each start");
+    }
+    if options.outputs != Outputs::default() {
+        tracing::warn!("report options and --otlp are not saved with a scenario: 'akrida runs export' writes reports");
     }
     let (name, load) = (name.to_owned(), Some(options.params.clone()));
     let request = SaveScenario { name, bundle: Some(bundle), text: None, load, user: local_user() };

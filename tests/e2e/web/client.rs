@@ -8,7 +8,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use akrida::api::{EditRun, MasterUrl, StartRun};
-use akrida::client::{ClientError, ClusterClient, RetryPolicy, follow};
+use akrida::client::{ClientError, ClusterClient, Detail, RetryPolicy, follow};
 use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
@@ -84,7 +84,7 @@ async fn a_master_that_is_gone_is_passed_over() {
     let run = client.start(&start()).await.unwrap();
     assert_eq!(client.runs().await.unwrap()[0].id, run.to_string());
     client.edit(run, &EditRun { users: 9, spawn_rate_per_s: 1.0 }).await.unwrap();
-    assert_eq!(client.view(run).await.unwrap().run.target_users, 9);
+    assert_eq!(client.view(run, Detail::Full).await.unwrap().run.target_users, 9);
     client.reset(run).await.unwrap();
     client.stop(run).await.unwrap();
     assert_eq!(client.summary(run).await.unwrap()["id"], run.to_string());
@@ -112,7 +112,7 @@ async fn what_is_refused_is_not_repeated() {
     assert!(matches!(refused, ClientError::Refused { status: 409, .. }), "{refused:?}");
     assert_eq!(refused.to_string(), "a run is active");
     assert_eq!(leader.orders().len(), 2);
-    let unknown = client.view(akrida_model::ids::RunId(1)).await.unwrap_err();
+    let unknown = client.view(akrida_model::ids::RunId(1), Detail::Full).await.unwrap_err();
     assert!(unknown.is_no_such_run());
 }
 
@@ -145,7 +145,7 @@ async fn a_run_is_followed_through_the_loss_of_its_leader() {
     second.fake.follows(Some(first.port));
     let client = Rc::new(client(&[second.port, first.port], 30));
     let run = client.start(&start()).await.unwrap();
-    let followed = follow(Rc::clone(&client), run);
+    let followed = follow(Rc::clone(&client), run, Detail::Brief);
     let mut views = followed.views();
     views.wait_for(Option::is_some).await.unwrap();
 
@@ -171,7 +171,7 @@ fn is(view: &Option<Arc<RunView>>, status: Status) -> bool {
 #[actix_rt::test]
 async fn a_run_that_the_cluster_forgot_is_lost() {
     let leader = Master::leader();
-    let followed = follow(Rc::new(client(&[leader.port], 30)), akrida_model::ids::RunId(7));
+    let followed = follow(Rc::new(client(&[leader.port], 30)), akrida_model::ids::RunId(7), Detail::Full);
     let mut views = followed.views();
     assert!(views.changed().await.is_err(), "there is no view");
     assert_eq!(followed.lost().as_deref(), Some("the cluster no longer knows run 0000000000000007"));

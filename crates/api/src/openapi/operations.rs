@@ -33,6 +33,7 @@ fn runs(api: &mut Writer) {
     api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
     api.get("getRunView", paths::RUN_VIEW, "The whole view of a run.")
         .asked::<bool>("series", "Whether to include the series of endpoints and workers while the run is active.")
+        .asked::<bool>("brief", "Whether to reduce an active run to its table of requests, with medians only.")
         .fails(&[400])
         .gives_as(200, MSGPACK, bytes());
     api.get(

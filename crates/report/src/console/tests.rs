@@ -157,3 +157,14 @@ fn long_names_keep_their_head_and_tail() {
     assert_eq!(shortened("/api/v1/products", 16), "/api/v1/products");
     assert_eq!(shortened("abc", 0), "…");
 }
+
+#[test]
+fn the_periodic_table_of_a_brief_view_is_that_of_the_whole_one() {
+    for mut view in [sample_view::small(), sample_view::busy(), sample_view::open(), sample_view::empty()] {
+        assert_eq!(summary(&view.clone().into_brief(), Layout::Pipe), summary(&view, Layout::Pipe), "it has ended");
+        view.status = akrida_state::view::Status::Running;
+        let brief = view.clone().into_brief();
+        assert_eq!(periodic(&brief, Layout::Pipe), periodic(&view, Layout::Pipe));
+        assert!(brief.endpoints.iter().all(|line| line.latency.buckets().count() <= 1 && line.ok_latency.is_empty()));
+    }
+}

@@ -4,6 +4,7 @@
 
 mod before;
 pub mod breakdown;
+mod brief;
 pub mod build;
 mod history;
 pub mod hooks;
