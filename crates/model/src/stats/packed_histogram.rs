@@ -66,35 +66,45 @@ impl<'a> PackedHistogram<'a> {
     /// Visits the index and count of each bucket, and returns the number of values.
     #[inline(always)]
     pub(super) fn read_buckets(&self, mut visit: impl FnMut(u32, u64)) -> Result<u64, Malformed> {
-        let bucket_max = u64::from(bucket_of(self.digits, u64::MAX));
-        let (mut rest, mut bucket, mut total) = (self.buckets, 0_u64, 0_u64);
-        let mut take = |distance: u64, count: u64, is_first: bool| {
-            bucket = bucket.saturating_add(distance);
-            if bucket > bucket_max || count == 0 || (distance == 0 && !is_first) {
-                return Err(Malformed);
-            }
-            // As `merge` does: what it made of two hostile histograms is in the log, and every master must read it.
-            total = total.saturating_add(count);
-            visit(bucket as u32, count);
-            Ok(())
-        };
-        let mut left = self.bucket_count;
+        let mut read = Progress { bucket_max: bucket_of(self.digits, u64::MAX).into(), bucket: 0, total: 0 };
+        let (mut rest, mut left) = (self.buckets, self.bucket_count);
         while left > 0 && (left == self.bucket_count || rest.len() != 2 * left) {
             let (distance, count) = read_pair(&mut rest).ok_or(Malformed)?;
-            take(distance, count, left == self.bucket_count)?;
+            visit(read.advance(distance, count)?, count);
             left -= 1;
         }
-        // Each number that is left has one byte, so reading one need not wait for the one before.
         if rest.len() != 2 * left {
             return Err(Malformed);
         }
+        // Each number that is left has one byte, so reading one need not wait for the one before.
         for pair in rest.chunks_exact(2) {
             if (pair[0] | pair[1]) >= 0x80 {
                 return Err(Malformed);
             }
-            take(pair[0].into(), pair[1].into(), false)?;
+            visit(read.advance(pair[0].into(), pair[1].into())?, pair[1].into());
         }
-        Ok(total)
+        Ok(read.total)
+    }
+}
+
+/// The last bucket that was read, and the values so far.
+struct Progress {
+    bucket_max: u64,
+    bucket: u64,
+    total: u64,
+}
+
+impl Progress {
+    /// Validates the next bucket, and returns its index.
+    #[inline(always)]
+    fn advance(&mut self, distance: u64, count: u64) -> Result<u32, Malformed> {
+        self.bucket = self.bucket.saturating_add(distance);
+        if self.bucket > self.bucket_max || count == 0 || (distance == 0 && self.total > 0) {
+            return Err(Malformed);
+        }
+        // As `merge` does: what it made of two hostile histograms is in the log, and every master must read it.
+        self.total = self.total.saturating_add(count);
+        Ok(self.bucket as u32)
     }
 }
 
