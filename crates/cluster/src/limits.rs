@@ -92,6 +92,9 @@ pub const RELEASED_SAID_MAX: u32 = 10;
 /// Deltas that are on their way to a leader at once.
 pub const DELTAS_IN_FLIGHT_MAX: usize = 32;
 
+/// The same while the leader has ordered wider intervals.
+pub const DELTAS_IN_FLIGHT_OVERLOADED: usize = 2;
+
 /// How long a worker that leaves waits for its last deltas to be safe.
 pub const RETIRE_WAIT: Duration = Duration::from_secs(30);
 

@@ -19,6 +19,7 @@ pub struct Outbox {
     unanswered_since_us: Option<u64>,
     /// How long the current leader took for its last answer.
     answer_took_us: u64,
+    is_leader_overloaded: bool,
 }
 
 impl Outbox {
@@ -41,10 +42,20 @@ impl Outbox {
         }
     }
 
-    /// The deltas that are to be sent now, oldest first: at most `limits::DELTAS_IN_FLIGHT_MAX` are on their way at once,
-    /// so that a link that comes back is not flooded. They count as sent from now on.
+    /// Narrows the window, or opens it again. With a narrow one all workers catch up on the same seconds at a time, which
+    /// merge well, and their heartbeats wait behind few deltas.
+    pub fn set_leader_overloaded(&mut self, is_overloaded: bool) {
+        self.is_leader_overloaded = is_overloaded;
+    }
+
+    /// How many deltas may be on their way at once, so that a link that comes back is not flooded.
+    fn window(&self) -> usize {
+        if self.is_leader_overloaded { limits::DELTAS_IN_FLIGHT_OVERLOADED } else { limits::DELTAS_IN_FLIGHT_MAX }
+    }
+
+    /// The deltas that are to be sent now, oldest first. They count as sent from now on.
     pub fn take_due(&mut self, now_us: u64) -> Vec<Delta> {
-        let until = self.deltas.len().min(limits::DELTAS_IN_FLIGHT_MAX);
+        let until = self.deltas.len().min(self.window());
         if self.sent >= until {
             return Vec::new();
         }
@@ -71,7 +82,7 @@ impl Outbox {
             .max(self.answer_took_us.saturating_mul(2))
             .clamp(limits::SAY_AGAIN.as_micros() as u64, limits::DELTAS_AGAIN_MAX.as_micros() as u64);
         if self.sent > 0 && now_us.saturating_sub(self.moved_us) >= patience_us {
-            (self.sent, self.moved_us) = (self.sent - 1, now_us);
+            (self.sent, self.moved_us) = (self.sent.min(self.window()) - 1, now_us);
         }
     }
 

@@ -130,6 +130,7 @@ impl ActiveRun {
             ToWorker::Update { plan, segment, .. } => self.update(plan, segment, now_us).into_iter().collect(),
             ToWorker::IntervalWidth { width, .. } => {
                 self.sealing.set_width(width);
+                self.outbox.set_leader_overloaded(width.width_s > 1);
                 Vec::new()
             }
             ToWorker::Rows { feeder, request, rows, .. } => {

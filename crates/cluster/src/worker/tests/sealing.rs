@@ -27,13 +27,14 @@ fn intervals_widen_and_narrow_from_the_second_that_the_leader_names() {
     let mut spans = Vec::new();
     for (width_s, from_s, seconds) in [(5, 2, 11), (1, 13, 6)] {
         rig.hear(ToWorker::IntervalWidth { run: RUN, width: crate::wire::IntervalWidth { width_s, from_s } });
-        rig.pass(seconds * SECOND, true);
-        for Delta { interval, .. } in rig.take_deltas() {
-            spans.push((interval.to_us / SECOND, interval.measurements.resolution.interval_s));
+        for _ in 0..seconds {
+            rig.pass(SECOND, true);
+            for Delta { seq, interval, .. } in rig.take_deltas() {
+                spans.push((interval.to_us / SECOND, interval.measurements.resolution.interval_s));
+                rig.hear(acknowledge(seq.0));
+            }
         }
     }
-    spans.sort_unstable();
-    spans.dedup();
     assert_eq!(spans, [(1, 0), (2, 0), (5, 5), (10, 5), (15, 5), (16, 0), (17, 0)]);
 }
 
@@ -106,6 +107,25 @@ fn no_more_deltas_than_allowed_are_on_their_way() {
     assert_eq!(seqs(&rig.take_deltas()), (Seq(11), Seq(10 + window as u64), window));
     rig.hear(acknowledge(13));
     assert_eq!(seqs(&rig.take_deltas()), (Seq(11 + window as u64), Seq(13 + window as u64), 3));
+}
+
+#[test]
+fn an_overloaded_leader_gets_two_deltas_at_a_time() {
+    let mut rig = Rig::running(endless(), None);
+    let order =
+        |width_s| ToWorker::IntervalWidth { run: RUN, width: crate::wire::IntervalWidth { width_s, from_s: 99 } };
+    let sent = |rig: &mut Rig| rig.take_deltas().iter().map(|delta| delta.seq.0).collect::<Vec<_>>();
+    rig.pass(10 * SECOND, true);
+    assert_eq!(sent(&mut rig).last(), Some(&10));
+    rig.hear(order(2));
+    rig.pass(10 * SECOND, true);
+    assert_eq!(sent(&mut rig), [2], "only a probe, within the window");
+    rig.hear(welcome(3, None));
+    assert_eq!(sent(&mut rig), [4, 5]);
+    rig.hear(acknowledge(4));
+    assert_eq!(sent(&mut rig), [6]);
+    rig.hear(order(1));
+    assert_eq!(sent(&mut rig), (7..=20).collect::<Vec<_>>());
 }
 
 #[test]
