@@ -7,7 +7,7 @@ use crate::plan::arrivals::ArrivalPlan;
 use crate::stats::histogram::Histogram;
 use crate::stats::load_report::scale;
 use crate::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
-use crate::stats::run::{RunStats, latencies_of_all};
+use crate::stats::run::RunStats;
 use crate::threshold::evaluate::{Observations, ThresholdWatch};
 use crate::threshold::quantity::Unit;
 use crate::threshold::result::{ThresholdResult, Verdict};
@@ -28,7 +28,7 @@ impl Trial {
         // `abort` has ended the step, not the run.
         let aborted = thresholds.iter_mut().filter(|result| result.verdict == Verdict::Aborted);
         aborted.for_each(|result| result.verdict = Verdict::Failed);
-        let total = latencies_of_all(&self.stats.total.endpoints);
+        let total = self.stats.total.total();
         let (latency, service) = (total.latency(), total.service_latency());
         let window = self.window;
         let evidence = Evidence {
@@ -187,7 +187,7 @@ impl Evidence<'_> {
 /// Errors that would fail any run: exceptions, and failed requests unless a threshold says how many there may be.
 fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<TargetLimit> {
     let allows_failures = criteria.thresholds.iter().any(|threshold| threshold.metric.is_of_failures());
-    if !allows_failures && latencies_of_all(&measured.endpoints).failures() > 0 {
+    if !allows_failures && measured.total().failures() > 0 {
         return Some(TargetLimit::Failures);
     }
     (!measured.exceptions.is_empty()).then_some(TargetLimit::Exceptions)

@@ -7,7 +7,7 @@ use super::{Criteria, SECOND_US, Second, evaluate};
 use crate::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution};
 use crate::stats::load_report::scale;
 use crate::stats::measurements::Measurements;
-use crate::stats::run::{MergedInterval, MergedIntervals, RunStats, latencies_of_all};
+use crate::stats::run::{MergedInterval, MergedIntervals, RunStats};
 use crate::threshold::evaluate::ThresholdWatch;
 
 /// Arrivals that a probe should have, if that takes no longer than a step.
@@ -140,7 +140,7 @@ impl Trial {
         window.accepted = window.accepted.saturating_add(arrivals.due).saturating_sub(arrivals.dropped);
         window.unfinished_after = self.unfinished;
         window.busy_s += u64::from(cpu_permille > BUSY_PERMILLE);
-        let latency = latencies_of_all(&measurements.endpoints).latency();
+        let latency = measurements.total().latency();
         let half = &mut window.halves[usize::from(now_s >= self.from_s.midpoint(self.end_s))];
         half.sum_us = half.sum_us.saturating_add(latency.sum_us());
         half.count = half.count.saturating_add(latency.count());

@@ -346,7 +346,7 @@ impl Measurements {
     /// All requests together: the line "Aggregated".
     #[must_use]
     pub fn total(&self) -> EndpointMeasurements {
-        EndpointMeasurements::sum_of(requests_of(&self.endpoints))
+        total_of(&self.endpoints)
     }
 
     /// Rounds all latencies and phases up to so many digits.
@@ -375,6 +375,12 @@ impl Measurements {
         known.count = known.count.saturating_add(count.count);
         known.nodes.extend(count.nodes.iter().cloned());
     }
+}
+
+/// The sum of the requests of some endpoints.
+#[must_use]
+pub fn total_of(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> EndpointMeasurements {
+    EndpointMeasurements::sum_of(requests_of(endpoints))
 }
 
 /// What was measured of requests, without transactions.

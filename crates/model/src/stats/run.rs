@@ -12,7 +12,7 @@ use super::endpoint::EndpointKey;
 use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::load_report::MergedLoadReports;
-use super::measurements::{EndpointMeasurements, Measurements, requests_of};
+use super::measurements::{EndpointMeasurements, Measurements, requests_of, total_of};
 use super::resolution::Resolution;
 use super::series::{BucketKey, Point, Series};
 use crate::ids::WorkerId;
@@ -366,15 +366,9 @@ impl WorkerStats {
     }
 }
 
-/// The sum of the requests of some endpoints.
-#[must_use]
-pub fn latencies_of_all(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> EndpointMeasurements {
-    EndpointMeasurements::sum_of(requests_of(endpoints))
-}
-
 /// The point of what was measured at all endpoints in the span of an interval.
 fn point(interval: &MergedInterval, endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>) -> Point {
-    let total = latencies_of_all(endpoints);
+    let total = total_of(endpoints);
     let latency: Histogram = total.latency();
     let quantile = |quantile| latency.quantile_us(quantile).unwrap_or(0);
     Point {

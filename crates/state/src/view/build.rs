@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use akrida_model::plan::Plan;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
-use akrida_model::stats::measurements::EndpointMeasurements;
-use akrida_model::stats::run::{RunStats, latencies_of_all};
+use akrida_model::stats::measurements::{EndpointMeasurements, total_of};
+use akrida_model::stats::run::RunStats;
 
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
@@ -48,7 +48,7 @@ impl RunView {
                 elapsed_s,
                 &EndpointKey::request("", "Aggregated"),
                 &stats.total.total(),
-                &latencies_of_all(&current),
+                &total_of(&current),
             ),
             errors: errors(run),
             exceptions: exceptions(stats),

@@ -1,6 +1,6 @@
 //! The line of a run in a list.
 
-use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::stats::measurements::{EndpointMeasurements, requests_of};
 use akrida_model::threshold::result::ThresholdResult;
 
 use super::validity::Verdict;
@@ -31,13 +31,14 @@ impl RunLine {
     #[must_use]
     pub fn of(run: &Run) -> Self {
         let stats = run.stats();
-        let requests = stats.total.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
         Self {
             run: build::info(run),
             status: build::status(run),
             user_count: stats.users(),
             requests: stats.total.requests(),
-            failures: requests.map(|(_, measured)| measured.failures()).fold(0, u64::saturating_add),
+            failures: requests_of(&stats.total.endpoints)
+                .map(EndpointMeasurements::failures)
+                .fold(0, u64::saturating_add),
             thresholds_missed: missed(&run.threshold_results()),
             validity: build::validity(run, &build::incidents(run)).verdict,
         }

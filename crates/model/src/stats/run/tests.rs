@@ -31,11 +31,11 @@ fn merged(stats: &mut RunStats, worker_name: &str, interval: &Interval) {
 fn the_current_window_is_ten_seconds() {
     let mut stats = RunStats::default();
     (0..30).for_each(|second| merged(&mut stats, "w", &interval(second, &vec![second; second as usize], 1)));
-    assert_eq!(latencies_of_all(&stats.current()).requests(), (20..30).sum::<u64>());
+    assert_eq!(total_of(&stats.current()).requests(), (20..30).sum::<u64>());
     assert!((stats.current_window_s() - 10.0).abs() < 1e-9);
     let last = Interval { to_us: 30_250_000, ..interval(30, &[], 0) };
     merged(&mut stats, "w", &last);
-    assert_eq!(latencies_of_all(&stats.current()).requests(), (21..30).sum::<u64>());
+    assert_eq!(total_of(&stats.current()).requests(), (21..30).sum::<u64>());
     assert!((stats.current_window_s() - 9.25).abs() < 1e-9, "a second that is not over does not dilute the rate");
     assert_eq!(stats.total.total().requests(), (0..30).sum::<u64>());
 }
