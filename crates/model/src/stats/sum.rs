@@ -43,7 +43,10 @@ impl HistogramSum {
 
     fn add_packed_buckets(&mut self, packed: &PackedHistogram<'_>) -> Result<(), Malformed> {
         let digits = packed.digits();
-        let count = packed.read_buckets(|bucket, count| self.add_bucket(digits, bucket, count))?;
+        let count = packed.read_buckets(
+            #[inline(always)]
+            |bucket, count| self.add_bucket(digits, bucket, count),
+        )?;
         self.totals.merge_totals(count, packed.exact());
         Ok(())
     }
