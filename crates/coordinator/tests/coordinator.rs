@@ -123,7 +123,7 @@ impl Masters {
             Box::new(TestLog { own, group: Arc::clone(&shared) }) as Box<dyn ReplicatedLog>
         });
         let seed = 1_000 * (own as u64 + 1);
-        CoordinatorActor::new(settings.clone(), seed, open_log).0.start()
+        CoordinatorActor::new(*settings, seed, open_log).0.start()
     }
 
     fn elect(&self, leader: usize) {

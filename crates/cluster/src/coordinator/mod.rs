@@ -71,7 +71,7 @@ pub struct Coordinator {
 }
 
 /// What the configuration asks of a leader.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// How often workers that came later are taken into a run, at most.
     pub rebalance_every: Duration,

@@ -193,7 +193,7 @@ impl Coordinator {
             // Nothing is added to a final result, or taken of who was given up.
             _ => return vec![to(&worker, ToWorker::Leave { run })],
         }
-        let settings = self.settings.clone();
+        let settings = self.settings;
         let receipt = self.control(run, at).deltas.receive(packed, applied, &settings, at.now.mono_us);
         self.work.repeated_deltas += u64::from(matches!(receipt, Receipt::Safe | Receipt::UnderWay));
         if let Some(session) = self.sessions.get_mut(&worker).filter(|_| receipt != Receipt::Gap) {
@@ -235,7 +235,7 @@ impl Coordinator {
     }
 
     pub(super) fn resend_turned_away(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
-        let settings = self.settings.clone();
+        let settings = self.settings;
         self.control(run, at).deltas.take_turned_away(&settings).iter().map(|worker| self.welcome(worker, at)).collect()
     }
 }

@@ -55,7 +55,7 @@ impl Leader {
     fn new(settings: Settings) -> Self {
         let now = Now { mono_us: 7_000_000, unix_ms: 1_000_000 };
         let state = ClusterState::default();
-        let coordinator = Coordinator::lead(settings.clone(), now, &state);
+        let coordinator = Coordinator::lead(settings, now, &state);
         let (proposals, sent, sent_to) = (VecDeque::new(), Vec::new(), Vec::new());
         Self { to_hosts: Vec::new(), state, coordinator, settings, now, next: 1, proposals, sent, sent_to, refused: 0 }
     }
@@ -91,7 +91,7 @@ impl Leader {
         self.sent.clear();
         self.now.mono_us += 500_000_000;
         self.state = ClusterState::from_bytes(&self.state.to_bytes()).expect("its own snapshot");
-        self.coordinator = Coordinator::lead(self.settings.clone(), self.now, &self.state);
+        self.coordinator = Coordinator::lead(self.settings, self.now, &self.state);
     }
 
     fn step(&mut self, input: Input) {

@@ -219,7 +219,7 @@ impl<A> Master<A> {
 
     /// This master leads since this term, and its first entry is applied.
     pub fn lead(&mut self, term: u64, now: Now) {
-        let core = Coordinator::lead(self.settings.clone(), now, &self.state);
+        let core = Coordinator::lead(self.settings, now, &self.state);
         self.role = Role::Leads { term, core: Box::new(core) };
         self.actions.push(Action::Announce);
     }

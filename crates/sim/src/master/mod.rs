@@ -159,7 +159,7 @@ impl World {
         };
         let process = Process {
             replica,
-            wiring: Wiring::new(self.settings.clone(), self.random.u64(..)),
+            wiring: Wiring::new(self.settings, self.random.u64(..)),
             changes: BTreeMap::new(),
             autostart: self.features.autostart.map(|options| Autostart::new(master, options)),
             transfers: Transfers::default(),

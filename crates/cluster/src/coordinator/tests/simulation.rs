@@ -82,7 +82,7 @@ impl Cluster {
     fn new(workers: usize) -> Self {
         let settings = settings();
         let state = ClusterState::default();
-        let coordinator = Coordinator::lead(settings.clone(), Now { mono_us: 0, unix_ms: 0 }, &state);
+        let coordinator = Coordinator::lead(settings, Now { mono_us: 0, unix_ms: 0 }, &state);
         Self {
             state,
             coordinator,
@@ -174,7 +174,7 @@ impl Cluster {
         self.proposals.clear();
         self.state = ClusterState::from_bytes(&self.state.to_bytes()).expect("its own snapshot");
         self.leader_offset_us += 77_000_000;
-        self.coordinator = Coordinator::lead(self.settings.clone(), self.now(), &self.state);
+        self.coordinator = Coordinator::lead(self.settings, self.now(), &self.state);
         (0..self.links.len()).for_each(|at| self.links[at] = Link::default());
     }
 
