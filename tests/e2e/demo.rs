@@ -7,16 +7,6 @@ use crate::support::raw_http;
 use crate::support::terminal::Terminal;
 
 #[test]
-fn in_continuous_integration_the_demo_ends_by_itself_and_its_counts_agree() {
-    let mut terminal = Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("CI", "1")]);
-    let status = terminal.ended();
-    let said = terminal.seen();
-    assert_eq!(status.code(), Some(0), "{said}");
-    assert!(said.contains(": they agree."), "{said}");
-    assert!(!said.contains("until Ctrl-C"), "nobody is there to press it: {said}");
-}
-
-#[test]
 fn a_demo_that_is_stopped_in_its_live_view_ends() {
     let mut terminal = Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[]);
     terminal.wait_for("q stop");
@@ -27,6 +17,16 @@ fn a_demo_that_is_stopped_in_its_live_view_ends() {
 
 mod extended {
     use super::*;
+
+    #[test]
+    fn in_continuous_integration_the_demo_ends_by_itself_and_its_counts_agree() {
+        let mut terminal = Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("CI", "1")]);
+        let status = terminal.ended();
+        let said = terminal.seen();
+        assert_eq!(status.code(), Some(0), "{said}");
+        assert!(said.contains(": they agree."), "{said}");
+        assert!(!said.contains("until Ctrl-C"), "nobody is there to press it: {said}");
+    }
 
     #[test]
     fn on_a_terminal_the_pages_stay_until_control_c() {

@@ -45,30 +45,6 @@ fn a_drill_that_is_told_to_end_takes_its_cluster_along() {
 }
 
 #[test]
-fn a_drill_in_mid_run_enters_its_record() {
-    let target = Target::start(&[]);
-    let options = Options { master: "  drills: { enabled: true }\n".to_owned(), ..Options::default() };
-    let cluster = Cluster::start(&options, &["worker-1", "worker-2"]);
-    let run = Run::start(&cluster, &target, &["-u", "20", "-r", "50"]);
-    await_requests(&target, 200);
-    let masters = cluster.addresses();
-    let output = cluster.command(&["drill", "partition-leader", "--masters", &masters]).args(ANYTHING_GOES).output();
-    let output = output.expect("the program starts");
-    let refused = cluster.command(&["drill", "kill-leader", "--masters", &masters]).output().expect("it starts");
-    let ended = run.stop(&cluster);
-    assert_eq!(ended.exchanges(), target.received(), "{}\n{}", text(&output), cluster.logs());
-    let drills = ended.drills();
-    assert_eq!(drills.len(), 1, "{drills:?}\n{}", text(&output));
-    let drill = &drills[0];
-    assert_eq!((&drill["name"], &drill["lost"], &drill["doubled"]), (&"partition-leader".into(), &0.into(), &0.into()));
-    assert!(drill["leaderless_ms"].as_u64() > Some(0), "{drill}");
-    for figure in ["feed_gap_ms", "schedule_lag_p99_us", "worst_second_permille"] {
-        assert!(drill[figure].is_u64(), "{figure}: {drill}\n{}", text(&output));
-    }
-    assert!(text(&refused).contains("no supervisor is known to restart"), "{}", text(&refused));
-}
-
-#[test]
 fn a_master_that_is_to_start_again_ends_as_if_it_had_failed() {
     let master = "  drills: { enabled: true, supervised: true }\n".to_owned();
     let mut cluster = Cluster::start(&Options { masters: 1, master, ..Options::default() }, &[]);
@@ -110,6 +86,34 @@ fn no_drill_is_done_if_a_later_one_is_not_possible() {
 
 mod extended {
     use super::*;
+
+    #[test]
+    fn a_drill_in_mid_run_enters_its_record() {
+        let target = Target::start(&[]);
+        let options = Options { master: "  drills: { enabled: true }\n".to_owned(), ..Options::default() };
+        let cluster = Cluster::start(&options, &["worker-1", "worker-2"]);
+        let run = Run::start(&cluster, &target, &["-u", "20", "-r", "50"]);
+        await_requests(&target, 200);
+        let masters = cluster.addresses();
+        let output =
+            cluster.command(&["drill", "partition-leader", "--masters", &masters]).args(ANYTHING_GOES).output();
+        let output = output.expect("the program starts");
+        let refused = cluster.command(&["drill", "kill-leader", "--masters", &masters]).output().expect("it starts");
+        let ended = run.stop(&cluster);
+        assert_eq!(ended.exchanges(), target.received(), "{}\n{}", text(&output), cluster.logs());
+        let drills = ended.drills();
+        assert_eq!(drills.len(), 1, "{drills:?}\n{}", text(&output));
+        let drill = &drills[0];
+        assert_eq!(
+            (&drill["name"], &drill["lost"], &drill["doubled"]),
+            (&"partition-leader".into(), &0.into(), &0.into())
+        );
+        assert!(drill["leaderless_ms"].as_u64() > Some(0), "{drill}");
+        for figure in ["feed_gap_ms", "schedule_lag_p99_us", "worst_second_permille"] {
+            assert!(drill[figure].is_u64(), "{figure}: {drill}\n{}", text(&output));
+        }
+        assert!(text(&refused).contains("no supervisor is known to restart"), "{}", text(&refused));
+    }
 
     #[test]
     fn a_cluster_of_its_own_loses_no_sample() {

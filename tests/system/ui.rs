@@ -256,15 +256,6 @@ fn sign_in(browser: &Browser, name: &str, password: &str) {
     browser.await_that("document.querySelector('[data-item=status]') !== null");
 }
 
-#[test]
-fn whoever_signs_in_gets_to_the_page_that_was_asked_for() {
-    let login = Some("ann:of-ann".to_owned());
-    let site = Site::start_as(&[], Options { login, ..Options::default() });
-    let browser = Browser::open(&format!("{}/#workers", site.cluster.url(0)));
-    sign_in(&browser, "ann", "of-ann");
-    browser.await_that("document.querySelector('nav [aria-current]').innerText === 'Workers'");
-}
-
 /// Whether the page shows that this master leads.
 fn leads(master: &str) -> String {
     format!("document.querySelector('[data-item=leader] dd').innerText.startsWith('{master} ')")

@@ -231,14 +231,14 @@ fn a_killed_leader_costs_no_request_through_nginx() {
     all_take_effect_once(Kind::Nginx, None, killed);
 }
 
-#[test]
-fn a_killed_leader_costs_no_request_through_haproxy() {
-    all_take_effect_once(Kind::Haproxy, None, killed);
-}
-
 /// These wait for timeouts, so only `scripts/test.sh --full` runs them.
 mod extended {
     use super::*;
+
+    #[test]
+    fn a_killed_leader_costs_no_request_through_haproxy() {
+        all_take_effect_once(Kind::Haproxy, None, killed);
+    }
 
     #[test]
     fn a_frozen_leader_costs_no_request_through_nginx() {

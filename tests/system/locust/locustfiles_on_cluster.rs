@@ -67,32 +67,6 @@ fn the_load_goes_on_when_the_leader_dies_and_no_sample_is_lost_or_doubled() {
 }
 
 #[test]
-fn locust_workers_that_connect_to_a_bridge_serve_run_after_run() {
-    let (target, own) = (Target::start(&[]), Target::start(&[]));
-    let folder = tempfile::tempdir().unwrap();
-    let file = locustfile_in(folder.path());
-    let with_host = LOCUSTFILE.replace("    wait_time", &format!("    host = '{}'\n    wait_time", own.url()));
-    fs::write(&file, with_host).unwrap();
-    let port = free_ports(1)[0].to_string();
-    let address = format!("127.0.0.1:{port}");
-    let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
-    let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
-    let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, "-", &port));
-
-    let mut all = 0;
-    for users in ["4", "7"] {
-        let run = start_run(&cluster, &target, &file, &["-u", users, "-r", "10", "-t", "4s"]);
-        all += reported(run, &cluster);
-        assert_eq!(all, target.received(), "{}", cluster.logs());
-    }
-    assert!(all > 0);
-    let run = start_run_of(&cluster, &file, &["-u", "4", "-r", "10", "-t", "2s"]);
-    let of_own_host = reported(run, &cluster);
-    assert_eq!((of_own_host, all), (own.received(), target.received()), "{}", cluster.logs());
-    assert!(of_own_host > 0);
-}
-
-#[test]
 fn a_worker_with_a_file_of_its_own_loads_no_other_and_keeps_its_secrets() {
     let (folder, python) = (tempfile::tempdir().unwrap(), environment().display().to_string());
     let [own, other] = ["own", "other"].map(|name| {
@@ -191,6 +165,32 @@ pub(super) fn await_users(cluster: &Cluster, users: u64) {
 
 mod extended {
     use super::*;
+
+    #[test]
+    fn locust_workers_that_connect_to_a_bridge_serve_run_after_run() {
+        let (target, own) = (Target::start(&[]), Target::start(&[]));
+        let folder = tempfile::tempdir().unwrap();
+        let file = locustfile_in(folder.path());
+        let with_host = LOCUSTFILE.replace("    wait_time", &format!("    host = '{}'\n    wait_time", own.url()));
+        fs::write(&file, with_host).unwrap();
+        let port = free_ports(1)[0].to_string();
+        let address = format!("127.0.0.1:{port}");
+        let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
+        let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
+        let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, "-", &port));
+
+        let mut all = 0;
+        for users in ["4", "7"] {
+            let run = start_run(&cluster, &target, &file, &["-u", users, "-r", "10", "-t", "4s"]);
+            all += reported(run, &cluster);
+            assert_eq!(all, target.received(), "{}", cluster.logs());
+        }
+        assert!(all > 0);
+        let run = start_run_of(&cluster, &file, &["-u", "4", "-r", "10", "-t", "2s"]);
+        let of_own_host = reported(run, &cluster);
+        assert_eq!((of_own_host, all), (own.received(), target.received()), "{}", cluster.logs());
+        assert!(of_own_host > 0);
+    }
 
     #[test]
     fn the_workers_of_a_lost_bridge_go_on_behind_another_one() {

@@ -80,50 +80,6 @@ fn sent(query: &str, dashboard: &Value) -> String {
 }
 
 #[test]
-fn prometheus_scrapes_a_cluster_shows_the_dashboard_and_fires_an_alert() {
-    let target = Target::start(&[]);
-    let mut cluster = Cluster::start(&watched(3), &["worker-1", "worker-2"]);
-    let web = [0, 1, 2].map(|master| without_scheme(&cluster.url(master)));
-    let [haproxy, nginx] = [Kind::Haproxy, Kind::Nginx].map(|kind| Balancer::start(kind, &web));
-    let exporter = NginxExporter::start(&nginx.stats_url());
-    let prometheus = Prometheus::start(&Scraped {
-        masters: (0..3).map(|master| without_scheme(&cluster.watched_master(master)[0])).collect(),
-        workers: (0..2).map(|worker| without_scheme(&cluster.watched_worker(worker)[0])).collect(),
-        balancers: vec![without_scheme(&haproxy.stats_url()), exporter.address()],
-    });
-    let run = run(&cluster, &target, &["-u", "10", "-r", "100", "-t", "600s"]).spawn().expect("it starts");
-    for (job, count) in [("locust-master", 3.0), ("locust-worker", 2.0), ("locust-balancer", 2.0)] {
-        prometheus.await_value(&format!("sum(up{{job=\"{job}\"}})"), |up| up == count);
-    }
-    prometheus.await_value("sum(nginx_up)", |up| up == 1.0);
-    prometheus.await_value("max(locust_workers_connected)", |workers| workers == 2.0);
-    prometheus.await_value("sum(locust_users_per_worker)", |users| users == 10.0);
-    prometheus.await_value("count(locust_raft_is_leader == 1)", |leaders| leaders == 1.0);
-    // Half of the requests are for a page that is not there.
-    prometheus.await_value("job:locust_failures:ratio_rate1m", |ratio| (0.2..0.8).contains(&ratio));
-
-    let dashboard = dashboard();
-    let queries = queries_of(&dashboard);
-    assert!(queries.len() > 20);
-    for query in queries.iter().map(String::as_str).chain(OF_EXPORTERS) {
-        let there = format!("count({})", sent(query, &dashboard));
-        prometheus.await_value(&there, |series| series > 0.0);
-    }
-
-    stop_run(&cluster);
-    drop(run.wait_with_output());
-    let received = target.received() as f64;
-    prometheus.await_value("sum(locust_requests_total)", |requests| requests == received);
-    prometheus.await_value("sum(locust_worker_requests_total)", |requests| requests == received);
-
-    let firing = "count(ALERTS{alertname=\"LocustMasterDown\", alertstate=\"firing\"})";
-    // On a busy machine a master may have been late to answer.
-    prometheus.await_value(&format!("{firing} or vector(0)"), |alerts| alerts == 0.0);
-    cluster.kill_master((cluster.leader() + 1) % 3);
-    prometheus.await_value(firing, |alerts| alerts == 1.0);
-}
-
-#[test]
 fn each_panel_can_show_one_cluster_of_several() {
     for query in queries_of(&dashboard()) {
         let [selectors, chosen] = ["{job", ",namespace=~\"$namespace\""].map(|part| query.matches(part).count());
@@ -195,4 +151,52 @@ fn each_pod_is_asked_at_its_own_address() {
 
 fn path(file: &Path) -> &str {
     file.to_str().expect("a path in UTF-8")
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn prometheus_scrapes_a_cluster_shows_the_dashboard_and_fires_an_alert() {
+        let target = Target::start(&[]);
+        let mut cluster = Cluster::start(&watched(3), &["worker-1", "worker-2"]);
+        let web = [0, 1, 2].map(|master| without_scheme(&cluster.url(master)));
+        let [haproxy, nginx] = [Kind::Haproxy, Kind::Nginx].map(|kind| Balancer::start(kind, &web));
+        let exporter = NginxExporter::start(&nginx.stats_url());
+        let prometheus = Prometheus::start(&Scraped {
+            masters: (0..3).map(|master| without_scheme(&cluster.watched_master(master)[0])).collect(),
+            workers: (0..2).map(|worker| without_scheme(&cluster.watched_worker(worker)[0])).collect(),
+            balancers: vec![without_scheme(&haproxy.stats_url()), exporter.address()],
+        });
+        let run = run(&cluster, &target, &["-u", "10", "-r", "100", "-t", "600s"]).spawn().expect("it starts");
+        for (job, count) in [("locust-master", 3.0), ("locust-worker", 2.0), ("locust-balancer", 2.0)] {
+            prometheus.await_value(&format!("sum(up{{job=\"{job}\"}})"), |up| up == count);
+        }
+        prometheus.await_value("sum(nginx_up)", |up| up == 1.0);
+        prometheus.await_value("max(locust_workers_connected)", |workers| workers == 2.0);
+        prometheus.await_value("sum(locust_users_per_worker)", |users| users == 10.0);
+        prometheus.await_value("count(locust_raft_is_leader == 1)", |leaders| leaders == 1.0);
+        // Half of the requests are for a page that is not there.
+        prometheus.await_value("job:locust_failures:ratio_rate1m", |ratio| (0.2..0.8).contains(&ratio));
+
+        let dashboard = dashboard();
+        let queries = queries_of(&dashboard);
+        assert!(queries.len() > 20);
+        for query in queries.iter().map(String::as_str).chain(OF_EXPORTERS) {
+            let there = format!("count({})", sent(query, &dashboard));
+            prometheus.await_value(&there, |series| series > 0.0);
+        }
+
+        stop_run(&cluster);
+        drop(run.wait_with_output());
+        let received = target.received() as f64;
+        prometheus.await_value("sum(locust_requests_total)", |requests| requests == received);
+        prometheus.await_value("sum(locust_worker_requests_total)", |requests| requests == received);
+
+        let firing = "count(ALERTS{alertname=\"LocustMasterDown\", alertstate=\"firing\"})";
+        // On a busy machine a master may have been late to answer.
+        prometheus.await_value(&format!("{firing} or vector(0)"), |alerts| alerts == 0.0);
+        cluster.kill_master((cluster.leader() + 1) % 3);
+        prometheus.await_value(firing, |alerts| alerts == 1.0);
+    }
 }

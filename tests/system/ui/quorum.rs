@@ -58,12 +58,12 @@ fn an_operator_sees_why_the_cluster_stopped(kind: Kind) {
     browser.await_that(&shows("Transfer to"));
 }
 
-#[test]
-fn an_operator_behind_haproxy_sees_why_the_cluster_stopped() {
-    an_operator_sees_why_the_cluster_stopped(Kind::Haproxy);
-}
-
 mod extended {
+    #[test]
+    fn an_operator_behind_haproxy_sees_why_the_cluster_stopped() {
+        super::an_operator_sees_why_the_cluster_stopped(super::Kind::Haproxy);
+    }
+
     #[test]
     fn an_operator_behind_nginx_sees_why_the_cluster_stopped() {
         super::an_operator_sees_why_the_cluster_stopped(super::Kind::Nginx);

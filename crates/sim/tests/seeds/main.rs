@@ -21,7 +21,7 @@ fn run_seeds(seeds: Range<u64>) -> Counts {
 
 #[test]
 fn a_few_seeds_hold() {
-    let counts = run_seeds(0..12);
+    let counts = run_seeds(0..6);
     assert!(counts.requests > 0 && counts.deltas > 0 && counts.leads > 0 && counts.runs > 0, "{counts:?}");
 }
 

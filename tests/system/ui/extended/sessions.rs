@@ -93,3 +93,12 @@ fn locusts_own_pages_start_watch_and_stop_a_run() {
     let summary = site.summary(0);
     assert_eq!((&summary["run"]["target_users"], &summary["run"]["stop_reason"]), (&3.into(), &"requested".into()));
 }
+
+#[test]
+fn whoever_signs_in_gets_to_the_page_that_was_asked_for() {
+    let login = Some("ann:of-ann".to_owned());
+    let site = Site::start_as(&[], Options { login, ..Options::default() });
+    let browser = Browser::open(&format!("{}/#workers", site.cluster.url(0)));
+    sign_in(&browser, "ann", "of-ann");
+    browser.await_that("document.querySelector('nav [aria-current]').innerText === 'Workers'");
+}
