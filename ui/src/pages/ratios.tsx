@@ -8,10 +8,12 @@ import type { Ratios, RatioTree, RunHead } from "../types";
 export function RatioPage({ run }: { run: RunHead }) {
   const { value, problem } = useLook<Ratios>(`tasks?run=${run.id}`, 5_000);
   const isEmpty = value !== null && Object.keys(value.total).length === 0;
+  const isIdle = value !== null && !isEmpty && Object.values(value.total).every(({ ratio }) => ratio === 0);
   return (
     <>
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
       {isEmpty && <p class="muted">This run's scenario is not stored, so its task ratios are unavailable.</p>}
+      {isIdle && <p class="muted">No users are running, so the share of each class is zero.</p>}
       {value !== null && !isEmpty && (
         <div class="cards">
           <Tree title="Per class" hint="share within the class or task set" tree={value.per_class} />
