@@ -60,7 +60,8 @@ class Result(NamedTuple):
 
     def columns(self) -> list[str]:
         """Its part of a row."""
-        lag = "steady" if self.growth_ms <= STEADY_MS else f"grows by {self.growth_ms / 1000:.1f} s"
+        change = f"{'grows' if self.growth_ms > 0 else 'shrinks'} by {abs(self.growth_ms) / 1000:.1f} s"
+        lag = "steady" if abs(self.growth_ms) <= STEADY_MS else change
         return [f"{self.watched_s:.0f}", str(self.p99_ms), str(self.most_ms), lag, f"{self.leader_cores:.2f}",
                 f"{self.follower_cores:.2f}", f"{self.stub_cores:.2f}", f"{self.delta_us:.0f}",
                 f"{self.leader_bytes / 1e6:.0f}", f"{self.disk_bytes_per_s / 1e6:.1f}", str(self.elections), self.detail]
