@@ -19,6 +19,7 @@ pub struct Outbox {
     unanswered_since_us: Option<u64>,
     /// How long the current leader took for its last answer.
     answer_took_us: u64,
+    is_probe_due: bool,
     is_leader_overloaded: bool,
 }
 
@@ -55,15 +56,17 @@ impl Outbox {
 
     /// The deltas that are to be sent now, oldest first. They count as sent from now on.
     pub fn take_due(&mut self, now_us: u64) -> Vec<Delta> {
-        let until = self.deltas.len().min(self.window());
-        if self.sent >= until {
+        let from = self.sent.saturating_sub(usize::from(std::mem::take(&mut self.is_probe_due)));
+        // More than the window are on their way when it has just narrowed.
+        let until = self.deltas.len().min(self.window()).max(self.sent);
+        if from >= until {
             return Vec::new();
         }
         if self.sent == 0 {
             self.moved_us = now_us;
         }
         self.unanswered_since_us.get_or_insert(now_us);
-        let due = self.deltas.range(self.sent..until).cloned().collect();
+        let due = self.deltas.range(from..until).cloned().collect();
         self.sent = until;
         due
     }
@@ -75,14 +78,16 @@ impl Outbox {
 
     /// Has the newest delta that was sent go again when no answer came for too long. It is a probe, as for a tail loss in
     /// TCP: a leader that lacks earlier ones asks for them, and one that is only slow is not sent all of them twice. It gets
-    /// twice the time that its last answer took, and after each probe as long again as all of them together.
+    /// twice the time that its last answer took, and after each probe as long again as all of them together. An overloaded
+    /// leader gets the longest timeout at once: a probe from every worker costs it as much as a second of the run.
     pub fn probe_if_stuck(&mut self, now_us: u64) {
         let tried_us = self.unanswered_since_us.map_or(0, |since_us| self.moved_us.saturating_sub(since_us));
-        let patience_us = tried_us
+        let shortest = if self.is_leader_overloaded { limits::DELTAS_AGAIN_MAX } else { limits::SAY_AGAIN };
+        let timeout_us = tried_us
             .max(self.answer_took_us.saturating_mul(2))
-            .clamp(limits::SAY_AGAIN.as_micros() as u64, limits::DELTAS_AGAIN_MAX.as_micros() as u64);
-        if self.sent > 0 && now_us.saturating_sub(self.moved_us) >= patience_us {
-            (self.sent, self.moved_us) = (self.sent.min(self.window()) - 1, now_us);
+            .clamp(shortest.as_micros() as u64, limits::DELTAS_AGAIN_MAX.as_micros() as u64);
+        if self.sent > 0 && now_us.saturating_sub(self.moved_us) >= timeout_us {
+            (self.is_probe_due, self.moved_us) = (true, now_us);
         }
     }
 

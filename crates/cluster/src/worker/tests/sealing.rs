@@ -119,13 +119,17 @@ fn an_overloaded_leader_gets_two_deltas_at_a_time() {
     assert_eq!(sent(&mut rig).last(), Some(&10));
     rig.hear(order(2));
     rig.pass(10 * SECOND, true);
-    assert_eq!(sent(&mut rig), [2], "only a probe, within the window");
+    assert_eq!(sent(&mut rig), [0; 0], "no early probe");
+    rig.pass(15 * SECOND, true);
+    assert_eq!(sent(&mut rig), [10], "a probe");
+    rig.hear(acknowledge(2));
+    assert_eq!(sent(&mut rig), [0; 0], "what is on its way is not sent twice");
     rig.hear(welcome(3, None));
     assert_eq!(sent(&mut rig), [4, 5]);
     rig.hear(acknowledge(4));
     assert_eq!(sent(&mut rig), [6]);
     rig.hear(order(1));
-    assert_eq!(sent(&mut rig), (7..=20).collect::<Vec<_>>());
+    assert_eq!(sent(&mut rig), (7..=35).collect::<Vec<_>>());
 }
 
 #[test]
