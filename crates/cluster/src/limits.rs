@@ -172,6 +172,10 @@ pub const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 /// election or a slow disk: deltas that come again are of few workers and many seconds, and merge badly.
 pub const DELTAS_BUFFERED_BYTES_MAX: usize = 512 * 1024 * 1024;
 
+/// A batch takes no further second once the largest deltas of its seconds add up to more. Each second costs the log and
+/// the masters much the same, however few workers it has: workers that are ahead wait, so that all merge together again.
+pub const BATCH_SECONDS_BYTES_MAX: usize = 256 * 1024;
+
 /// How long a new leader waits for a majority of the participants to say where they are in plan time; then one is enough.
 pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);
 

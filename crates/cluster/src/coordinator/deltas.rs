@@ -161,13 +161,17 @@ impl Deltas {
 
     /// The deltas of the next batch: at least one.
     fn oldest(&self, settings: &Settings) -> Vec<&PackedDelta> {
-        let mut bytes = 0;
-        let fits = |open: &&OpenDelta| {
-            let has_room = bytes <= batch_input_bytes_max(settings);
+        let (mut bytes, mut largest_bytes) = (0, BTreeMap::<Second, usize>::new());
+        let fits = |((second, _), open): &(&(Second, u64), &OpenDelta)| {
+            let has_room = bytes <= batch_input_bytes_max(settings)
+                && (largest_bytes.contains_key(second)
+                    || largest_bytes.values().sum::<usize>() <= limits::BATCH_SECONDS_BYTES_MAX);
             bytes += open.bytes;
+            let largest = largest_bytes.entry(*second).or_default();
+            *largest = open.bytes.max(*largest);
             has_room
         };
-        self.open.values().take_while(fits).map(|open| &open.packed).collect()
+        self.open.iter().take_while(fits).map(|(_, open)| &open.packed).collect()
     }
 
     /// Updates what is derived from the open deltas, after some were removed.

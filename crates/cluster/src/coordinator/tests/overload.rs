@@ -47,6 +47,21 @@ fn many_workers_share_an_entry_and_a_straggler_delays_it_briefly() {
 }
 
 #[test]
+fn a_backlog_of_large_deltas_is_merged_a_few_seconds_at_a_time() {
+    let entries_for = |names: usize| {
+        let mut leader = Leader::running(&["a"], endless());
+        (1..=30).for_each(|seq| leader.say("a", named(seq, 0..names)));
+        let first = leader.next;
+        leader.commit_all();
+        assert_eq!(leader.requests(), 30 * names as u64);
+        leader.next - first
+    };
+    assert_eq!(entries_for(1), 2, "the first delta, and those that came meanwhile");
+    let entries = entries_for(1_000);
+    assert!((4..15).contains(&entries), "{entries} entries");
+}
+
+#[test]
 fn the_limit_of_names_rises_once_every_master_knows_it() {
     for (version, limit) in [(DETAILS - 1, ENDPOINTS_LEGACY), (DETAILS, ENDPOINTS_DEFAULT)] {
         let mut leader = Leader::running(&["a"], endless());
