@@ -49,8 +49,9 @@ impl Host {
 
     fn receive(&mut self, status: HostStatus) {
         match &self.status {
-            Some(known) if status.index < known.index => return,
-            Some(known) if (known.run, known.epoch, &known.owner) == (status.run, status.epoch, &status.owner) => {}
+            // A late answer about an earlier run can have a later index.
+            Some(known) if status.run != known.run || status.index < known.index => return,
+            Some(known) if (known.epoch, &known.owner) == (status.epoch, &status.owner) => {}
             _ => (self.pending, self.setup_ends_us) = (VecDeque::new(), None),
         }
         self.pending.retain(|(seq, _)| *seq > status.applied);
