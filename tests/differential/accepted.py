@@ -132,6 +132,11 @@ ACCEPTED = [
         r".*/result",
         "the oldest FastHttpUser cuts response times to milliseconds; Akrida's statistics keep the fraction",
     ),
+    Accepted(
+        r"fast\.(catch_\w+|redirect_caught)-\w+-newest",
+        r".*/result/cookies(/raises)?",
+        "`cookies` of a caught response works; Locust's copy of the response lacks the request, and raises",
+    ),
     Accepted(r"http\.many_servers-.*", CONNECTION, "urllib3 keeps the connections of ten hosts; Akrida keeps all"),
 ]
 

@@ -145,9 +145,16 @@ def test_a_patched_lookup_decides_on_the_address(run):
 @extended
 @pytest.mark.parametrize(("number", "path"), [("2.999.0", "transport"), ("3.0.0", "stock")])
 def test_an_unknown_locust_gets_no_fast_path(run, number, path):
-    done = run("native_client.unknown_version", CLIENT_LOCUST_VERSION=number)
+    done = run("native_client.unknown_version", CLIENT_LIBRARY="locust", CLIENT_VERSION=number)
     assert done.results == [FIVE_OK] * 2
     assert done.fallbacks(number, path) == done.totals["requests"] == 10
+
+
+@extended
+def test_an_unknown_geventhttpclient_gets_no_fast_path(run):
+    done = run("native_client.unknown_version", CLIENT_LIBRARY="geventhttpclient", CLIENT_VERSION="2.999.0")
+    assert done.results == [FIVE_OK] * 2
+    assert done.fallbacks("geventhttpclient 2.999.0 is not tested", "transport") == 5
 
 
 @extended

@@ -3,6 +3,7 @@
 It runs with a user of each class, and its result is noted under `http` and `fast`.
 """
 
+import importlib
 import os
 import socket
 import time
@@ -197,7 +198,7 @@ def allowed_hosts(base):
 
 
 if probe.VARIANT == "unknown_version":
-    locust.__version__ = os.environ["CLIENT_LOCUST_VERSION"]
+    importlib.import_module(os.environ["CLIENT_LIBRARY"]).__version__ = os.environ["CLIENT_VERSION"]
 
 
 class Driver(locust.User):

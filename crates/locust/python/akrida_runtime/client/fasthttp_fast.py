@@ -7,9 +7,10 @@ import re
 import types
 from time import time
 from typing import Any, Callable
-from urllib.parse import urlencode
 
+import geventhttpclient
 from geventhttpclient import url as urls
+from geventhttpclient import useragent
 from geventhttpclient.client import HTTPClientPool
 from geventhttpclient.header import Headers
 from geventhttpclient.response import HTTPSocketPoolResponse
@@ -18,13 +19,15 @@ from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 
 from . import fast, json_body, lazy, redirects, shortcut
 from .caches import remember
-from .call import Call, carry_out, clock_of_greenlet
+from .call import Call, carry_out, clock_of_greenlet, numbers_of
 from .cookies import Site
 from .fast import Exchange, Form, NotFast, Redirect, split_urls
 from .link import link
 from .patches import Watch
 from .tally import tally
 
+# The fast path is known to reproduce the requests and responses of geventhttpclient up to this version.
+NEWEST_TESTED = (2, 7)
 # The position of `stream` among the arguments of `request` after the name.
 STREAM_POSITION = 2
 SHORTCUT_OPTIONS = frozenset(("catch_response", "data", "headers", "json"))
@@ -38,6 +41,11 @@ REDIRECT_RULES = redirects.Rules(
 )
 # Older versions of geventhttpclient have other rules, and no history.
 HAS_HISTORY = hasattr(FastResponse, "history")
+# Since 2.7, forms are encoded as queries are, each response has a copy of its request, and the length is capitalized.
+encode_query: Any = vars(urls).get("encode_params") or vars(urls).get("_encode_params")
+encode_form = vars(useragent).get("urlencode", encode_query)
+COPIES_REQUESTS = hasattr(FastRequest, "_snapshot")
+LENGTH_NAME = "Content-Length" if numbers_of(geventhttpclient.__version__) >= (2, 7) else "content-length"
 CONTENT_TYPES = {
     "form": "application/x-www-form-urlencoded; charset=utf-8",
     "text": "text/plain; charset=utf-8",
@@ -118,11 +126,11 @@ def install() -> None:
 
     lazy.add_attributes(
         FastResponse,
-        _request=lambda response, _: response.request,
+        _request=lambda response, exchange: sent_request(exchange) if COPIES_REQUESTS else response.request,
         _response=parsed,
         _sent_request=lambda _, exchange: exchange.sent_head,
         headers=lambda _, exchange: Headers(lazy.headers_in(exchange.reply.head.decode())),
-        request=sent_request,
+        request=lambda response, exchange: sent_request(vars(response).get("akrida_last", exchange)),
     )
     for name, getter in (("status_code", status_code), ("text", text)):
         setattr(FastResponse, name, property(getter))
@@ -147,19 +155,20 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange
         is_stock = type(agent) is LocustUserAgent and type(pool) is HTTPClientPool
         if not is_stock or not agent.__dict__.keys().isdisjoint(AGENT_ATTRIBUTES):
             raise NotFast("a custom user agent")
-        payload, params = options["payload"], options.get("params")
-        full_url = url if len(options) == 2 else with_options(url, options)
+        payload, query = options["payload"], None if len(options) == 2 else query_of(url, options)
+        full_url = url if query is None else f"{url}{'&' if '?' in url else '?'}{query}"
         origin, target = split_urls.get(full_url) or fast.split_url(full_url)
         kind, body = body_of(payload) if payload else (None, b"")
         layers = (tuple(dict.values(agent.default_headers)), tuple(options["headers"].items()))
-        key = (method, origin, kind, tuple(pool.client_args.values()), layers)
-        form = forms.get(key) or remember(forms, key, make_form(method.upper(), origin, kind, pool, layers))
+        settings = settings_of(pool)
+        key = (method, origin, kind, tuple(settings.values()), layers)
+        form = forms.get(key) or remember(forms, key, make_form(method.upper(), origin, kind, settings, layers))
     except NotFast as unfit:
         return Call(str(unfit))
     except Exception:
         # Stock code raises its own error, or knows what to do.
         return Call("an unusual argument")
-    jar, arguments = agent.cookiejar, (params, payload)
+    jar, arguments = agent.cookiejar, (query, payload)
     sent = fast.send(form, target, body, jar, pool, None, SUCCESSES, url, arguments)
     if type(sent) is not Redirect or not HAS_HISTORY or agent.max_redirects < 1:
         return sent
@@ -168,6 +177,12 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange
         return sent
     arguments = (None, payload if status in redirects.KEEP_BODY else None)
     return redirects.follow(sent, REDIRECT_RULES, jar, pool, None, SUCCESSES, arguments)
+
+
+def settings_of(pool: Any) -> dict[str, Any]:
+    """The arguments of the pool's clients, with values that can be hashed."""
+    settings: dict[str, Any] = pool.client_args
+    return {**settings, "headers": tuple(settings["headers"].items())} if "headers" in settings else settings
 
 
 def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
@@ -199,16 +214,16 @@ def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
     return response
 
 
-def with_options(url: str, options: dict[str, Any]) -> str:
+def query_of(url: str, options: dict[str, Any]) -> str | None:
     for name in options:
         if name not in ("headers", "params", "payload"):
             raise NotFast(f"the argument {name}")
     if options["params"] is None:
-        return url
-    query = vars(urls)["_encode_params"](options["params"])
+        return None
+    query: str = encode_query(options["params"])
     if type(options["params"]) not in (dict, list, str) or not query or url[-1] == "?":
         raise NotFast("unusual params")
-    return f"{url}{'&' if '?' in url else '?'}{query}"
+    return query
 
 
 def body_of(payload: Any) -> tuple[str, bytes]:
@@ -217,18 +232,20 @@ def body_of(payload: Any) -> tuple[str, bytes]:
     if type(payload) is bytes:
         return "bytes", payload
     if type(payload) is dict:
-        return "form", urlencode(payload).encode()
+        return "form", encode_form(payload).encode()
     raise NotFast("an unusual body")
 
 
-def make_form(method: str, origin: str, kind: str | None, pool: Any, layers: Any) -> Form:
+def make_form(method: str, origin: str, kind: str | None, settings: dict[str, Any], layers: Any) -> Form:
+    if numbers_of(geventhttpclient.__version__) > NEWEST_TESTED:
+        raise NotFast(f"geventhttpclient {geventhttpclient.__version__} is not tested")
     merged = fast.merge_headers(*layers, drops_none=False)
     lines = {key: fast.header_line(*header) for key, header in merged.items()}
     hidden, has_type = set(), "content-type" in merged
     if kind and not has_type:
         lines["content-type"] = fast.header_line("content-type", CONTENT_TYPES[kind])
     if kind == "form" or (kind == "text" and not has_type):
-        lines["content-length"] = f"content-length: {fast.LENGTH}\r\n"
+        lines["content-length"] = f"{LENGTH_NAME}: {fast.LENGTH}\r\n"
     lines.setdefault("cookie", fast.COOKIE_LINE)
     if "host" not in lines:
         lines["host"] = fast.header_line("Host", re.sub(":(80|443)$", "", origin.partition("://")[2]))
@@ -238,7 +255,7 @@ def make_form(method: str, origin: str, kind: str | None, pool: Any, layers: Any
         hidden.add("Content-Length")
     host = merged.get("host")
     site = Site(cookie_request, origin, host and host[1], copies_jar=False)
-    return Form(method, site, list(lines.values()), hidden, (kind, *pool.client_args.items()))
+    return Form(method, site, list(lines.values()), hidden, (kind, *settings.items()))
 
 
 def cookie_request(url: str, host_header: str | None) -> Any:
@@ -256,13 +273,13 @@ def with_native_times(response: Any) -> Any:
 # The attributes that are made on demand.
 
 
-def sent_request(response: object, exchange: Exchange) -> Any:
-    exchange = vars(response).get("akrida_last", exchange)
-    params, payload = exchange.arguments
-    # Where geventhttpclient adds the length itself, it has encoded the payload.
-    payload = exchange.body if "\r\ncontent-length: " in exchange.sent_head else payload
+def sent_request(exchange: Exchange) -> Any:
+    query, payload = exchange.arguments
     headers = Headers(lazy.headers_in(exchange.sent_head, exchange.form.hidden))
-    return FastRequest(exchange.url, method=exchange.form.method, headers=headers, payload=payload, params=params)
+    if "content-length" in headers:
+        # Where geventhttpclient adds the length itself, it has encoded the payload.
+        payload, headers["content-length"] = exchange.body, str(len(exchange.body))
+    return FastRequest(exchange.url, method=exchange.form.method, headers=headers, payload=payload, params=query)
 
 
 def parsed(_: object, exchange: Exchange) -> Any:

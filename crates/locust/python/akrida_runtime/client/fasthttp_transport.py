@@ -74,7 +74,9 @@ def route_of(call: Call, http_client: Any, body: object, headers: Any) -> Route:
     if http_client.ssl:
         context = pool.ssl_context
         is_verified = context.verify_mode != ssl.CERT_NONE
-        is_custom = options.get("ssl_options") or options.get("headers") or is_verified != context.check_hostname
+        # The pool's `Host` header would be the name in the handshake.
+        has_host = any(str(name).lower() == "host" for name in options.get("headers") or ())
+        is_custom = options.get("ssl_options") or has_host or is_verified != context.check_hostname
         if is_custom or options.get("ssl_context_factory") not in STOCK_CONTEXTS:
             raise UseStock("custom TLS settings")
         tls = Tls(os.path.abspath(pool.ssl_options["ca_certs"]) if is_verified else None, offers_alpn=False)
@@ -107,9 +109,16 @@ class NativePool:
         try:
             self.socket.connect()
         except HandshakeTimeout as timeout:
-            raise timeout.as_python_has_it() from None
+            raise self.connect_timeout(timeout.as_python_has_it()) from None
+        except TimeoutError as timeout:
+            raise self.connect_timeout(timeout) from None
         self.socket.settimeout(self.route.timeouts_s[1])
         return self.socket
+
+    def connect_timeout(self, cause: OSError) -> OSError:
+        """geventhttpclient has its own error for this since 2.7."""
+        kind, server = getattr(connectionpool, "ConnectTimeoutError", None), self.route.server
+        return kind(f"connecting to {server.host}:{server.port} timed out") if kind else cause
 
     def return_socket(self, used: NativeSocket) -> None:
         used.release()
