@@ -182,6 +182,9 @@ pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);
 /// How long a new leader waits for any participant to say where it is in plan time before it goes by the statistics.
 pub const PLAN_TIME_GUESS_AFTER: Duration = Duration::from_secs(10);
 
+/// How far a majority of the participants may be ahead in plan time before the leader adopts their time.
+pub const PLAN_TIME_BEHIND_MAX: Duration = Duration::from_millis(500);
+
 /// How far ahead in plan time an edit takes effect: as long as word of it may take to every worker, and then to all of its
 /// arbiters. A worker that hears of it later keeps the old rate of arrivals for longer than others.
 pub const EDIT_AHEAD: Duration = LAUNCH_AHEAD.saturating_add(HANDOVER_AHEAD);

@@ -137,10 +137,14 @@ impl Coordinator {
 
     /// Notes where a worker is in the run.
     pub(super) fn report(&mut self, worker: &WorkerId, running: Option<Running>, at: At<'_>) {
-        if let Some(Running { run, plan_us }) = running
-            && let Some(control) = self.runs.get_mut(&run)
-        {
-            control.clock.report(worker, run, plan_us, at.now);
+        let Some(Running { run, plan_us }) = running else { return };
+        let life = self.life_of(worker);
+        let Some(control) = self.runs.get_mut(&run) else { return };
+        // One that was lost before the launch still waits for it, however long the run has gone on.
+        let is_live =
+            || life.and_then(|life| at.run(run)?.participant(worker, life)).is_some_and(|(_, it)| it.is_live());
+        let counts = plan_us.is_some() || (!control.clock.is_settled() && is_live());
+        if counts && control.clock.report(worker, run, plan_us, at.now) {
             self.settle_clock(run, at);
         }
     }

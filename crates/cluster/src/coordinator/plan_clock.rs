@@ -15,7 +15,8 @@ pub(super) struct PlanClock {
     anchor: Option<Anchor>,
     /// Since when reports are awaited.
     since_us: u64,
-    /// The instant of plan time 0 as each worker has it; `None` of those that have not begun.
+    /// The instant of plan time 0 as each worker has it; `None` of those that have not begun. Once the clock is confirmed,
+    /// only of those that are ahead of it.
     reports: BTreeMap<WorkerId, Option<i64>>,
 }
 
@@ -58,34 +59,47 @@ impl PlanClock {
         Some((mono_us as i64).saturating_sub(anchor.zero_us))
     }
 
-    /// A worker says where it is.
-    pub(super) fn report(&mut self, worker: &WorkerId, run: RunId, plan_us: Option<u64>, now: Now) {
-        if self.is_of(run) && self.anchor.is_none_or(|anchor| anchor.is_guess) {
-            let zero_us = plan_us.map(|plan_us| (now.mono_us as i64).saturating_sub_unsigned(plan_us));
-            self.reports.insert(worker.clone(), zero_us);
-        }
+    /// A worker says where it is. Returns whether that may have completed a majority.
+    pub(super) fn report(&mut self, worker: &WorkerId, run: RunId, plan_us: Option<u64>, now: Now) -> bool {
+        let zero_us = plan_us.map(|plan_us| (now.mono_us as i64).saturating_sub_unsigned(plan_us));
+        let is_ahead = |anchor: Anchor| {
+            let ahead_us = zero_us.map_or(0, |zero_us| anchor.zero_us.saturating_sub(zero_us));
+            ahead_us > limits::PLAN_TIME_BEHIND_MAX.as_micros() as i64
+        };
+        self.is_of(run)
+            && self.confirmed().is_none_or(is_ahead)
+            && self.reports.insert(worker.clone(), zero_us).flatten().is_none()
     }
 
-    /// Whether reports can no longer change it.
+    fn confirmed(&self) -> Option<Anchor> {
+        self.anchor.filter(|anchor| !anchor.is_guess)
+    }
+
+    /// Whether `settle` has nothing to do.
     pub(super) fn is_settled(&self) -> bool {
-        self.run.is_none() || self.anchor.is_some_and(|anchor| !anchor.is_guess)
+        self.run.is_none() || (self.confirmed().is_some() && self.reports.is_empty())
     }
 
     /// Adopts the median of what workers report: once a majority has, or some have in `limits::PLAN_TIME_WAIT`. If all of
     /// them wait for the launch, it is now. When nobody says anything, plan time goes on from the statistics.
+    ///
+    /// A report that the network has held back makes the clock late, never early. So a majority can move it forward later.
     pub(super) fn settle(&mut self, known: Known, now: Now) {
         if self.is_settled() {
             return;
         }
         let waited_us = now.mono_us.saturating_sub(self.since_us);
         let majority = self.reports.len() > known.live / 2;
-        let enough = majority || waited_us >= limits::PLAN_TIME_WAIT.as_micros() as u64;
-        if enough && !self.reports.is_empty() {
+        let has_waited = self.confirmed().is_none() && waited_us >= limits::PLAN_TIME_WAIT.as_micros() as u64;
+        if majority || (has_waited && !self.reports.is_empty()) {
             let unconfirmed = || match known.until_us {
                 0 => ahead(now),
                 until_us => from_statistics(until_us, now),
             };
             self.anchor = self.median().or(self.anchor).or_else(|| Some(unconfirmed()));
+            if self.confirmed().is_some() {
+                self.reports.clear();
+            }
         } else if self.anchor.is_none() && waited_us >= limits::PLAN_TIME_GUESS_AFTER.as_micros() as u64 {
             self.anchor = Some(from_statistics(known.until_us, now));
         }

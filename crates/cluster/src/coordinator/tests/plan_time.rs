@@ -34,6 +34,33 @@ fn a_majority_decides_by_its_median() {
 }
 
 #[test]
+fn a_majority_that_is_ahead_corrects_a_clock_made_of_delayed_reports() {
+    let mut clock = PlanClock::unknown(RUN, now(0));
+    let mut report = |name, plan_s: u64, mono_s: u64| {
+        clock.report(&worker(name), RUN, Some(plan_s * 1_000_000), now(mono_s * 1_000_000));
+        clock.settle(known(3, 0), now(mono_s * 1_000_000));
+        clock.plan_us(RUN, mono_s * 1_000_000).map(|plan_us| plan_us / 1_000_000)
+    };
+    report("a", 10, 0);
+    assert_eq!(report("b", 10, 0), Some(10));
+    assert_eq!(report("a", 25, 2), Some(12), "one of three is too few");
+    assert_eq!(report("b", 25, 2), Some(25));
+}
+
+#[test]
+fn a_worker_that_was_lost_before_the_launch_says_nothing_about_it() {
+    let mut leader = Leader::preparing(&["a", "b"], Settings::default(), spec(endless()));
+    leader.step(Input::Unlinked { worker: worker("b"), incarnation: Incarnation(1), died: true });
+    leader.say("a", FromWorker::Ready { run: RUN });
+    leader.commit_all();
+    leader.fail_over();
+    leader.hello("b", 1, Some(Running { run: RUN, plan_us: None }));
+    assert_eq!(leader.coordinator.plan_us(RUN, leader.now.mono_us), None);
+    leader.hello("a", 1, Some(Running { run: RUN, plan_us: Some(8_000_000) }));
+    assert_eq!(leader.coordinator.plan_us(RUN, leader.now.mono_us), Some(8_000_000));
+}
+
+#[test]
 fn after_a_second_one_report_is_enough() {
     let mut clock = PlanClock::unknown(RUN, now(0));
     clock.report(&worker("a"), RUN, Some(5_000_000), now(0));
