@@ -20,7 +20,10 @@ use crate::run::Run;
 
 const SECOND_US: u64 = INTERVAL.as_micros() as u64;
 
-/// Instants of a span at which the plan's users are counted.
+/// The seconds of a wider span are judged in at most so many parts.
+const PARTS_MAX: u64 = 60;
+
+/// Instants of a part at which the plan's users are counted.
 const SAMPLES: u64 = 20;
 
 /// What dividing a report among spans may lose to rounding, and more.
@@ -138,7 +141,10 @@ impl Delivery {
 
     /// Joins the pending spans that a widened interval covers. Spread evenly over them, a ramp would look like a gap.
     fn join_spans(&mut self, reported: &LoadSpan) {
-        let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
+        // A span that begins before a reset is not compared, so it must not swallow those after it.
+        let counted_from_us = self.counted_from_us();
+        let first =
+            self.pending.partition_point(|span| span.to_us <= reported.from_us || span.from_us < counted_from_us);
         while self.pending.get(first + 1).is_some_and(|next| next.from_us < reported.to_us)
             && let Some(next) = self.pending.remove(first + 1)
         {
@@ -148,11 +154,12 @@ impl Delivery {
     }
 
     fn add_spans(&mut self, spans: &[LoadSpan], interval: &MergedInterval) {
-        let widened_us = u64::from(interval.measurements.resolution.interval_s) * SECOND_US;
-        for reported in spans.iter().filter(|span| span.to_us > span.from_us) {
+        let usual_us = u64::from(interval.measurements.resolution.interval_s.max(1)) * SECOND_US;
+        let parts = spans.iter().flat_map(|span| split_at_pause(*span, usual_us));
+        for reported in parts.filter(|span| span.to_us > span.from_us) {
             self.extend_to(reported.to_us);
-            if reported.to_us - reported.from_us <= widened_us {
-                self.join_spans(reported);
+            if usual_us > SECOND_US && reported.to_us - reported.from_us <= usual_us {
+                self.join_spans(&reported);
             }
             let first = self.pending.partition_point(|span| span.to_us <= reported.from_us);
             for span in self.pending.range_mut(first..).take_while(|span| span.from_us < reported.to_us) {
@@ -160,6 +167,10 @@ impl Delivery {
                 span.time += reported.time.share(shared_us, reported.to_us - reported.from_us);
             }
         }
+    }
+
+    fn counted_from_us(&self) -> u64 {
+        self.reset_us.max(self.measured_since_us)
     }
 
     /// Appends a span for each second up to an instant. Beyond the limit, spans get wider.
@@ -189,7 +200,7 @@ impl Delivery {
         while let Some(span) = self.pending.pop_front_if(|span| span.to_us <= complete_us) {
             self.compared_until_us = span.to_us;
             let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
-            if span.from_us >= self.reset_us.max(self.measured_since_us) && span.from_us.max(start_us) < span.to_us {
+            if span.from_us >= self.counted_from_us() && span.from_us.max(start_us) < span.to_us {
                 self.compare(span, &Demand::of(span, spec, load));
             }
         }
@@ -246,11 +257,36 @@ impl Demand {
         let shares = load.map(|load| load.shares(&spec.shares));
         let users_max = classes::users_max(shares.as_ref().unwrap_or(&spec.shares)).unwrap_or(u64::MAX);
         let users = |from_us, to_us| sample_users(plan, from_us, to_us).map(move |users| users.min(users_max));
-        let full_us = scale(users(from_us, to_us).sum(), width_us, SAMPLES);
-        let before = from_us.checked_sub(SECOND_US).and_then(|before_us| users(before_us, from_us).min());
-        let least = users(from_us, to_us).fold(before.unwrap_or(0), u64::min);
-        Self { amount_milli: full_us / 1_000, full_us, least_us: least.saturating_mul(width_us) }
+        let (mut full_us, mut least_us) = (0_u64, 0_u64);
+        let part_us = width_us.div_ceil(SECOND_US * PARTS_MAX) * SECOND_US;
+        for (from_us, to_us) in
+            (from_us..to_us).step_by(part_us as usize).map(|at_us| (at_us, to_us.min(at_us.saturating_add(part_us))))
+        {
+            let before = from_us.checked_sub(SECOND_US).and_then(|before_us| users(before_us, from_us).min());
+            let least = users(from_us, to_us).fold(before.unwrap_or(0), u64::min);
+            full_us = full_us.saturating_add(scale(users(from_us, to_us).sum(), to_us - from_us, SAMPLES));
+            least_us = least_us.saturating_add(least.saturating_mul(to_us - from_us));
+        }
+        Self { amount_milli: full_us / 1_000, full_us, least_us }
     }
+}
+
+/// A pause makes an interval longer than usual, and lasts until its end. What was delivered came first: the usual length at
+/// most, and the second after which a worker counts as paused. More than that is no pause, and stays spread evenly.
+fn split_at_pause(span: LoadSpan, usual_us: u64) -> [LoadSpan; 2] {
+    let LoadSpan { from_us, to_us, time } = span;
+    let (width_us, owed_us) = (to_us.saturating_sub(from_us), time.delivered_us.saturating_add(time.suspended_us));
+    let served_us = scale(width_us, time.delivered_us, owed_us).max(usual_us);
+    if served_us >= width_us || served_us > usual_us + SECOND_US || time.suspended_us == 0 {
+        return [span, LoadSpan::default()];
+    }
+    let paused = LoadTime {
+        delivered_us: 0,
+        suspended_us: scale(owed_us, width_us - served_us, width_us).min(time.suspended_us),
+    };
+    let served = LoadTime { suspended_us: time.suspended_us - paused.suspended_us, ..time };
+    let pause_us = from_us + served_us;
+    [LoadSpan { from_us, to_us: pause_us, time: served }, LoadSpan { from_us: pause_us, to_us, time: paused }]
 }
 
 fn sample_users(plan: &Plan, from_us: u64, to_us: u64) -> impl Iterator<Item = u64> {

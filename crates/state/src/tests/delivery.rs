@@ -50,6 +50,33 @@ impl Log {
         self.apply(Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts, intervals }))).expect("continues");
     }
 
+    /// One delta of each worker for all of these seconds.
+    fn report_at_once(&mut self, seq: u64, seconds: Range<u64>, interval_s: u32, load: &Option<LoadReport>) {
+        for name in ["a", "b"] {
+            let mut measurements = Measurements { http_exchanges: 1, ..Measurements::default() };
+            measurements.resolution.interval_s = interval_s;
+            let (from_us, to_us, segment) = (seconds.start * SECOND, seconds.end * SECOND, self.run().stats().segment);
+            let mut intervals = MergedIntervals::default();
+            let interval =
+                Interval { from_us, to_us, segment, measurements, load: load.clone(), ..Interval::default() };
+            intervals.add(&worker(name), &interval);
+            let parts = vec![part(name, seq, seq)];
+            self.apply(Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts, intervals }))).expect("continues");
+        }
+    }
+
+    fn edit(&mut self, at_s: u64, users: u64) {
+        let rate = SpawnRate::per_second(1e6).expect("valid");
+        self.apply(Command::EditRun { run: RUN, at_us: at_s * SECOND, users, rate }).expect("is active");
+    }
+
+    /// From, to and the missing amount of each interval.
+    fn final_gaps(&mut self) -> Vec<(f64, f64, f64)> {
+        self.final_reasons();
+        let intervals = RunView::of(self.run()).incidents.shortfall.into_iter().flat_map(|found| found.intervals);
+        intervals.map(|gap| (gap.from_s, gap.to_s, gap.missing.round())).collect()
+    }
+
     fn report_both(&mut self, seconds: Range<u64>, load: &Option<LoadReport>) {
         self.report("a", seconds.clone(), load);
         self.report("b", seconds, load);
@@ -162,6 +189,33 @@ fn an_outage_before_a_reset_does_not_count() {
     log.apply(Command::ResetStatistics { run: RUN, at_us: 10 * SECOND, keep_series: true }).expect("resets");
     log.report_both(10..20, &load(10, 0));
     assert_eq!(log.final_reasons(), []);
+}
+
+#[test]
+fn a_second_with_few_users_excuses_nothing_else_in_a_widened_interval() {
+    let mut log = running(closed(20));
+    log.edit(18, 2);
+    log.report_at_once(1, 0..10, 10, &load(100, 0));
+    log.report_at_once(2, 10..20, 10, &load(32, 50));
+    assert_eq!(log.final_gaps(), [(10.0, 20.0, 100.0)]);
+}
+
+#[test]
+fn a_widened_interval_counts_from_a_reset_on() {
+    let mut log = running(closed(20));
+    log.report_at_once(1, 0..10, 10, &load(100, 0));
+    log.apply(Command::ResetStatistics { run: RUN, at_us: 12 * SECOND, keep_series: true }).expect("resets");
+    log.report_at_once(2, 10..20, 10, &load(50, 50));
+    assert_eq!(log.final_gaps(), [(12.0, 20.0, 80.0)]);
+}
+
+#[test]
+fn what_a_paused_worker_delivered_came_before_its_pause() {
+    let mut log = running(closed(20));
+    log.edit(15, 2);
+    log.report_both(0..10, &load(10, 0));
+    log.report_at_once(11, 10..20, 0, &load(10, 90));
+    assert_eq!(log.final_gaps(), [(11.0, 20.0, 90.0)]);
 }
 
 #[test]
