@@ -33,8 +33,8 @@ pub(crate) enum Stage {
     Chaos,
     /// Everybody comes back, and every client hears what came of its action.
     Gathering { since_us: u64 },
-    /// The run that goes on gets all its users, or ends by itself.
-    Recovering { since_us: u64 },
+    /// The run that goes on gets all its users, or ends by itself. `queued` runs wait, and each that starts needs its own time.
+    Recovering { since_us: u64, queued: usize },
     /// In a shared cluster, each run is stopped once it has load, until the queue is empty. `left` runs are active or queued.
     Draining { since_us: u64, left: usize },
     /// The run that goes on is to stop.
@@ -56,7 +56,7 @@ impl Stage {
         match self {
             Self::Chaos | Self::Done => None,
             Self::Gathering { since_us }
-            | Self::Recovering { since_us }
+            | Self::Recovering { since_us, .. }
             | Self::Draining { since_us, .. }
             | Self::Stopping { since_us, .. }
             | Self::Starting { since_us, .. }
@@ -112,7 +112,12 @@ impl World {
                 self.heal();
                 Some(Stage::Gathering { since_us: now_us })
             }
-            Stage::Gathering { .. } => self.have_gathered().then_some(Stage::Recovering { since_us: now_us }),
+            Stage::Gathering { .. } => self.have_gathered().then(|| self.recovering(now_us)),
+            Stage::Recovering { queued, .. }
+                if self.queued().is_some_and(|now| now < queued) && !self.has_recovered() =>
+            {
+                Some(self.recovering(now_us))
+            }
             Stage::Recovering { .. } => (self.has_recovered() && self.have_all_chunks()).then(|| {
                 if self.features.is_shared {
                     return Stage::Draining { since_us: now_us, left: usize::MAX };
@@ -147,6 +152,14 @@ impl World {
             Stage::Agreeing { .. } => self.masters_agree().then_some(Stage::Done),
             Stage::Done => None,
         }
+    }
+
+    fn queued(&self) -> Option<usize> {
+        self.state().map(|state| state.queue().count())
+    }
+
+    fn recovering(&self, since_us: u64) -> Stage {
+        Stage::Recovering { since_us, queued: self.queued().unwrap_or(0) }
     }
 
     fn drain(&mut self, left_before: usize, now_us: u64) -> Option<Stage> {

@@ -69,6 +69,14 @@ fn seeds_hold_8_of_8() {
     hold(7);
 }
 
+/// Faults that are too rare for the seeds above: delayed reports of plan time, and load missing in long intervals.
+#[test]
+fn seeds_with_rare_faults_hold() {
+    for seed in [7_477, 9_029, 10_862, 12_369, 15_121, 15_129, 19_569] {
+        run_seeds(seed..seed + 1);
+    }
+}
+
 /// A bug is caught, by an invariant that it breaks.
 fn is_caught(bug: Bug) {
     let found = (0..SEEDS_PER_BUG).find_map(|seed| live(seed, Some(bug), TraceMode::Off).violation);
