@@ -42,7 +42,13 @@ passed=0
 failed=0
 failures=()
 log="$(mktemp)"
-trap 'rm -f "$log"' EXIT
+early_build=
+trap 'stop_early_build; rm -f "$log"' EXIT
+
+stop_early_build() {
+  if [[ -n "$early_build" ]] && kill "$early_build" 2>/dev/null; then wait "$early_build" || true; fi
+  early_build=
+}
 
 # run NAME COMMAND...: runs a command with a time limit, shows its output and keeps it in $log.
 run() {
@@ -158,7 +164,11 @@ full_steps() {
   check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
 }
 
+# Installing uses one core, so building begins on the others. The step `build` goes on from there, and shows any error.
+timeout "$STEP_TIME_MAX" "${test_command[@]}" --no-run &>/dev/null &
+early_build="$!"
 check tools bash scripts/install-test-tools.sh "$@"
+stop_early_build
 default_steps
 if "$is_full"; then full_steps; fi
 
