@@ -39,6 +39,8 @@ fn a_request_that_gets_no_good_answer_goes_to_another_master_with_the_same_key_a
             let firsts = [Answer::Close, Answer::Status(503), Answer::Status(502), Answer::Silence];
             scope.spawn(move || firsts.into_iter().for_each(|first| repeats(kind, first)));
         }
+        // nginx has no setting for it.
+        repeats(Kind::Haproxy, Answer::Status(408));
     });
 }
 
