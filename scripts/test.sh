@@ -136,6 +136,8 @@ default_steps() {
   check format cargo fmt --all --check
   check shellcheck bash scripts/check-shell.sh
   check python bash scripts/check-python.sh
+  # Both install the packages of the pages.
+  stop_early_build
   check pages bash -c 'cd ui && npm ci --no-audit --no-fund && npm run check'
   check clippy cargo clippy "${WORKSPACE[@]}" --profile ci --all-targets -- -D warnings
   # By itself, so that compiling and running have a time limit each.
@@ -164,11 +166,10 @@ full_steps() {
   check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
 }
 
-# Installing uses one core, so building begins on the others. The step `build` goes on from there, and shows any error.
+# The first steps use one core, so building begins on the others. The step `build` goes on from there, and shows any error.
 timeout "$STEP_TIME_MAX" "${test_command[@]}" --no-run &>/dev/null &
 early_build="$!"
 check tools bash scripts/install-test-tools.sh "$@"
-stop_early_build
 default_steps
 if "$is_full"; then full_steps; fi
 
