@@ -19,7 +19,8 @@ use crate::command::Command;
 /// - 3: [`LOAD_REPORTS`], [`CLIENT_PATHS`]
 /// - 4: [`TEST_PLANS`]
 /// - 5: [`DETAILS`], [`SHARED_CLUSTER`]
-pub const NEWEST: u32 = 5;
+/// - 6: [`RELEASE_0_3`]
+pub const NEWEST: u32 = 6;
 
 /// The version that has hosted runs and warnings.
 pub const MASTER_SIDE: u32 = 2;
@@ -41,6 +42,9 @@ pub const DETAILS: u32 = 5;
 
 /// The version that has the queue, concurrent runs, named scenarios, owners, baselines and webhooks.
 pub const SHARED_CLUSTER: u32 = 5;
+
+/// The version that has all that release 0.3.0 adds. It may change until that release.
+pub const RELEASE_0_3: u32 = 6;
 
 /// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
 /// away: it may come back as it was.

@@ -37,7 +37,7 @@ use super::frame::{Frame, FrameKind};
 const HANDSHAKE_VERSION: u8 = 1;
 
 /// The protocol versions that this build speaks. [`super::downgrade`] has their differences.
-pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 1, max: 5 };
+pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 1, max: 6 };
 
 /// A random number that is used once.
 pub type Nonce = [u8; 32];
