@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use actix::dev::ToEnvelope;
-use actix::{Actor, Addr, Handler, Message};
+use actix::{Actor, Addr, Handler, MailboxError, Message};
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
@@ -16,7 +16,7 @@ use super::host::UserHost;
 use super::host_orders::{
     ChangeArrivals, Launch, MoveSlots, Resume, StartUsers, StopAllUsers, StopUsers, SuspendUsers,
 };
-use super::stats_collector::{Drain, StatsCollector};
+use super::stats_collector::{Drain, Drained, StatsCollector};
 use super::user_pool::{Taken, UserPool};
 use crate::clock::PlanClock;
 use crate::user::context::{StopMode, UserSpec};
@@ -106,21 +106,30 @@ impl UserPool for RunningUsers {
         let drained = join_all(self.arbiters.iter().map(|arbiter| arbiter.collector.send(Drain)));
         let feeders = Arc::clone(&self.feeders);
         Box::pin(async move {
-            let mut sealed = Sealed::default();
-            for drained in drained.await {
-                let Ok(drained) = drained else {
-                    tracing::error!("a stats collector panicked");
-                    continue;
-                };
-                sealed.measurements.merge(&drained.measurements);
-                sealed.users.resize(sealed.users.len().max(drained.users.len()), 0);
-                sealed.users.iter_mut().zip(&drained.users).for_each(|(sum, users)| *sum += users);
-                sealed.cpu_permille = sealed.cpu_permille.max(drained.cpu_permille);
-            }
+            let drained = drained.await;
+            // This thread starts users on schedule.
+            let added = tokio::task::spawn_blocking(move || add_up(drained)).await;
+            let mut sealed =
+                added.inspect_err(|error| tracing::error!(%error, "statistics were lost")).unwrap_or_default();
             sealed.users_out_of_rows = feeders.take_users_out_of_rows();
             sealed
         })
     }
+}
+
+fn add_up(arbiters: Vec<Result<Drained, MailboxError>>) -> Sealed {
+    let mut sealed = Sealed::default();
+    for drained in arbiters {
+        let Ok(drained) = drained else {
+            tracing::error!("a stats collector panicked");
+            continue;
+        };
+        sealed.users.resize(sealed.users.len().max(drained.users.len()), 0);
+        sealed.users.iter_mut().zip(&drained.users).for_each(|(sum, users)| *sum += users);
+        sealed.cpu_permille = sealed.cpu_permille.max(drained.cpu_permille);
+        sealed.measurements.merge(&drained.into_measurements());
+    }
+    sealed
 }
 
 /// Sends one message to each actor and waits until all are handled.

@@ -1,10 +1,24 @@
 //! The stats collector: drains what the users of its arbiter recorded.
 
-use actix::{Actor, Context, Handler, Message, MessageResult};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use actix::{Actor, Context, Handler, Message, ResponseFuture};
+use akrida_model::samples::Samples;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::recording::Recording;
+use akrida_samples::capture::RunCapture;
+use akrida_samples::sampler::Candidate;
 
 use super::cpu::ThreadCpu;
 use crate::user::context::SharedContext;
+
+/// How long samples are rendered before the users have their turn.
+const SLICE: Duration = Duration::from_micros(200);
+
+/// A longer pause of the users counts as schedule lag. Their timers are no finer.
+const PAUSE_NOTED: Duration = Duration::from_millis(1);
 
 /// Sits on the users' thread, so that they record without locks and a drain never sees half a sample.
 #[derive(Debug)]
@@ -25,8 +39,17 @@ pub(super) struct Drained {
     pub(super) users: Vec<u64>,
     /// CPU use of the arbiter since the last time, in thousandths of a core.
     pub(super) cpu_permille: u16,
-    /// What was measured.
-    pub(super) measurements: Measurements,
+    recording: Recording,
+    samples: Samples,
+    capture: Arc<RunCapture>,
+}
+
+impl Drained {
+    /// Submits the samples and builds the histograms. Not for the users' thread.
+    pub(super) fn into_measurements(self) -> Measurements {
+        self.capture.submit(&self.samples);
+        self.recording.into_measurements()
+    }
 }
 
 impl StatsCollector {
@@ -41,16 +64,44 @@ impl Actor for StatsCollector {
 }
 
 impl Handler<Drain> for StatsCollector {
-    type Result = MessageResult<Drain>;
+    type Result = ResponseFuture<Drained>;
 
     fn handle(&mut self, _: Drain, _: &mut Self::Context) -> Self::Result {
+        let began = Instant::now();
         let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
-        let mut measurements = self.context.recorder.borrow_mut().drain();
-        self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut measurements));
-        self.context.sampler.borrow_mut().drain(|text| self.context.mask(text));
+        let mut recording = self.context.recorder.borrow_mut().take();
+        self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut recording.rest));
+        let candidates = self.context.sampler.borrow_mut().take();
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
-            measurements.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
+            recording.rest.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
         }
-        MessageResult(Drained { users, cpu_permille: self.cpu.permille(), measurements })
+        let (context, cpu_permille, handover) = (Rc::clone(&self.context), self.cpu.permille(), began.elapsed());
+        Box::pin(async move {
+            let (samples, longest_slice) = render_in_slices(candidates, &context).await;
+            let pause = handover.max(longest_slice);
+            if pause > PAUSE_NOTED {
+                recording.record_schedule_lag(pause.as_micros() as u64);
+            }
+            Drained { users, cpu_permille, recording, samples, capture: Arc::clone(&context.capture) }
+        })
     }
+}
+
+/// Requests and responses cannot leave their thread. Also returns the length of the longest slice.
+async fn render_in_slices(candidates: Vec<Candidate>, context: &SharedContext) -> (Samples, Duration) {
+    let (mut samples, mut longest, mut candidates) = (Samples::default(), Duration::ZERO, candidates.into_iter());
+    while candidates.len() > 0 {
+        let yielded = Instant::now();
+        tokio::task::yield_now().await;
+        // On a saturated event loop the turns are long, and the delta must not wait for thousands of them.
+        let (began, slice) = (Instant::now(), SLICE.max(yielded.elapsed() / 4));
+        for candidate in candidates.by_ref() {
+            candidate.render(&mut samples, |text| context.mask(text));
+            if began.elapsed() >= slice {
+                break;
+            }
+        }
+        longest = longest.max(began.elapsed());
+    }
+    (samples, longest)
 }

@@ -46,7 +46,7 @@ pub struct Sampler {
 #[derive(Default)]
 struct Endpoint {
     /// Slowest first. Those that were drained keep only their latency.
-    slowest: Vec<(u64, Option<Held>)>,
+    slowest: Vec<(u64, Option<Box<Held>>)>,
     kinds: BTreeMap<Arc<str>, Kind>,
 }
 
@@ -98,7 +98,7 @@ impl Sampler {
         let Endpoint { slowest, kinds } = self.endpoints.entry(seen.sample.endpoint.index()).or_default();
         let place = slowest.partition_point(|(latency_us, _)| *latency_us >= seen.sample.latency_us);
         if place < SLOWEST_MAX {
-            slowest.insert(place, (seen.sample.latency_us, Some(Held::new(seen, error))));
+            slowest.insert(place, (seen.sample.latency_us, Some(Box::new(Held::new(seen, error)))));
             slowest.truncate(SLOWEST_MAX);
         }
         if let Some(text) = error {
@@ -117,25 +117,51 @@ impl Sampler {
         slowest.get(SLOWEST_MAX - 1).map_or(0, |(latency_us, _)| latency_us.saturating_add(1))
     }
 
-    /// Hands the candidates of this interval to the run's capture. `mask` does to the text of a failure what the statistics
-    /// do to it, so that both have the same key.
-    pub fn drain(&mut self, mask: impl Fn(&str) -> Cow<'_, str>) {
-        let mut samples = Samples::default();
-        for (_, held) in self.endpoints.values_mut().flat_map(|endpoint| &mut endpoint.slowest) {
-            if let Some((endpoint, sample)) = held.take().map(|held| held.render(&mask)) {
-                samples.add_slow(endpoint, sample);
-            }
-        }
+    /// Takes out the candidates of this interval. Each is to be rendered on this thread.
+    pub fn take(&mut self) -> Vec<Candidate> {
+        let slowest = self.endpoints.values_mut().flat_map(|endpoint| &mut endpoint.slowest);
+        let slowest = slowest.filter_map(|(_, held)| held.take());
+        let mut candidates: Vec<_> = slowest.map(|held| Candidate { held, is_slow: true }).collect();
         let kinds = self.endpoints.values_mut().flat_map(|endpoint| endpoint.kinds.values_mut());
         for kind in kinds.chain([&mut self.further_kinds]) {
-            for (endpoint, sample) in kind.first.drain(..).chain(kind.latest.take()).map(|held| held.render(&mask)) {
-                samples.add_failure(ErrorKey { endpoint, text: sample.error.clone().unwrap_or_default() }, sample);
-            }
+            let failures = kind.first.drain(..).chain(kind.latest.take());
+            candidates.extend(failures.map(|held| Candidate { held: Box::new(held), is_slow: false }));
         }
-        self.capture.submit(&samples);
-        if self.resets != self.capture.resets() {
+        if self.is_reset_due() {
             *self = Self::new(Arc::clone(&self.capture));
         }
+        candidates
+    }
+
+    /// Whether the statistics are reset after this interval.
+    #[must_use]
+    pub fn is_reset_due(&self) -> bool {
+        self.resets != self.capture.resets()
+    }
+}
+
+/// A request that may become a sample: as one of the slowest, or as a failure.
+pub struct Candidate {
+    held: Box<Held>,
+    is_slow: bool,
+}
+
+impl Candidate {
+    /// Adds it to samples. `mask` does to the text of a failure what the statistics do to it, so that both have the same
+    /// key.
+    pub fn render(self, samples: &mut Samples, mask: impl Fn(&str) -> Cow<'_, str>) {
+        let (endpoint, sample) = self.held.render(mask);
+        if self.is_slow {
+            samples.add_slow(endpoint, sample);
+        } else {
+            samples.add_failure(ErrorKey { endpoint, text: sample.error.clone().unwrap_or_default() }, sample);
+        }
+    }
+}
+
+impl fmt::Debug for Candidate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Candidate").field("is_slow", &self.is_slow).finish_non_exhaustive()
     }
 }
 
@@ -211,7 +237,9 @@ mod tests {
 
     /// The times of the failures and of the slowest requests in the next delta.
     fn delta(sampler: &mut Sampler) -> (Vec<u64>, Vec<u64>) {
-        sampler.drain(|text| text.into());
+        let mut samples = Samples::default();
+        sampler.take().into_iter().for_each(|candidate| candidate.render(&mut samples, |text| text.into()));
+        sampler.capture.submit(&samples);
         let Samples { failures, slowest, .. } = sampler.capture.take(false);
         let times = |lists: Vec<SampleList>| lists.concat().iter().map(|sample| sample.ended_us).collect();
         (times(failures.into_values().collect()), times(slowest.into_values().collect()))

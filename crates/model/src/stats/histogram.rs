@@ -4,7 +4,6 @@
 //! `2 × 10^digits`, rounded up to a power of two, are exact; above it each doubling has half as many buckets as that
 //! power, so that a bucket is never wider than `10^-digits` of its value. Dense histograms live only in the recorder.
 
-use hdrhistogram::Histogram as Dense;
 use serde::{Deserialize, Serialize};
 
 use super::buckets::{Buckets, add_up_equal};
@@ -41,23 +40,6 @@ impl Histogram {
         Self { digits, buckets: Buckets::Empty, count: 0, sum_us: 0, min_us: 0, max_us: 0 }
     }
 
-    /// The content of a dense histogram of the same digits.
-    #[must_use]
-    pub fn from_dense(dense: &Dense<u64>, exact: Exact) -> Self {
-        let mut sparse = Self::new(dense.sigfig());
-        if dense.is_empty() {
-            return sparse;
-        }
-        sparse.buckets = dense
-            .iter_recorded()
-            .map(|step| (bucket_of(dense.sigfig(), step.value_iterated_to()), step.count_at_value()))
-            .collect::<Vec<_>>()
-            .into();
-        sparse.count = dense.len();
-        (sparse.sum_us, sparse.min_us, sparse.max_us) = (exact.sum_us, exact.min_us, exact.max_us);
-        sparse
-    }
-
     /// Values that others have counted, with their exact figures. What is counted several times is added.
     #[must_use]
     pub fn from_counts(digits: u8, counts: impl IntoIterator<Item = (u64, u64)>, exact: Exact) -> Self {
@@ -85,7 +67,7 @@ impl Histogram {
         sum
     }
 
-    /// Records one value. For tests and rare values; the hot path records into a dense histogram.
+    /// Records one value. For tests and rare values; the hot path has a recorder.
     pub fn record(&mut self, value_us: u64) {
         let (index, buckets) = (bucket_of(self.digits, value_us), self.buckets.to_mut());
         match buckets.binary_search_by_key(&index, |(bucket, _)| *bucket) {
@@ -328,6 +310,7 @@ impl<'de> Deserialize<'de> for Histogram {
 
 #[cfg(test)]
 mod tests {
+    use hdrhistogram::Histogram as Dense;
     use proptest::prelude::*;
 
     use super::*;
@@ -390,7 +373,8 @@ mod tests {
                 min_us: *values.iter().min().expect("some"),
                 max_us: *values.iter().max().expect("some"),
             };
-            prop_assert_eq!(&Histogram::from_dense(&dense, exact), &sparse);
+            let counts = dense.iter_recorded().map(|step| (step.value_iterated_to(), step.count_at_value()));
+            prop_assert_eq!(&Histogram::from_counts(dense.sigfig(), counts, exact), &sparse);
             for quantile in [0.0, 0.5, 0.9, 0.95, 0.99, 0.999, 1.0] {
                 let found = dense.value_at_quantile(quantile);
                 let expected = if quantile == 0.0 { dense.highest_equivalent(found) } else { found };

@@ -1,16 +1,12 @@
-//! Takes samples: one recorder an arbiter, one writer, no lock, and no allocation for an endpoint it knows.
+//! Takes samples: one recorder an arbiter, one writer, no lock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hdrhistogram::Histogram as Dense;
-
 use super::endpoint::{EndpointKey, EndpointKind};
-use super::histogram::{Exact, Histogram};
-use super::measurements::{
-    Arrivals, EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
-};
+use super::measurements::{ErrorCount, ErrorKey, ExceptionKey, Measurements};
 use super::metrics::{MetricId, MetricRecorder, StreamMetric};
+use super::recording::{EndpointTimers, Recording};
 use super::text::error_text;
 use crate::limits;
 
@@ -70,24 +66,15 @@ pub struct Recorder {
     /// How many names of each kind have a slot, "(other)" aside.
     names: BTreeMap<EndpointKind, usize>,
     errors: BTreeMap<(u32, Arc<str>), ErrorCount>,
-    exceptions: BTreeMap<ExceptionKey, u64>,
-    generator_errors: BTreeMap<Arc<str>, u64>,
-    http_exchanges: u64,
-    interrupted: u64,
-    schedule_lag: Timer<{ limits::PHASE_DIGITS }>,
-    arrivals: Arrivals,
+    /// The open interval, but for what the fields above hold.
+    open: Recording,
 }
 
 #[derive(Debug)]
 struct Slot {
     key: EndpointKey,
-    ok_latency: Timer<{ limits::LATENCY_DIGITS }>,
-    failed_latency: Timer<{ limits::LATENCY_DIGITS }>,
-    corrected: Timer<{ limits::LATENCY_DIGITS }>,
-    content_bytes: u64,
-    connect: Timer<{ limits::PHASE_DIGITS }>,
-    tls: Timer<{ limits::PHASE_DIGITS }>,
-    first_byte: Timer<{ limits::PHASE_DIGITS }>,
+    /// `None` while the open interval has no sample of it.
+    timers: Option<Box<EndpointTimers>>,
 }
 
 impl Recorder {
@@ -107,7 +94,7 @@ impl Recorder {
             *names += 1;
         }
         let id = EndpointId(self.endpoints.len() as u32);
-        self.endpoints.push(Slot::new(key.clone()));
+        self.endpoints.push(Slot { key: key.clone(), timers: None });
         self.ids.insert(key.clone(), id);
         id
     }
@@ -127,37 +114,28 @@ impl Recorder {
     /// Records a request or transaction.
     pub fn record(&mut self, sample: &Sample<'_>) {
         let Some(slot) = self.endpoints.get_mut(sample.endpoint.0 as usize) else { return };
-        match sample.failure {
-            None => slot.ok_latency.record(sample.latency_us),
-            Some(text) => {
-                slot.failed_latency.record(sample.latency_us);
-                self.record_error(sample.endpoint, text, sample.ended_us);
-            }
+        slot.timers.get_or_insert_default().record(sample);
+        if let Some(text) = sample.failure {
+            self.record_error(sample.endpoint, text, sample.ended_us);
         }
-        let slot = &mut self.endpoints[sample.endpoint.0 as usize];
-        sample.lag_us.into_iter().for_each(|lag_us| slot.corrected.record(sample.latency_us.saturating_add(lag_us)));
-        slot.content_bytes = slot.content_bytes.saturating_add(sample.content_bytes);
-        sample.phases.connect_us.into_iter().for_each(|us| slot.connect.record(us));
-        sample.phases.tls_us.into_iter().for_each(|us| slot.tls.record(us));
-        sample.phases.first_byte_us.into_iter().for_each(|us| slot.first_byte.record(us));
     }
 
     /// Counts a request that was written to the wire in full and is over.
     pub fn count_exchange(&mut self) {
-        self.http_exchanges += 1;
+        self.open.rest.http_exchanges += 1;
     }
 
     /// Counts a request in flight that was cut off because the run stopped.
     pub fn count_interrupted(&mut self) {
-        self.interrupted += 1;
+        self.open.rest.interrupted += 1;
     }
 
     /// Counts what the generator itself could not do.
     pub fn count_generator_error(&mut self, kind: &str) {
-        match self.generator_errors.get_mut(kind) {
+        match self.open.rest.generator_errors.get_mut(kind) {
             Some(count) => *count += 1,
             None => {
-                self.generator_errors.insert(kind.into(), 1);
+                self.open.rest.generator_errors.insert(kind.into(), 1);
             }
         }
     }
@@ -166,61 +144,55 @@ impl Recorder {
     /// it is worth a line in the log.
     pub fn record_exception(&mut self, message: &str, traceback: &str) -> bool {
         let key = ExceptionKey::bounded(message, traceback);
-        let full = !self.exceptions.contains_key(&key) && self.exceptions.len() >= limits::EXCEPTIONS_MAX;
-        let count = self.exceptions.entry(if full { ExceptionKey::other() } else { key }).or_default();
-        *count += 1;
-        *count == 1
+        let exceptions = &mut self.open.rest.exceptions;
+        let full = !exceptions.contains_key(&key) && exceptions.len() >= limits::EXCEPTIONS_MAX;
+        let known = exceptions.entry(if full { ExceptionKey::other() } else { key }).or_default();
+        known.count += 1;
+        known.count == 1
     }
 
     /// Records how late something started that had been planned.
     pub fn record_schedule_lag(&mut self, lag_us: u64) {
-        self.schedule_lag.record(lag_us);
+        self.open.record_schedule_lag(lag_us);
     }
 
     /// Counts an arrival that is due.
     pub fn count_arrival_due(&mut self) {
-        self.arrivals.due += 1;
+        self.open.rest.arrivals.due += 1;
     }
 
     /// Counts an arrival that a user took up.
     pub fn count_arrival_started(&mut self) {
-        self.arrivals.started += 1;
+        self.open.rest.arrivals.started += 1;
     }
 
     /// Counts an arrival for which no user was free when it was due.
     pub fn count_arrival_late(&mut self) {
-        self.arrivals.late += 1;
+        self.open.rest.arrivals.late += 1;
     }
 
     /// Counts arrivals that were given up.
     pub fn count_arrivals_dropped(&mut self, count: u64) {
-        self.arrivals.dropped += count;
+        self.open.rest.arrivals.dropped += count;
     }
 
-    /// Takes out everything since the last call. The handles stay valid.
-    pub fn drain(&mut self) -> Measurements {
-        let mut measured = Measurements {
-            http_exchanges: std::mem::take(&mut self.http_exchanges),
-            interrupted: std::mem::take(&mut self.interrupted),
-            schedule_lag: self.schedule_lag.drain(),
-            arrivals: std::mem::take(&mut self.arrivals),
-            generator_errors: std::mem::take(&mut self.generator_errors),
-            metrics: self.metrics.drain(),
-            ..Measurements::default()
-        };
+    /// Hands over the buffers of everything since the last call. The handles stay valid.
+    pub fn take(&mut self) -> Recording {
+        let mut taken = std::mem::take(&mut self.open);
+        taken.rest.metrics = self.metrics.drain();
         for slot in &mut self.endpoints {
-            if let Some(endpoint) = slot.drain() {
-                measured.endpoints.insert(slot.key.clone(), endpoint);
-            }
+            taken.endpoints.extend(slot.timers.take().map(|timers| (slot.key.clone(), timers)));
         }
         for ((id, text), count) in std::mem::take(&mut self.errors) {
             let endpoint = self.endpoints[id as usize].key.clone();
-            measured.errors.insert(ErrorKey { endpoint, text }, count);
+            taken.rest.errors.insert(ErrorKey { endpoint, text }, count);
         }
-        for (key, count) in std::mem::take(&mut self.exceptions) {
-            measured.exceptions.insert(key, ExceptionCount { count, ..ExceptionCount::default() });
-        }
-        measured
+        taken
+    }
+
+    /// The same as measurements, for a thread that may take its time.
+    pub fn drain(&mut self) -> Measurements {
+        self.take().into_measurements()
     }
 
     fn record_error(&mut self, endpoint: EndpointId, text: &str, at_us: u64) {
@@ -231,67 +203,6 @@ impl Recorder {
             key = (self.endpoint(&EndpointKey::other(kind)).0, limits::OTHER.into());
         }
         self.errors.entry(key).and_modify(|known| known.merge(once)).or_insert(once);
-    }
-}
-
-impl Slot {
-    fn new(key: EndpointKey) -> Self {
-        Self {
-            key,
-            ok_latency: Timer::default(),
-            failed_latency: Timer::default(),
-            corrected: Timer::default(),
-            content_bytes: 0,
-            connect: Timer::default(),
-            tls: Timer::default(),
-            first_byte: Timer::default(),
-        }
-    }
-
-    fn drain(&mut self) -> Option<EndpointMeasurements> {
-        let empty = EndpointMeasurements::default();
-        let measured = EndpointMeasurements {
-            ok_latency: self.ok_latency.drain().unwrap_or(empty.ok_latency),
-            failed_latency: self.failed_latency.drain().unwrap_or(empty.failed_latency),
-            corrected: self.corrected.drain().unwrap_or(empty.corrected),
-            content_bytes: std::mem::take(&mut self.content_bytes),
-            connect: self.connect.drain().unwrap_or(empty.connect),
-            tls: self.tls.drain().unwrap_or(empty.tls),
-            first_byte: self.first_byte.drain().unwrap_or(empty.first_byte),
-            untimed: empty.untimed,
-        };
-        (measured.requests() > 0).then_some(measured)
-    }
-}
-
-/// A dense histogram that exists once something was recorded, with exact sum, minimum and maximum.
-#[derive(Debug, Default)]
-struct Timer<const DIGITS: u8> {
-    dense: Option<Dense<u64>>,
-    exact: Option<Exact>,
-}
-
-impl<const DIGITS: u8> Timer<DIGITS> {
-    fn record(&mut self, value_us: u64) {
-        let dense = self.dense.get_or_insert_with(|| {
-            let mut dense = Dense::new(DIGITS).expect("digits are between 1 and 5");
-            dense.auto(true);
-            dense
-        });
-        let within_range_us = value_us.min(limits::LATENCY_MAX.as_micros() as u64);
-        dense.record(within_range_us).expect("an auto-resizing histogram takes every value up to the bound");
-        let exact = self.exact.get_or_insert(Exact { sum_us: 0, min_us: value_us, max_us: value_us });
-        exact.sum_us = exact.sum_us.saturating_add(value_us);
-        exact.min_us = exact.min_us.min(value_us);
-        exact.max_us = exact.max_us.max(value_us);
-    }
-
-    fn drain(&mut self) -> Option<Histogram> {
-        let exact = self.exact.take()?;
-        let dense = self.dense.as_mut()?;
-        let sparse = Histogram::from_dense(dense, exact);
-        dense.reset();
-        Some(sparse)
     }
 }
 

@@ -1,0 +1,71 @@
+//! The buffers of one interval. An arbiter hands them over as they are, and another thread makes histograms of them.
+
+use super::endpoint::EndpointKey;
+use super::measurements::{EndpointMeasurements, Measurements, Untimed};
+use super::recorder::Sample;
+use super::timer::Timer;
+use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
+
+/// What a [`Recorder`](super::recorder::Recorder) has recorded in an interval.
+#[derive(Debug, Default)]
+pub struct Recording {
+    /// Everything but the endpoints and the schedule lag.
+    pub rest: Measurements,
+    pub(super) endpoints: Vec<(EndpointKey, Box<EndpointTimers>)>,
+    pub(super) schedule_lag: Timer<PHASE_DIGITS>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct EndpointTimers {
+    ok_latency: Timer<LATENCY_DIGITS>,
+    failed_latency: Timer<LATENCY_DIGITS>,
+    corrected: Timer<LATENCY_DIGITS>,
+    content_bytes: u64,
+    connect: Timer<PHASE_DIGITS>,
+    tls: Timer<PHASE_DIGITS>,
+    first_byte: Timer<PHASE_DIGITS>,
+}
+
+impl Recording {
+    /// Records how late something started that had been planned.
+    pub fn record_schedule_lag(&mut self, lag_us: u64) {
+        self.schedule_lag.record(lag_us);
+    }
+
+    /// Builds the histograms, which takes milliseconds with many names.
+    #[must_use]
+    pub fn into_measurements(self) -> Measurements {
+        Measurements {
+            endpoints: self.endpoints.into_iter().map(|(key, timers)| (key, timers.into_measurements())).collect(),
+            schedule_lag: Some(self.schedule_lag.into_histogram()).filter(|lag| !lag.is_empty()),
+            ..self.rest
+        }
+    }
+}
+
+impl EndpointTimers {
+    pub(super) fn record(&mut self, sample: &Sample<'_>) {
+        match sample.failure {
+            None => self.ok_latency.record(sample.latency_us),
+            Some(_) => self.failed_latency.record(sample.latency_us),
+        }
+        sample.lag_us.into_iter().for_each(|lag_us| self.corrected.record(sample.latency_us.saturating_add(lag_us)));
+        self.content_bytes = self.content_bytes.saturating_add(sample.content_bytes);
+        sample.phases.connect_us.into_iter().for_each(|us| self.connect.record(us));
+        sample.phases.tls_us.into_iter().for_each(|us| self.tls.record(us));
+        sample.phases.first_byte_us.into_iter().for_each(|us| self.first_byte.record(us));
+    }
+
+    fn into_measurements(self) -> EndpointMeasurements {
+        EndpointMeasurements {
+            ok_latency: self.ok_latency.into_histogram(),
+            failed_latency: self.failed_latency.into_histogram(),
+            corrected: self.corrected.into_histogram(),
+            content_bytes: self.content_bytes,
+            connect: self.connect.into_histogram(),
+            tls: self.tls.into_histogram(),
+            first_byte: self.first_byte.into_histogram(),
+            untimed: Untimed::default(),
+        }
+    }
+}
