@@ -27,6 +27,8 @@ pub(super) struct LoadPlace {
     pub(super) iterations: Option<Arc<SharedIterations>>,
     /// Whether any load of the run is open.
     pub(super) has_arrivals: bool,
+    /// Whether the run has other loads.
+    pub(super) has_siblings: bool,
 }
 
 /// The users of all loads.
@@ -60,12 +62,13 @@ impl LoadPools {
     ) -> Result<Box<dyn UserPool>, Arc<str>> {
         let assignment = &preparation.assignment;
         let has_arrivals = assignment.plan.distribution().is_some();
+        let has_siblings = assignment.plan.loads().len() > 1;
         let (mut all, mut each) = (Vec::new(), Vec::new());
         for (number, load) in assignment.plan.loads().iter().enumerate() {
             let pool = IterationPool { load: number, position: assignment.position };
             let share = |count| SharedIterations::new(count, assignment.run, pool, links.rows.clone());
             let iterations = load.iterations.map(share);
-            let place = Some(LoadPlace { number, iterations: iterations.clone(), has_arrivals });
+            let place = Some(LoadPlace { number, iterations: iterations.clone(), has_arrivals, has_siblings });
             let own =
                 Preparation { assignment: Arc::new(assignment.of_load(load)), load: place, ..preparation.clone() };
             let actors = own.on_all(arbiters).await?;

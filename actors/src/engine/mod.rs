@@ -207,6 +207,8 @@ impl Preparation {
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
         let context = ArbiterContext { iterations, has_arrivals, ..context };
         context.recorder.borrow_mut().max_names = assignment.max_names;
+        context.recorder.borrow_mut().load =
+            among.as_ref().filter(|load| load.has_siblings).map_or(0, |load| 1 << load.number);
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));

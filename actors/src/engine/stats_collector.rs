@@ -71,6 +71,9 @@ impl Handler<Drain> for StatsCollector {
         let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
         let mut recording = self.context.recorder.borrow_mut().take();
         self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut recording.rest));
+        if self.context.sampler.borrow().is_reset_due() {
+            self.context.recorder.borrow_mut().reset(self.context.clock.now_us());
+        }
         let candidates = self.context.sampler.borrow_mut().take();
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
             recording.rest.unfinished_tasks = dispatcher.unfinished(users.iter().sum());

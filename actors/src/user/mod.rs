@@ -29,6 +29,7 @@ pub mod exhausted;
 pub mod feeders;
 pub mod functions;
 pub mod hook;
+mod in_flight;
 pub mod iterations;
 pub mod metrics;
 pub mod native;

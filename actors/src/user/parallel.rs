@@ -12,8 +12,8 @@ use akrida_scenario::model::Parallel;
 use futures_util::future::LocalBoxFuture;
 use minijinja::Value;
 
+use super::in_flight::{InFlight, Start};
 use super::program::Compiler;
-use super::recording::InFlight;
 use super::request::Answer;
 use super::request_program::RequestProgram;
 use super::runner::{Flow, Runner};
@@ -115,7 +115,7 @@ impl Runner {
     }
 
     fn launch(&self, mut client: Box<Client>, queued: Queued, (endpoint, outgoing): (EndpointId, Outgoing)) -> Lane {
-        let in_flight = InFlight::new(self, Some(client.meter()));
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(client.meter()));
         let send = async move {
             let outcome = client.send(&outgoing).await;
             in_flight.landed();

@@ -1,11 +1,9 @@
 //! Records requests in the statistics, whether a step of a scenario or code of the program made them.
 
-use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use akrida_http::client::Outcome;
 use akrida_http::error::{GeneratorFault, HttpError};
-use akrida_http::meter::Meter;
 use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_http::websocket::WebSocket;
@@ -13,11 +11,11 @@ use akrida_model::stats::recorder::{EndpointId, Phases, Sample};
 use akrida_samples::exchange::Exchange;
 use akrida_samples::sampler::Observation;
 
-use super::context::SharedContext;
 use super::exchanges::HttpExchange;
+use super::in_flight::{InFlight, Start};
 use super::request::Answer;
 use super::runner::{Flow, Runner};
-use super::stop::{Phase, StopSignal};
+use super::stop::Phase;
 use crate::limits;
 
 /// What the statistics say of a group whose steps failed.
@@ -46,9 +44,9 @@ impl Runner {
     /// Sends an HTTP request, as soon as one may be sent, and counts its exchanges. What came of it is for the caller to
     /// record, unless this machine was at its limit: then that is counted, the user pauses, and the error says how its
     /// task goes on.
-    pub(super) async fn exchange(&mut self, outgoing: &Outgoing) -> Result<Outcome, Flow> {
+    pub(super) async fn exchange(&mut self, endpoint: EndpointId, outgoing: &Outgoing) -> Result<Outcome, Flow> {
         self.permitted().await?;
-        let in_flight = InFlight::new(self, Some(self.session.client.meter()));
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(self.session.client.meter()));
         let outcome = self.session.client.send(outgoing).await;
         in_flight.landed();
         match self.counted(&outcome) {
@@ -59,9 +57,13 @@ impl Runner {
     }
 
     /// Opens a WebSocket, as [`Self::exchange`].
-    pub(super) async fn open_websocket(&mut self, outgoing: &Outgoing) -> Result<Outcome<WebSocket>, Flow> {
+    pub(super) async fn open_websocket(
+        &mut self,
+        endpoint: EndpointId,
+        outgoing: &Outgoing,
+    ) -> Result<Outcome<WebSocket>, Flow> {
         self.permitted().await?;
-        let in_flight = InFlight::new(self, Some(self.session.client.meter()));
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(self.session.client.meter()));
         let outcome = self.session.client.open_websocket(outgoing).await;
         in_flight.landed();
         match self.counted(&outcome) {
@@ -172,9 +174,12 @@ impl Runner {
 
     #[cold]
     fn observe(&self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
-        if let Some(endpoint) = self.context.recorder.borrow().key(sample.endpoint) {
+        let recorder = self.context.recorder.borrow();
+        if let Some(endpoint) = recorder.key(sample.endpoint) {
             let (user, user_class) = (self.spec.index.0, &self.program.classes[self.spec.class].name);
-            self.context.sampler.borrow_mut().observe(&Observation { sample, endpoint, user, user_class, exchange });
+            let (seen, mut sampler) =
+                (Observation { sample, endpoint, user, user_class, exchange }, self.context.sampler.borrow_mut());
+            if recorder.leaves_out(sample) { sampler.log(&seen) } else { sampler.observe(&seen) }
         }
     }
 
@@ -192,42 +197,6 @@ impl Runner {
         match self.pause(limits::GENERATOR_FAULT_PAUSE.mul_f64(jitter), Phase::Cut).await {
             Flow::Continue => Flow::EndTask,
             cut => cut,
-        }
-    }
-}
-
-/// A request under way, which a cut lets end. Counts it as interrupted if it is dropped before it landed; its HTTP hops
-/// that were over by then are exchanges.
-pub(super) struct InFlight {
-    context: SharedContext,
-    stop: Rc<StopSignal>,
-    meter: Option<Rc<Meter>>,
-    landed: bool,
-}
-
-impl InFlight {
-    /// One that begins now; `meter` is that of an HTTP request.
-    pub(super) fn new(runner: &Runner, meter: Option<Rc<Meter>>) -> Self {
-        runner.stop.set_under_way(true);
-        Self { context: Rc::clone(&runner.context), stop: Rc::clone(&runner.stop), meter, landed: false }
-    }
-
-    /// It ended by itself.
-    pub(super) fn landed(mut self) {
-        self.landed = true;
-    }
-}
-
-impl Drop for InFlight {
-    fn drop(&mut self) {
-        self.stop.set_under_way(false);
-        if self.landed || std::thread::panicking() {
-            return;
-        }
-        if let Ok(mut recorder) = self.context.recorder.try_borrow_mut() {
-            let exchanges = self.meter.as_ref().map_or(0, |meter| meter.exchanges_over());
-            (0..exchanges).for_each(|_| recorder.count_exchange());
-            recorder.count_interrupted();
         }
     }
 }

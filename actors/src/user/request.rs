@@ -54,7 +54,7 @@ impl Runner {
     /// target, all is recorded and the task ends.
     async fn send<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
         let (endpoint, outgoing) = self.ready(request)?;
-        let outcome = self.exchange(&outgoing).await?;
+        let outcome = self.exchange(endpoint, &outgoing).await?;
         Ok(Answer { endpoint, request: outgoing, outcome })
     }
 

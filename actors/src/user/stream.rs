@@ -9,11 +9,13 @@ use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_model::stats::metrics::{Fixed, MetricId};
 use akrida_model::stats::recorder::{EndpointId, Phases};
+use akrida_scenario::limits::REQUEST_TIMEOUT;
 use akrida_scenario::stream::StreamFormat;
 use serde::de::IgnoredAny;
 
 use super::exchanges::{HttpExchange, OwnedHttpExchange};
-use super::recording::{Exchanged, InFlight};
+use super::in_flight::{InFlight, Start, classify};
+use super::recording::Exchanged;
 use super::runner::{Flow, Runner};
 use crate::limits;
 
@@ -59,11 +61,12 @@ impl Runner {
     /// Opens a stream, as [`Self::exchange`].
     pub(super) async fn open_stream(
         &mut self,
+        endpoint: EndpointId,
         outgoing: &Outgoing,
         format: StreamFormat,
     ) -> Result<(Outcome, Option<EventReader>), Flow> {
         self.permitted().await?;
-        let in_flight = InFlight::new(self, Some(self.session.client.meter()));
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(self.session.client.meter()));
         let opened = self.session.client.open_stream(outgoing, format).await;
         in_flight.landed();
         match self.counted(&opened.0) {
@@ -105,6 +108,11 @@ impl<'u> OpenStream<'u> {
     /// Whether there are events to wait for.
     pub(super) fn is_open(&self) -> bool {
         self.reader.is_some() && !self.is_recorded
+    }
+
+    /// Whether the scenario has said how long it may last or be silent.
+    fn is_meant_to_wait(&self) -> bool {
+        self.duration.is_some() || self.idle_timeout.is_some() || self.timeout > REQUEST_TIMEOUT
     }
 
     pub(super) fn elapsed(&self) -> Duration {
@@ -158,8 +166,10 @@ impl<'u> OpenStream<'u> {
     }
 
     fn record(&self, metric: MetricId, millionths: u128, at: Instant) {
-        if let Ok(value) = Fixed(millionths as i128).within_range() {
-            let context = &self.user.context;
+        let context = &self.user.context;
+        let is_left_out =
+            self.duration.is_none() && context.recorder.borrow().is_before_reset(context.clock.at_us(self.began));
+        if !is_left_out && let Ok(value) = Fixed(millionths as i128).within_range() {
             context.recorder.borrow_mut().metrics.record(metric, value, context.clock.at_us(at));
         }
     }
@@ -182,6 +192,9 @@ impl<'u> OpenStream<'u> {
             self.record(self.metrics[2], per_s, ended);
         }
         let content_bytes = self.reader.as_ref().map_or(self.body_bytes, EventReader::content_bytes);
+        if self.duration.is_some() {
+            self.user.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
+        }
         self.user.put_lag_back(self.lag_us);
         let sample = Exchanged { latency: ended - self.began, ended, phases: self.phases, failure, content_bytes };
         self.user.record_exchange(self.endpoint, &sample, Some(&self.exchange.as_exchange()));
@@ -206,7 +219,12 @@ impl Drop for OpenStream<'_> {
             return;
         }
         if !self.is_recorded && self.user.stop.phase() >= self.user.pauses_until() {
-            return self.user.context.recorder.borrow_mut().count_interrupted();
+            let (state, age) = (classify(self.is_meant_to_wait(), self.began, self.heard), self.elapsed());
+            return self.user.context.recorder.borrow_mut().record_unanswered(
+                self.endpoint,
+                state,
+                age.as_micros() as u64,
+            );
         }
         self.finish(None);
         if let Some(reader) = self.reader.take() {

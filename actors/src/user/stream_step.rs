@@ -88,7 +88,7 @@ impl Runner {
         rules: &StreamRules,
     ) -> Result<Opened<'r>, Flow> {
         let (endpoint, outgoing) = self.ready(request)?;
-        let (outcome, reader) = self.open_stream(&outgoing, rules.format).await?;
+        let (outcome, reader) = self.open_stream(endpoint, &outgoing, rules.format).await?;
         Ok((Answer { endpoint, request: outgoing, outcome }, reader))
     }
 }

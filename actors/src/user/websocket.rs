@@ -9,6 +9,7 @@ use akrida_http::observe::Event;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_scenario::body::ParsedBody;
+use akrida_scenario::limits::REQUEST_TIMEOUT;
 use akrida_scenario::render::Renderer;
 use akrida_scenario::response::{Headers, ResponseView};
 use akrida_scenario::template::Condition;
@@ -16,8 +17,9 @@ use akrida_scenario::websocket::bytes_of;
 use minijinja::Value;
 
 use super::exchanges::HttpExchange;
+use super::in_flight::{InFlight, Start};
 use super::program::Action;
-use super::recording::{Exchanged, InFlight};
+use super::recording::Exchanged;
 use super::runner::{Flow, Runner};
 use super::steps::LOOP_INDEX;
 use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
@@ -59,7 +61,7 @@ impl Runner {
             Ok(ready) => ready,
             Err(flow) => return flow,
         };
-        let outcome = match self.open_websocket(&outgoing).await {
+        let outcome = match self.open_websocket(endpoint, &outgoing).await {
             Ok(outcome) => outcome,
             Err(flow) => return flow,
         };
@@ -221,10 +223,14 @@ impl Runner {
     /// Waits for a message and takes what is asked of it.
     async fn expect(&mut self, conversation: &mut Conversation, expected: &ExpectProgram) -> Result<(), Ended> {
         let endpoint = self.endpoint_of(&expected.endpoint).map_err(|reason| self.exception(&reason))?;
+        let is_reply = conversation.asked.is_some();
         let since = conversation.asked.take().unwrap_or_else(Instant::now);
         let timeout = expected.timeout.unwrap_or(conversation.timeout);
         let found = {
-            let in_flight = InFlight::new(self, None);
+            let mut in_flight = InFlight::new(self, endpoint, Start::At(since));
+            if !is_reply || expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
+                in_flight.mark_waiting();
+            }
             let matching = pin!(self.matching(&mut conversation.socket, expected, since));
             let found = tokio::time::timeout(timeout, matching).await;
             in_flight.landed();

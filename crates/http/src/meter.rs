@@ -16,6 +16,7 @@ pub struct Meter {
     connect: Cell<Option<Duration>>,
     tls: Cell<Option<Duration>>,
     first_byte: Cell<Option<Instant>>,
+    began: Cell<Option<Instant>>,
     /// When the request began, or when the peer was last heard.
     latest: Cell<Option<Instant>>,
     /// Whether the exchange is to be encrypted; read by the connector.
@@ -36,11 +37,18 @@ pub(super) const PROBE_AFTER: Duration = Duration::from_millis(1);
 impl Meter {
     /// A new request begins now.
     pub fn begin_request(&self, now: Instant) {
+        self.began.set(Some(now));
         self.latest.set(Some(now));
         self.exchanges_over.set(0);
         self.connect.set(None);
         self.tls.set(None);
         self.begin_exchange(false, Duration::ZERO);
+    }
+
+    /// When the request began; now, before the first one.
+    #[must_use]
+    pub fn began(&self) -> Instant {
+        self.began.get().unwrap_or_else(Instant::now)
     }
 
     /// A new exchange of the request begins, on a connection that may have been idle for this long.

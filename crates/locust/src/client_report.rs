@@ -6,6 +6,7 @@ use akrida_model::limits::{LATENCY_DIGITS, OTHER, PHASE_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::unanswered::RequestState;
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
 use crate::message::from_worker::{EndpointPhases, PathCount, Report, TimesUs};
@@ -14,6 +15,10 @@ use crate::message::from_worker::{EndpointPhases, PathCount, Report, TimesUs};
 pub(crate) fn add(report: &Report, measured: &mut Measurements) {
     measured.http_exchanges = report.http_exchanges.unwrap_or_else(|| measured.requests());
     measured.interrupted = report.interrupted;
+    for (name, method, ages) in &report.unanswered {
+        let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
+        row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
+    }
     measured.schedule_lag = Some(histogram(PHASE_DIGITS, &report.schedule_lag)).filter(|lag| !lag.is_empty());
     for EndpointPhases(name, method, phases) in &report.phases {
         let endpoint = measured.endpoints.get_mut(&EndpointKey::request(method, name).bounded());

@@ -93,6 +93,14 @@ impl Sampler {
         self.floors_us[index] = if matches!(selection, Some(LogSelection::Share(_))) { 0 } else { floor_us };
     }
 
+    /// Logs a request that is in no statistics, if that is wanted.
+    pub fn log(&self, seen: &Observation<'_>) {
+        let failure = seen.sample.failure;
+        if self.capture.log_selection().is_some_and(|selection| selection.includes(failure.is_some())) {
+            self.capture.log(log_entry(seen, failure.map(|text| ErrorKey::bounded(seen.endpoint.clone(), text).text)));
+        }
+    }
+
     /// Returns the least latency that is among the slowest from now on.
     fn hold(&mut self, seen: &Observation<'_>, error: Option<&Arc<str>>) -> u64 {
         let Endpoint { slowest, kinds } = self.endpoints.entry(seen.sample.endpoint.index()).or_default();

@@ -59,6 +59,11 @@ impl Command {
     #[must_use]
     pub fn since(&self) -> u32 {
         match self {
+            Self::MergeDeltas(batch)
+                if batch.intervals.seconds.values().any(|second| second.measurements.needs_version_6()) =>
+            {
+                RELEASE_0_3
+            }
             Self::StartRun { spec, .. } if spec.distribution.shares_cluster() => SHARED_CLUSTER,
             Self::StartQueued { .. } | Self::Dequeue { .. } => SHARED_CLUSTER,
             Self::MergeDeltas(batch) if batch.intervals.has_worker_counts() => DETAILS,

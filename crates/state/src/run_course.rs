@@ -119,6 +119,7 @@ impl Run {
 
     /// Judges the thresholds, once so many seconds of plan time are complete.
     fn judge(&mut self, complete_s: u64) {
+        self.stats.total.sources.follow(&self.spec.plan);
         let end_s = self.spec.plan.ends_at_us().map_or(u64::MAX, |end_us| end_us / 1_000_000);
         self.watch.advance(&self.spec.thresholds, &self.stats, complete_s, end_s);
     }

@@ -17,7 +17,7 @@ use super::error::{Reason, TaskError, TaskResult};
 use super::http::Http;
 use super::names::NativeNames;
 use super::sample::{ClientError, Content, Sample, judged};
-use crate::user::recording::InFlight;
+use crate::user::in_flight::{InFlight, Start};
 use crate::user::runner::Flow;
 use crate::user::stop::Phase;
 
@@ -48,8 +48,8 @@ impl UserContext {
     {
         self.give_way().await;
         self.may_begin().await;
-        let in_flight = InFlight::new(self, None);
-        let started = Instant::now();
+        let (endpoint, started) = (self.endpoint_named(method, name), Instant::now());
+        let in_flight = InFlight::new(self, endpoint, Start::At(started));
         let result = request.await;
         let ended = Instant::now();
         in_flight.landed();

@@ -27,7 +27,7 @@ use serde::de::DeserializeOwned;
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
 use crate::user::exchanges::{CallExchange, add_traceparent};
-use crate::user::recording::InFlight;
+use crate::user::in_flight::InFlight;
 use crate::user::request_program::{completed, header_value};
 use crate::user::runner::Flow;
 
@@ -144,7 +144,11 @@ impl<'a> GrpcRequest<'a> {
         let only_message = only_message.map_err(|error| not_sent(user, error.to_string()))?;
         user.may_begin().await;
         let rules = ReplyRules { are_read: true, is_single: !method.is_server_streaming() };
-        let (mut call, in_flight) = user.begin_call(Rc::new(head), Some(&method), rules);
+        let (mut call, mut in_flight) = user.begin_call(endpoint, Rc::new(head), Some(&method), rules);
+        // The code decides how long a stream lasts.
+        if method.is_client_streaming() || method.is_server_streaming() {
+            in_flight.mark_waiting();
+        }
         if let Some(message) = only_message {
             call.send(message, true);
         }

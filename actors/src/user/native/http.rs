@@ -285,7 +285,7 @@ impl HttpRequest<'_, &mut UserContext> {
                 return Err(TaskError::recorded(reason));
             }
         };
-        let outcome = match self.user.exchange(&outgoing).await {
+        let outcome = match self.user.exchange(endpoint, &outgoing).await {
             Ok(outcome) => outcome,
             // The task is dropped here.
             Err(Flow::Cut) => return std::future::pending().await,

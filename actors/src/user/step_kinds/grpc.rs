@@ -24,8 +24,9 @@ use minijinja::Value;
 
 use super::StepKind;
 use crate::user::exchanges::CallExchange;
+use crate::user::in_flight::{InFlight, Start};
 use crate::user::program::Compiler;
-use crate::user::recording::{Exchanged, InFlight};
+use crate::user::recording::Exchanged;
 use crate::user::request::first_failure;
 use crate::user::request_program::RequestProgram;
 use crate::user::runner::{Flow, Runner};
@@ -105,11 +106,14 @@ impl GrpcProgram {
         let only_message = only_message.map_err(|reason| not_sent(user, endpoint, &reason))?;
         user.permitted().await?;
         let rules = ReplyRules { are_read: self.reads_replies, is_single: !method.is_server_streaming() };
-        let (mut call, in_flight) = user.begin_call(head, Some(method), rules);
+        let (mut call, mut in_flight) = user.begin_call(endpoint, head, Some(method), rules);
+        if self.step.duration.is_some() {
+            in_flight.mark_waiting();
+        }
         if let Some(message) = only_message {
             call.send(message, true);
         }
-        let replies = self.converse(user, binding, &mut call).await?;
+        let replies = self.converse(user, binding, &mut call, &mut in_flight).await?;
         let outcome = user.finish_call(call, in_flight);
         match outcome.result.as_ref().err().and_then(CallError::generator_fault) {
             None => Ok(Attempt { endpoint, method, outcome, replies }),
@@ -166,7 +170,13 @@ impl GrpcProgram {
     }
 
     /// Sends and receives until the call has ended. Returns the replies if something reads them.
-    async fn converse(&self, user: &mut Runner, binding: &Binding, call: &mut Call) -> Result<Vec<Bytes>, Flow> {
+    async fn converse(
+        &self,
+        user: &mut Runner,
+        binding: &Binding,
+        call: &mut Call,
+        in_flight: &mut InFlight,
+    ) -> Result<Vec<Bytes>, Flow> {
         let step = &self.step;
         let (mut replies, mut kept_bytes, mut sent) = (Vec::new(), 0, 0);
         let mut ends_at = step.duration.map(|duration| call.began() + duration);
@@ -177,6 +187,9 @@ impl GrpcProgram {
             match call.advance(Interest { writes: !call.is_closed() && !is_pausing, wake_at }).await {
                 Progress::Ended => return Ok(replies),
                 Progress::Reply(reply) => {
+                    if binding.method.is_server_streaming() {
+                        in_flight.note_message();
+                    }
                     if self.reads_replies {
                         kept_bytes += reply.len() + if replies.is_empty() { 0 } else { MESSAGE_OVERHEAD_BYTES };
                         replies.push(reply);
@@ -191,6 +204,7 @@ impl GrpcProgram {
                     user.permitted().await?;
                     self.send_next(user, binding, call, sent);
                     sent += 1;
+                    in_flight.note_message();
                     if !step.interval.is_zero() && !call.is_closed() {
                         // From when it was due, so that a late timer does not lower the rate.
                         let now = Instant::now();
@@ -291,12 +305,13 @@ impl Runner {
 
     pub(in crate::user) fn begin_call(
         &mut self,
+        endpoint: EndpointId,
         head: Rc<RequestHead>,
         method: Option<&MethodDescriptor>,
         rules: ReplyRules,
     ) -> (Call, InFlight) {
         let client = self.session.client.duplex();
-        let in_flight = InFlight::new(self, Some(Rc::clone(client.meter())));
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(Rc::clone(client.meter())));
         (Call::begin(client, head, method, rules), in_flight)
     }
 

@@ -9,7 +9,7 @@ use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::resolution::{NameQuota, Resolution};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
-use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, TEST_PLANS, UNTIMED_REQUESTS};
+use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, RELEASE_0_3, TEST_PLANS, UNTIMED_REQUESTS};
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::Run;
 
@@ -91,5 +91,8 @@ fn downgrade(second: &mut MergedInterval, cluster_version: u32) {
     if cluster_version < DETAILS {
         second.measurements.resolution = Resolution::default();
         second.measurements.samples = Samples::default();
+    }
+    if cluster_version < RELEASE_0_3 {
+        second.measurements.downgrade_to_version_5();
     }
 }

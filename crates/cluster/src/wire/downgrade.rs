@@ -7,6 +7,7 @@
 //! - protocol 3: load reports and client paths in deltas
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 //! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
+//! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas
 
 use std::sync::Arc;
 
@@ -84,6 +85,9 @@ impl FromWorker {
 }
 
 fn downgrade(Interval { measurements, load, .. }: &mut Interval, protocol: u8) {
+    if protocol < 6 {
+        measurements.downgrade_to_version_5();
+    }
     if protocol < 5 {
         (measurements.resolution, measurements.samples) = (Resolution::default(), Samples::default());
     }

@@ -50,15 +50,18 @@ fn is_short(profile: &WorkerProfile) -> bool {
 }
 
 fn check_interval(interval: &Interval) -> Result<(), Excess> {
-    let Measurements { endpoints, errors, exceptions, generator_errors, .. } = &interval.measurements;
+    let Measurements { endpoints, errors, exceptions, generator_errors, unanswered, sources, .. } =
+        &interval.measurements;
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
     holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
     holds(interval.measurements.resolution.interval_s <= INTERVAL_WIDTH_MAX_S, "the width of its interval")?;
     let has_few = |report: &LoadReport| report.loads.len().max(report.iterations.len()) <= limits::LOADS_MAX;
     holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
-    holds(endpoints.keys().all(is_short_name), "the name of a request")?;
+    let mut names = endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys());
+    holds(names.all(is_short_name), "the name of a request")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
-    holds(interval.measurements.metrics.0.keys().all(is_short_metric), "the name of a metric")?;
+    let mut metrics = interval.measurements.metrics.0.keys().chain(sources.metrics.keys());
+    holds(metrics.all(is_short_metric), "the name of a metric")?;
     holds(interval.measurements.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.

@@ -164,6 +164,7 @@ impl Sealing {
         load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
         sealed.measurements.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);
         sealed.measurements.round_latencies(sealed.measurements.resolution.interval_digits());
+        sealed.measurements.unanswered.0.values_mut().for_each(|row| row.until_us = to_us);
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.http_exchanges);
         let interval = Interval {

@@ -307,6 +307,7 @@ def take_tally() -> dict[str, Any]:
         "akrida_client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
         "akrida_schedule_lag": count_rounded_us(tally.lags_us),
         "akrida_interrupted": tally.interrupted,
+        "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
         "akrida_generator_errors": dict(tally.generator_errors),
         # Of other clients, each request counts as one.
         **({"akrida_http_exchanges": tally.exchanges} if tally.is_used else {}),

@@ -111,6 +111,9 @@ pub struct Report {
     /// Requests in flight that were cut off.
     #[serde(rename = "akrida_interrupted", deserialize_with = "or_default")]
     pub interrupted: u64,
+    /// Their ages, by name and method.
+    #[serde(rename = "akrida_unanswered", deserialize_with = "or_default")]
+    pub unanswered: Vec<(String, String, TimesUs)>,
     /// Requests that the generator could not send, by cause.
     #[serde(rename = "akrida_generator_errors", deserialize_with = "or_default")]
     pub generator_errors: BTreeMap<String, u64>,

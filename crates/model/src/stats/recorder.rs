@@ -7,7 +7,9 @@ use super::endpoint::{EndpointKey, EndpointKind};
 use super::measurements::{ErrorCount, ErrorKey, ExceptionKey, Measurements};
 use super::metrics::{MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
+use super::sources::LoadSet;
 use super::text::error_text;
+use super::unanswered::RequestState;
 use crate::limits;
 
 /// A handle to an endpoint of one [`Recorder`]; valid for as long as the recorder lives.
@@ -61,6 +63,10 @@ pub struct Recorder {
     pub metrics: MetricRecorder,
     /// The limit of names of each kind; `limits::ENDPOINTS_DEFAULT` if `None`.
     pub max_names: Option<u32>,
+    /// The load whose users record here, if the run has several; otherwise none.
+    pub load: LoadSet,
+    /// When the statistics were last reset, in plan time.
+    reset_at_us: u64,
     endpoints: Vec<Slot>,
     ids: BTreeMap<EndpointKey, EndpointId>,
     /// How many names of each kind have a slot, "(other)" aside.
@@ -75,6 +81,9 @@ struct Slot {
     key: EndpointKey,
     /// `None` while the open interval has no sample of it.
     timers: Option<Box<EndpointTimers>>,
+    /// Whether an interval since the last reset has named its load.
+    has_source: bool,
+    is_long_lived: bool,
 }
 
 impl Recorder {
@@ -94,7 +103,7 @@ impl Recorder {
             *names += 1;
         }
         let id = EndpointId(self.endpoints.len() as u32);
-        self.endpoints.push(Slot { key: key.clone(), timers: None });
+        self.endpoints.push(Slot { key: key.clone(), timers: None, has_source: false, is_long_lived: false });
         self.ids.insert(key.clone(), id);
         id
     }
@@ -111,9 +120,40 @@ impl Recorder {
         StreamMetric::ALL.map(|metric| self.metrics.metric(&metric.name(name), metric.kind()))
     }
 
+    /// The statistics start afresh at this plan time.
+    pub fn reset(&mut self, at_us: u64) {
+        self.reset_at_us = at_us;
+        self.endpoints.iter_mut().for_each(|slot| slot.has_source = false);
+    }
+
+    /// Whether a plan time is before the last reset.
+    #[must_use]
+    #[inline]
+    pub fn is_before_reset(&self, at_us: u64) -> bool {
+        at_us < self.reset_at_us
+    }
+
+    /// The requests of an endpoint are meant to wait. They count whenever they were sent: one may span the whole run.
+    pub fn mark_long_lived(&mut self, endpoint: EndpointId) {
+        self.endpoints.get_mut(endpoint.index()).into_iter().for_each(|slot| slot.is_long_lived = true);
+    }
+
+    /// Whether a sample is left out, because it began before the last reset.
+    #[must_use]
+    #[inline]
+    pub fn leaves_out(&self, sample: &Sample<'_>) -> bool {
+        self.is_before_reset(sample.ended_us.saturating_sub(sample.latency_us))
+            && self.endpoints.get(sample.endpoint.index()).is_some_and(|slot| !slot.is_long_lived)
+    }
+
     /// Records a request or transaction.
     pub fn record(&mut self, sample: &Sample<'_>) {
+        let is_left_out = self.leaves_out(sample);
         let Some(slot) = self.endpoints.get_mut(sample.endpoint.0 as usize) else { return };
+        if is_left_out {
+            self.open.rest.sent_before_reset += u64::from(slot.key.kind == EndpointKind::Request);
+            return;
+        }
         slot.timers.get_or_insert_default().record(sample);
         if let Some(text) = sample.failure {
             self.record_error(sample.endpoint, text, sample.ended_us);
@@ -125,9 +165,11 @@ impl Recorder {
         self.open.rest.http_exchanges += 1;
     }
 
-    /// Counts a request in flight that was cut off because the run stopped.
-    pub fn count_interrupted(&mut self) {
+    /// Records a request in flight that was cut off because its user was stopped.
+    pub fn record_unanswered(&mut self, endpoint: EndpointId, state: RequestState, age_us: u64) {
+        let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
         self.open.rest.interrupted += 1;
+        self.open.rest.unanswered.row_mut(&slot.key).ages_mut(state).record(age_us);
     }
 
     /// Counts what the generator itself could not do.
@@ -181,7 +223,15 @@ impl Recorder {
         let mut taken = std::mem::take(&mut self.open);
         taken.rest.metrics = self.metrics.drain();
         for slot in &mut self.endpoints {
-            taken.endpoints.extend(slot.timers.take().map(|timers| (slot.key.clone(), timers)));
+            let Some(timers) = slot.timers.take() else { continue };
+            taken.endpoints.push((slot.key.clone(), timers));
+            if self.load != 0 && !std::mem::replace(&mut slot.has_source, true) {
+                taken.rest.sources.endpoints.insert(slot.key.clone(), self.load);
+            }
+        }
+        if self.load != 0 {
+            taken.rest.sources.metrics =
+                taken.rest.metrics.0.keys().map(|name| (Arc::clone(name), self.load)).collect();
         }
         for ((id, text), count) in std::mem::take(&mut self.errors) {
             let endpoint = self.endpoints[id as usize].key.clone();

@@ -154,6 +154,10 @@ impl ThresholdState {
             let verdict = if threshold.abort { Verdict::Aborted } else { Verdict::Failed };
             return result(verdict, Some(observed), Some(violation), None);
         }
+        if let Some((figure, unanswered)) = threshold.broken_by_unanswered(figures.stats) {
+            let reason = format!("a lower bound, with the ages of {unanswered} unanswered");
+            return result(Verdict::Failed, Some(figure.rounded(threshold.limit)), None, Some(&reason));
+        }
         let sustained = matches!(threshold.judged, Judged::Sustained { .. });
         let stats = figures.stats;
         let ended_before = stats.until_us < stats.since_us.saturating_add(u64::from(threshold.after_s) * 1_000_000);

@@ -1,12 +1,13 @@
 //! Computes the figure of a metric from merged statistics, exactly.
 
 use std::cmp::Ordering;
+use std::ops::Range;
 
 use serde::Deserialize;
 
-use super::quantity::Quantity;
+use super::quantity::{Quantity, Unit};
 use super::seconds::Seconds;
-use super::{Metric, Operator, Threshold};
+use super::{Judged, Metric, Operator, Threshold};
 use crate::limits::{CURRENT_WINDOW, LATENCY_DIGITS};
 use crate::stats::endpoint::{EndpointKey, EndpointKind};
 use crate::stats::histogram::Histogram;
@@ -112,7 +113,7 @@ impl Threshold {
             return Found::Figure(Fraction::whole(figures.missed_arrivals));
         }
         let Some(sample) = self.sample(stats, &stats.total) else { return Found::NoSuchName };
-        let width_us = figures.until_us.saturating_sub(stats.since_us);
+        let width_us = self.active_us(stats, stats.since_us..figures.until_us);
         sample.figure(self, width_us).map_or(Found::NoRequests, Found::Figure)
     }
 
@@ -123,7 +124,7 @@ impl Threshold {
         if self.is_per_second() {
             seconds.of(self, until_s..u64::MAX).for_each(|later| sample.count_less(later));
         }
-        sample.figure(self, until_s.saturating_mul(1_000_000).saturating_sub(stats.since_us))
+        sample.figure(self, self.active_us(stats, stats.since_us..until_s.saturating_mul(1_000_000)))
     }
 
     /// The figure in the window that ends with the first `until_s` seconds of plan time.
@@ -133,14 +134,54 @@ impl Threshold {
         let mut measured = seconds.of(self, from_s..until_s);
         let mut sample = measured.next()?.clone();
         measured.for_each(|second| sample.merge(second));
-        sample.figure(self, (until_s * 1_000_000).saturating_sub(from_us))
+        sample.figure(self, self.active_us(stats, from_us..until_s * 1_000_000))
+    }
+
+    /// The part of a span in which the loads ran that have sent the target.
+    fn active_us(&self, stats: &RunStats, within_us: Range<u64>) -> u64 {
+        let sources = &stats.total.sources;
+        let loads = self.target.as_deref().filter(|_| self.is_per_second()).map_or(0, |target| {
+            let of_endpoints = sources.endpoints.iter().filter(|(key, _)| names(key, target)).map(|(_, loads)| loads);
+            of_endpoints.chain(sources.metrics.get(target)).fold(0, |all, loads| all | loads)
+        });
+        sources.active_us(loads, within_us)
+    }
+
+    /// Whether it looks at the requests of an endpoint.
+    #[must_use]
+    pub fn applies_to(&self, key: &EndpointKey) -> bool {
+        self.target.as_deref().is_none_or(|target| names(key, target))
+    }
+
+    /// Its limit in microseconds, if it is an upper bound of latencies.
+    #[must_use]
+    pub fn latency_limit_us(&self) -> Option<u64> {
+        let is_upper_bound = matches!(self.operator, Operator::Less | Operator::LessOrEqual);
+        (is_upper_bound && self.limit.unit == Unit::Microseconds && !self.is_custom()).then_some(self.limit.value)
+    }
+
+    /// The figure if the unanswered requests had ended when they were cut off, and their number, if that breaks the limit.
+    /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
+    pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
+        let rows = stats.total.unanswered.0.iter().filter(|(key, _)| self.applies_to(key));
+        let ages = Histogram::sum_of(LATENCY_DIGITS, rows.flat_map(|(_, row)| row.latency_bounds()));
+        let over_limit_us = ages.max_us()?.checked_sub(self.latency_limit_us()?)?;
+        if let Judged::Sustained { violated_s } = self.judged {
+            let judged_us =
+                stats.until_us.saturating_sub(stats.since_us).saturating_sub(u64::from(self.after_s) * 1_000_000);
+            over_limit_us.min(judged_us).checked_sub(u64::from(violated_s) * 1_000_000)?;
+        }
+        let mut sample = Sample { values: None, ..self.sample(stats, &stats.total).unwrap_or_default() };
+        sample.latency.merge(&ages);
+        let figure = sample.figure(self, 0).filter(|figure| !figure.keeps(self.operator, self.limit))?;
+        Some((figure, ages.count()))
     }
 
     /// What was measured at those of some endpoints that the target names: at all requests without a target, at transactions
     /// only where no request has the name; and of the custom metric of that name. `None` if the name has not occurred since the
     /// start of the statistics, and need not be that of a metric.
     pub(super) fn sample(&self, stats: &RunStats, measured: &Measurements) -> Option<Sample> {
-        let is_named = |key: &EndpointKey| self.target.as_deref().is_none_or(|target| names(key, target));
+        let is_named = |key: &EndpointKey| self.applies_to(key);
         let occurs = |kind: &EndpointKind| stats.total.endpoints.keys().any(|key| key.kind == *kind && is_named(key));
         let kind = match self.target {
             None => Some(EndpointKind::Request),

@@ -19,7 +19,7 @@ pub struct ThresholdResult {
     pub observed: Option<Quantity>,
     /// When it failed in the course of the run.
     pub violation: Option<Violation>,
-    /// Why there is no figure.
+    /// Why there is no figure, or no exact one.
     pub reason: Option<Arc<str>>,
 }
 

@@ -29,7 +29,7 @@ impl<'a> HttpRequest<'a> {
         user.give_way().await;
         let outgoing =
             outgoing.inspect_err(|reason| user.record_not_sent(endpoint, reason)).map_err(TaskError::recorded)?;
-        let (outcome, reader) = match Box::pin(user.open_stream(&outgoing, format)).await {
+        let (outcome, reader) = match Box::pin(user.open_stream(endpoint, &outgoing, format)).await {
             Ok(opened) => opened,
             // The task is dropped here.
             Err(Flow::Cut) => return pending().await,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 from typing import Any
 
-from . import fasthttp_fast, fasthttp_transport, hosts, link, pinned, requests_fast, requests_transport, shortcut
+from . import fasthttp_fast, fasthttp_transport, hosts, link, pinned, requests_fast, requests_transport, shortcut, unanswered
 
 
 def install(configuration: dict[str, Any]) -> None:
@@ -17,6 +17,7 @@ def install(configuration: dict[str, Any]) -> None:
     pinned.install(configuration["pinned"])
     descriptor, allowed = configuration["descriptor"], configuration["allowed"]
     if descriptor is None and allowed is None:
+        unanswered.watch_stock_clients()
         return
     hosts.allow_only(allowed)
     link.link.open(descriptor)

@@ -14,10 +14,11 @@ from geventhttpclient import useragent
 from geventhttpclient.client import HTTPClientPool
 from geventhttpclient.header import Headers
 from geventhttpclient.response import HTTPSocketPoolResponse
+from gevent import GreenletExit
 from locust.contrib import fasthttp
 from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 
-from . import fast, json_body, lazy, redirects, shortcut
+from . import fast, json_body, lazy, redirects, shortcut, unanswered
 from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet, numbers_of
 from .cookies import Site
@@ -76,33 +77,38 @@ def install() -> None:
 
     @functools.wraps(stock_request)
     def request(session: Any, method: Any, url: Any, name: Any = None, *arguments: Any, **options: Any) -> Any:
-        # Locust does not pass `stream` on.
-        if options.get("stream") or (len(arguments) > STREAM_POSITION and arguments[STREAM_POSITION]):
-            call = Call("", stock_reason="stream=True")
-            return carry_out(call, stock_request, session, method, url, name, *arguments, **options)
-        is_simple = has_shortcut and not arguments and options.keys() <= SHORTCUT_OPTIONS and type(url) is str
-        # Versions differ in where they encode a form.
-        if not is_simple or type(options.get("data")) not in ENCODED_BODIES or not shortcut.is_open(session):
-            return stock_request(session, method, url, name, *arguments, **options)
-        label, start_time = name or session.request_name or url, time()
-        full_url = f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url)
-        sent = send(session.client, method, full_url, options_of(session, options))
-        if isinstance(sent, Call):
-            return carry_out(sent, stock_request, session, method, url, name, **options)
-        call_fields = (method, label, full_url, start_time, session.request_event)
-        if not options.get("catch_response"):
-            response = response_of(sent, {"akrida_exchange": sent})
-            if session.request_event._handlers == tally.listeners:
-                shortcut.record(method, label, sent)
-            else:
-                # A listener was added meanwhile.
-                response.akrida_call, response.akrida_phases = call_fields, sent.phases()
-                session.request_event.fire(**shortcut.request_meta(response, sent))
-            return response
-        caught: Any = object.__new__(fasthttp.ResponseContextManager)
-        caught.__dict__ = {"akrida_exchange": sent, "akrida_call": call_fields, "_catch_response": True}
-        caught._cached_content = sent.content
-        return caught
+        start_time = time()
+        try:
+            # Locust does not pass `stream` on.
+            if options.get("stream") or (len(arguments) > STREAM_POSITION and arguments[STREAM_POSITION]):
+                call = Call("", stock_reason="stream=True")
+                return carry_out(call, stock_request, session, method, url, name, *arguments, **options)
+            is_simple = has_shortcut and not arguments and options.keys() <= SHORTCUT_OPTIONS and type(url) is str
+            # Versions differ in where they encode a form.
+            if not is_simple or type(options.get("data")) not in ENCODED_BODIES or not shortcut.is_open(session):
+                return stock_request(session, method, url, name, *arguments, **options)
+            label = name or session.request_name or url
+            full_url = f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url)
+            sent = send(session.client, method, full_url, options_of(session, options))
+            if isinstance(sent, Call):
+                return carry_out(sent, stock_request, session, method, url, name, **options)
+            call_fields = (method, label, full_url, start_time, session.request_event)
+            if not options.get("catch_response"):
+                response = response_of(sent, {"akrida_exchange": sent})
+                if session.request_event._handlers == tally.listeners:
+                    shortcut.record(method, label, sent)
+                else:
+                    # A listener was added meanwhile.
+                    response.akrida_call, response.akrida_phases = call_fields, sent.phases()
+                    session.request_event.fire(**shortcut.request_meta(response, sent))
+                return response
+            caught: Any = object.__new__(fasthttp.ResponseContextManager)
+            caught.__dict__ = {"akrida_exchange": sent, "akrida_call": call_fields, "_catch_response": True}
+            caught._cached_content = sent.content
+            return caught
+        except GreenletExit as kill:
+            unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
+            raise
 
     reads_charset = hasattr(fasthttp, "get_encoding_from_headers")
     stock_status: Callable[[Any], int] = vars(FastResponse)["status_code"].fget

@@ -156,13 +156,14 @@ class Link:
                 hub.loop.run_callback(self.flush_due)
             reply: Reply = hub.switch()
         except BaseException as error:
-            self.cancel(connection, isinstance(error, GreenletExit))
+            if isinstance(error, GreenletExit):
+                tally.count_interrupted(error)
+            self.cancel(connection)
             raise
         tally.lags_us.append(int((perf_counter() - began) * 1e6) - reply.took_us)
         return reply
 
-    def cancel(self, connection: Connection, is_interrupted: bool) -> None:
-        tally.interrupted += is_interrupted
+    def cancel(self, connection: Connection) -> None:
         if connection.number in self.waiting:
             self.waiting[connection.number] = None
             self.cancellations += 1

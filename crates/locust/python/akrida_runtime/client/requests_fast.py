@@ -14,6 +14,7 @@ from typing import Any, Callable, NamedTuple
 
 import requests
 import urllib3
+from gevent import GreenletExit
 from locust import clients
 from requests import PreparedRequest, Response, models
 from requests.auth import HTTPBasicAuth, _basic_auth_str
@@ -21,7 +22,7 @@ from requests.cookies import MockRequest, RequestsCookieJar
 from requests.sessions import SessionRedirectMixin
 from requests.structures import CaseInsensitiveDict
 
-from . import cookies, fast, json_body, lazy, redirects, shortcut
+from . import cookies, fast, json_body, lazy, redirects, shortcut, unanswered
 from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet
 from .cookies import Site
@@ -108,29 +109,34 @@ def install() -> None:
 
     @functools.wraps(stock_request)
     def request(session: Any, method: Any, url: Any, name: Any = None, *arguments: Any, **options: Any) -> Any:
-        if arguments or "context" in options or type(url) is not str or not shortcut.is_open(session):
-            return stock_request(session, method, url, name, *arguments, **options)
-        is_caught, start_time = options.pop("catch_response", False), time()
-        label = session.explicit_name = name or session.request_name or name
-        sent = send(session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options)
-        if isinstance(sent, Call):
-            return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
-        first, status = sent.previous or sent, sent.reply.status
-        response: Any = object.__new__(clients.ResponseContextManager)
-        response.__dict__ = {
-            "akrida_exchange": sent,
-            "akrida_call": (method, label or first.target, first.url, start_time, session.request_event),
-            "status_code": status,
-            "_catch_response": is_caught,
-            "_content": sent.content,
-            "_content_consumed": True,
-        }
-        if not is_caught:
-            if status < 400 and session.request_event._handlers == tally.listeners:
-                shortcut.record(method, label or first.target, sent)
-            else:
-                response.__exit__(None, None, None)
-        return response
+        start_time = time()
+        try:
+            if arguments or "context" in options or type(url) is not str or not shortcut.is_open(session):
+                return stock_request(session, method, url, name, *arguments, **options)
+            is_caught = options.pop("catch_response", False)
+            label = session.explicit_name = name or session.request_name or name
+            sent = send(session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options)
+            if isinstance(sent, Call):
+                return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
+            first, status = sent.previous or sent, sent.reply.status
+            response: Any = object.__new__(clients.ResponseContextManager)
+            response.__dict__ = {
+                "akrida_exchange": sent,
+                "akrida_call": (method, label or first.target, first.url, start_time, session.request_event),
+                "status_code": status,
+                "_catch_response": is_caught,
+                "_content": sent.content,
+                "_content_consumed": True,
+            }
+            if not is_caught:
+                if status < 400 and session.request_event._handlers == tally.listeners:
+                    shortcut.record(method, label or first.target, sent)
+                else:
+                    response.__exit__(None, None, None)
+            return response
+        except GreenletExit as kill:
+            unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
+            raise
 
     lazy.add_attributes(
         Response,

@@ -17,6 +17,7 @@ class Tally:
         "listeners",
         "paths",
         "record",
+        "unanswered_us",
     )
 
     def __init__(self) -> None:
@@ -34,6 +35,13 @@ class Tally:
         self.generator_errors: Counter[str] = Counter()
         # How long each operation waited for Python, before it was sent and after its reply had come.
         self.lags_us: list[int] = []
+        # The ages of interrupted requests, by name and method.
+        self.unanswered_us: dict[tuple[str, str], list[int]] = {}
+
+    def count_interrupted(self, kill: BaseException) -> None:
+        """Counts once, however many layers the exception passes."""
+        self.interrupted += "akrida_is_counted" not in vars(kill)
+        vars(kill)["akrida_is_counted"] = True
 
 
 tally = Tally()

@@ -1,0 +1,85 @@
+//! A request under way, which is recorded as unanswered if its user is stopped first.
+
+use std::rc::Rc;
+use std::time::Instant;
+
+use akrida_http::meter::Meter;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_model::stats::unanswered::RequestState;
+
+use super::context::SharedContext;
+use super::runner::Runner;
+use super::stop::StopSignal;
+
+/// A request under way, which a cut lets end. Dropped before it has landed, it is unanswered; its HTTP hops that were
+/// over by then are exchanges.
+pub(super) struct InFlight {
+    context: SharedContext,
+    stop: Rc<StopSignal>,
+    endpoint: EndpointId,
+    start: Start,
+    is_waiting: bool,
+    last_message: Option<Instant>,
+    landed: bool,
+}
+
+/// When a request began.
+pub(super) enum Start {
+    /// As the meter of its HTTP client has it, which spares reading the clock.
+    Metered(Rc<Meter>),
+    At(Instant),
+}
+
+impl InFlight {
+    pub(super) fn new(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
+        runner.stop.set_under_way(true);
+        let (context, stop) = (Rc::clone(&runner.context), Rc::clone(&runner.stop));
+        Self { context, stop, endpoint, start, is_waiting: false, last_message: None, landed: false }
+    }
+
+    /// It is meant to wait.
+    pub(super) fn mark_waiting(&mut self) {
+        self.is_waiting = true;
+        self.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
+    }
+
+    /// A message of its stream was sent or received.
+    pub(super) fn note_message(&mut self) {
+        self.last_message = Some(Instant::now());
+    }
+
+    /// It ended by itself.
+    pub(super) fn landed(mut self) {
+        self.landed = true;
+    }
+
+    #[cold]
+    fn record_unanswered(&self) {
+        let Ok(mut recorder) = self.context.recorder.try_borrow_mut() else { return };
+        let (began, exchanges) = match &self.start {
+            Start::Metered(meter) => (meter.began(), meter.exchanges_over()),
+            Start::At(began) => (*began, 0),
+        };
+        (0..exchanges).for_each(|_| recorder.count_exchange());
+        let state = classify(self.is_waiting, began, self.last_message);
+        recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
+    }
+}
+
+/// The state of a request now. A stream that has been silent for most of its time is owed an answer.
+pub(super) fn classify(is_waiting: bool, began: Instant, last_message: Option<Instant>) -> RequestState {
+    match last_message {
+        _ if is_waiting => RequestState::Waiting,
+        Some(last) if last.elapsed() < last - began => RequestState::Streaming,
+        _ => RequestState::Pending,
+    }
+}
+
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        self.stop.set_under_way(false);
+        if !self.landed && !std::thread::panicking() {
+            self.record_unanswered();
+        }
+    }
+}

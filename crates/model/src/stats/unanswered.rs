@@ -1,0 +1,86 @@
+//! Requests that had not ended when their users were stopped.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::endpoint::EndpointKey;
+use super::histogram::Histogram;
+use crate::limits::{ENDPOINTS_MAX, LATENCY_DIGITS};
+
+/// What a request in flight is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum RequestState {
+    /// The target owes its answer.
+    Pending,
+    /// It is a stream whose events still come.
+    Streaming,
+    /// It is meant to wait, so its age says nothing about the target.
+    Waiting,
+}
+
+/// The unanswered requests of one name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnansweredRequests {
+    /// How long ago they were sent.
+    pub ages: BTreeMap<RequestState, Histogram>,
+    /// The end of the last interval that had one, in plan time.
+    pub until_us: u64,
+}
+
+/// Unanswered requests by name: at most `ENDPOINTS_MAX` names, and "(other)".
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unanswered(pub BTreeMap<EndpointKey, UnansweredRequests>);
+
+impl UnansweredRequests {
+    /// The ages of all of them.
+    #[must_use]
+    pub fn all_ages(&self) -> Histogram {
+        Histogram::sum_of(LATENCY_DIGITS, self.ages.values())
+    }
+
+    /// How many were in a state.
+    #[must_use]
+    pub fn count(&self, state: RequestState) -> u64 {
+        self.ages.get(&state).map_or(0, Histogram::count)
+    }
+
+    /// The ages that are lower bounds of the target's latency.
+    pub fn latency_bounds(&self) -> impl Iterator<Item = &Histogram> {
+        self.ages.iter().filter(|(state, _)| **state != RequestState::Waiting).map(|(_, ages)| ages)
+    }
+
+    /// The ages of those in a state, to be added to.
+    pub fn ages_mut(&mut self, state: RequestState) -> &mut Histogram {
+        self.ages.entry(state).or_insert_with(|| Histogram::new(LATENCY_DIGITS))
+    }
+}
+
+impl Unanswered {
+    /// Whether there are none.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The row of a name, or "(other)" beyond the limit.
+    pub fn row_mut(&mut self, key: &EndpointKey) -> &mut UnansweredRequests {
+        let has_room = self.0.len() < ENDPOINTS_MAX || self.0.contains_key(key);
+        self.0.entry(if has_room { key.clone() } else { EndpointKey::other(key.kind) }).or_default()
+    }
+
+    /// How many were in a state.
+    #[must_use]
+    pub fn count(&self, state: RequestState) -> u64 {
+        self.0.values().map(|row| row.count(state)).fold(0, u64::saturating_add)
+    }
+
+    /// Adds others.
+    pub fn merge(&mut self, other: &Self) {
+        for (key, added) in &other.0 {
+            let row = self.row_mut(key);
+            row.until_us = row.until_us.max(added.until_us);
+            added.ages.iter().for_each(|(state, ages)| row.ages_mut(*state).merge(ages));
+        }
+    }
+}
