@@ -79,7 +79,7 @@ impl App {
     }
 
     /// What a scenario file says about the run as a whole: YAML with the keys `host`, `connection`, `load`, `data`,
-    /// `metrics`, `thresholds` and `validity`, and `users: { NAME: { load: … } }` for classes with a load of their own. Names
+    /// `metrics`, `thresholds`, `strict` and `validity`, and `users: { NAME: { load: … } }` for classes with a load of their own. Names
     /// of data files are relative to the working directory.
     pub fn settings(mut self, yaml: impl Into<String>) -> Self {
         self.settings = Some(yaml.into());
@@ -135,9 +135,10 @@ impl App {
         };
         let outline = ProgramOutline { classes, host, settings, hooks };
         let origin = Origin::Program(Arc::new(ProgramUsers { outline, natives: Arc::new(natives) }));
-        match cli::parse_for_program(arguments, &Environment::of_process()) {
+        let arguments: Vec<_> = arguments.into_iter().collect();
+        match cli::parse_for_program(arguments.clone(), &Environment::of_process()) {
             Ok(invocation) => concluded_by(invocation, &origin),
-            Err(error) => refused(&error),
+            Err(error) => refused(&error, &arguments),
         }
     }
 }

@@ -22,6 +22,9 @@ const FIRST_SCENARIO: &str = r#"# A scenario says what kinds of users there are 
 # Where the requests go; -H on the command line overrides it.
 host: http://127.0.0.1:8000
 
+# Fail a run that leaves something unchecked, or whose measurement is INVALID.
+strict: true
+
 users:
   Visitor:
     # How often this kind of user is chosen, compared with the others.

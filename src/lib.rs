@@ -56,6 +56,7 @@ pub mod drill;
 pub mod init;
 mod local_cluster;
 mod program;
+mod stale_reports;
 
 pub use akrida_api as api;
 pub use akrida_client as client;

@@ -12,14 +12,15 @@ use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::runnable::Origin;
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation};
-use crate::commands;
+use crate::{commands, stale_reports};
 
 /// Runs the program: parses its arguments, does what they ask for, and says how it ended.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    match invocation(arguments.into_iter().collect(), &Environment::of_process()) {
+    let arguments: Vec<_> = arguments.into_iter().collect();
+    match invocation(arguments.clone(), &Environment::of_process()) {
         Ok(invocation) => concluded_by(invocation, &Origin::File),
         Err(error) => match error.downcast_ref::<CliError>() {
-            Some(error) => refused(error),
+            Some(error) => refused(error, &arguments),
             None => concluded(Err(error)),
         },
     }
@@ -31,6 +32,8 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
     if first.options_mut().is_none_or(|options| options.contested.is_empty()) {
         return Ok(first);
     }
+    // Loading may fail.
+    clear_reports(&first);
     // The process needs its purpose and its client from the start, before the file can say whether the options are its own.
     let mut unclaimed = cli::parse_with_claims(arguments.clone(), environment, &[]).ok();
     let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
@@ -62,16 +65,27 @@ fn purpose_of(invocation: &Invocation) -> Purpose {
 
 pub(crate) fn concluded_by(invocation: Invocation, origin: &Origin) -> ExitCode {
     akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
+    clear_reports(&invocation);
     let exit = commands::carry_out(invocation, origin);
     akrida_telemetry::logging::finish();
     concluded(exit)
 }
 
-pub(crate) fn refused(error: &CliError) -> ExitCode {
+fn clear_reports(invocation: &Invocation) {
+    let outputs = match invocation {
+        Invocation::Run(options) | Invocation::RunOnCluster { options, .. } => &options.outputs,
+        Invocation::Master(role) => &role.options.outputs,
+        _ => return,
+    };
+    stale_reports::clear(outputs.junit.iter().chain(&outputs.summary_json));
+}
+
+pub(crate) fn refused(error: &CliError, arguments: &[OsString]) -> ExitCode {
     if error.exit() == Exit::Passed {
         let printed = print_all(error.text()).map(|()| Exit::Passed);
         return concluded(printed);
     }
+    stale_reports::clear(stale_reports::find_in(arguments).iter().chain(&error.reports));
     print_to_stderr(error.text());
     error.exit().into()
 }

@@ -76,7 +76,6 @@ pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> Engin
         http: HttpOptions::default(),
         external_runner: None,
         arbiters,
-        seed: 1,
         compile: None,
         row_origin: RowOrigin::Own,
         capture: Default::default(),

@@ -144,7 +144,6 @@ pub(super) fn options(host: &str) -> EngineOptions {
         http: HttpOptions::default(),
         external_runner: None,
         arbiters: 2,
-        seed: 1,
         compile: None,
         row_origin: RowOrigin::Own,
         capture: Default::default(),

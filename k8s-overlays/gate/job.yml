@@ -31,6 +31,7 @@ spec:
             - --users=5000
             - --spawn-rate=100
             - --run-time=10m
+            - --strict
           env:
             - name: WEB_PASSWORD
               valueFrom:

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
+use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
 use akrida_model::class_change::ClassChange;
 use akrida_push::otlp::Otlp;
@@ -184,7 +185,11 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         preloaded: Preloaded::default(),
         unknown_keys: Vec::new(),
         host: load.host.clone(),
-        params: capture.add_to(load.to_params(output.profile.clone())),
+        // Beside the web UI, whoever looks at it may end the run.
+        params: RunParams {
+            may_be_stopped: mode != StartMode::Headless,
+            ..capture.add_to(load.to_params(output.profile.clone()))
+        },
         load_flags: load_flags.into_iter().filter_map(|(flag, given)| given.then_some(flag)).collect(),
         mode,
         notices,
@@ -199,8 +204,6 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         processes: processes(load.processes.unwrap_or(Processes::Cores), environment),
         locust_processes: processes(load.processes.unwrap_or(Processes::Count(NonZeroUsize::MIN)), environment),
         workers: ExpectedWorkers { count: cluster.expect_workers, max_wait: cluster.expect_workers_max_wait },
-        exit_code_on_error: load.exit_code_on_error.unwrap_or(1),
-        fail_on_invalid: load.fail_on_invalid,
         tls: tls(connection),
         dns: connection.dns,
         allowed_hosts: connection.allow_host.clone(),

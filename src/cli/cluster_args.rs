@@ -264,12 +264,15 @@ pub struct FollowArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
-    /// Exit code if a request failed or a user raised an exception
-    #[arg(long, value_name = "CODE", default_value_t = 1, value_parser = values::exit_code)]
-    pub exit_code_on_error: i32,
+    /// Exit code if a request failed or a user raised an exception [default: the run's]
+    #[arg(long, value_name = "CODE", value_parser = values::exit_code)]
+    pub exit_code_on_error: Option<u8>,
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
+    /// Fail on every warning of the verdict; implies --fail-on-invalid
+    #[arg(long)]
+    pub strict: bool,
 }
 
 /// Which reports to write; at least one.

@@ -1,8 +1,10 @@
 //! The errors of the command line, and the texts of `--help` and `--version`.
 
+use std::ffi::OsString;
 use std::fmt;
+use std::path::PathBuf;
 
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_run::option_problem::Problem;
 
 /// Help, version, or everything that is wrong. It is printed as it is, and the program ends with its exit code.
@@ -10,6 +12,8 @@ use akrida_run::option_problem::Problem;
 pub struct CliError {
     exit: Exit,
     text: String,
+    /// The verdict files that the rejected options name.
+    pub(crate) reports: Vec<PathBuf>,
 }
 
 impl CliError {
@@ -26,12 +30,17 @@ impl CliError {
             }
         };
         text.push_str("\nFor more, try 'akrida --help'.\n");
-        Self { exit: Exit::Usage, text }
+        Self { exit: Exit::Usage, text, reports: Vec::new() }
     }
 
     /// Text that was asked for.
     pub(crate) fn of_answer(text: String) -> Self {
-        Self { exit: Exit::Passed, text }
+        Self { exit: Exit::Passed, text, reports: Vec::new() }
+    }
+
+    /// The same for options that came to these arguments.
+    pub(super) fn with_reports_in(self, arguments: &[OsString]) -> Self {
+        Self { reports: crate::stale_reports::find_in(arguments), ..self }
     }
 
     /// The problems in one line.
@@ -56,7 +65,7 @@ impl CliError {
 impl From<clap::Error> for CliError {
     fn from(error: clap::Error) -> Self {
         let exit = if error.use_stderr() { Exit::Usage } else { Exit::Passed };
-        Self { exit, text: error.render().to_string() }
+        Self { exit, text: error.render().to_string(), reports: Vec::new() }
     }
 }
 

@@ -35,7 +35,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use akrida_api::MasterUrl;
-pub use akrida_cluster::verdict::Exit;
+pub use akrida_cluster::exit::Exit;
 use akrida_config::ConfigFile;
 pub use akrida_node::role::{MasterRole, WorkerRole};
 pub use akrida_run::option_problem::{Origin, Problem};
@@ -290,11 +290,12 @@ fn parse_layers(
     let all_options_are_usable = value_problems.iter().all(|problem| flags::removed::refusal(&problem.key).is_none());
     problems.extend(value_problems);
     let effective = Effective::of(settings);
+    let reject = |problems: &[Problem]| CliError::of_problems(problems).with_reports_in(&effective.arguments());
     let flags = match typed(effective.arguments(), command) {
         Ok(flags) => flags,
         Err(error) => {
             problems.push(Problem::on_command_line(argument_text::message_of(&error)));
-            return Err(CliError::of_problems(&problems));
+            return Err(reject(&problems));
         }
     };
     let file = roles::cluster_file(&flags, environment);
@@ -310,15 +311,14 @@ fn parse_layers(
     match checked::check(&flags, &effective, environment, source, role) {
         Ok(options) if problems.is_empty() => {
             let options = with_those_of_locustfile(options, of_locustfile.unwrap_or_default(), role, &flags);
-            asked_for(role, file, &flags, options, &effective, environment)
-                .map_err(|problem| CliError::of_problems(&[problem]))
+            asked_for(role, file, &flags, options, &effective, environment).map_err(|problem| reject(&[problem]))
         }
-        Ok(_) => Err(CliError::of_problems(&problems)),
+        Ok(_) => Err(reject(&problems)),
         Err(relations) => {
             if all_names_are_known && all_options_are_usable {
                 problems.extend(relations);
             }
-            Err(CliError::of_problems(&problems))
+            Err(reject(&problems))
         }
     }
 }

@@ -98,6 +98,9 @@ pub struct TurnArgs {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
+    /// Fail on every warning of the verdict; implies --fail-on-invalid
+    #[arg(long)]
+    pub strict: bool,
 }
 
 /// Reads `scenarios save NAME ...` as `run ...` that starts nothing; `None` for every other command line.

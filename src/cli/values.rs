@@ -58,8 +58,13 @@ pub(crate) fn workers(text: &str) -> Result<u32, String> {
 }
 
 /// An exit code of a process.
-pub(crate) fn exit_code(text: &str) -> Result<i32, String> {
-    whole_number(text, 0, 255).map(|code| code as i32)
+pub(crate) fn exit_code(text: &str) -> Result<u8, String> {
+    whole_number(text, 0, 255).map(|code| code as u8)
+}
+
+/// The seed of a run.
+pub(crate) fn seed(text: &str) -> Result<u64, String> {
+    whole_number(text, 0, u64::MAX)
 }
 
 /// An arrival rate as scenario files write it, per second.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use akrida_api::{Started, run_id};
 use akrida_client::ClusterClient;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
 
@@ -36,8 +36,9 @@ pub(super) async fn attend(
         return Ok(Exit::Passed);
     }
     tracing::info!(%run, "started on the cluster");
-    let TurnArgs { only_summary, fail_on_invalid, .. } = turn;
-    let arguments = FollowArgs { run: run.to_string(), only_summary, exit_code_on_error: 1, fail_on_invalid };
+    let TurnArgs { only_summary, fail_on_invalid, strict, .. } = turn;
+    let arguments =
+        FollowArgs { run: run.to_string(), only_summary, exit_code_on_error: None, fail_on_invalid, strict };
     let mut following = pin!(follow(client, run, &arguments));
     if !is_unwanted {
         tokio::select! {

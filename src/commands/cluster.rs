@@ -2,7 +2,7 @@
 
 use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
 
 use super::{ask, backup, restore, status_text};

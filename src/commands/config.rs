@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_config::{ConfigContext, ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_os::stdio::{print_all, print_to_stderr};
 

@@ -9,7 +9,7 @@ use akrida_actors::clock::PlanClock;
 use akrida_actors::user::context::ArbiterContext;
 use akrida_actors::user::hook::HookRunner;
 use akrida_actors::user::watched;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_http::observe::{Event, Observer as _};
 use akrida_locust::python::outline::Outline;
 use akrida_model::hooks::{Hook, HookEnd};
@@ -44,7 +44,12 @@ pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter
         let http = http_setup::http_options(&scenario, options).await?;
         let printer = Rc::new(printer);
         let clock = PlanClock::anchored_at(Instant::now());
-        let context = ArbiterContext::new(Arc::clone(&scenario), http.clone(), clock, fastrand::u64(..));
+        let context = ArbiterContext::new(
+            Arc::clone(&scenario),
+            http.clone(),
+            clock,
+            options.params.seed.unwrap_or_else(|| fastrand::u64(..)),
+        );
         let context = context.with_natives(Arc::clone(&natives)).observed_by(Rc::clone(&printer) as _);
         // For the trace context; everything else is printed.
         let settings = options.params.parse_capture().map_err(anyhow::Error::msg)?;

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use akrida_api::MasterUrl;
 use akrida_api::masters::Trust;
 use akrida_client::{ClusterClient, RetryPolicy};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
 use akrida_os::preflight;

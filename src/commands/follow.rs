@@ -1,13 +1,17 @@
 //! `akrida runs follow`: watches a run that another process has started, and exits with its verdict.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
-use akrida_client::{ClientError, ClusterClient, Detail};
-use akrida_cluster::verdict::{Circumstances, Exit, ExitPolicy, Verdict, evaluate};
+use akrida_client::{ClientError, ClusterClient, Detail, limits};
+use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
 use akrida_run::follow::watch;
+use akrida_run::outcome::announce;
 use akrida_run::outputs::summary_text;
+use akrida_state::verdict::{Gate, evaluate};
+use akrida_state::view::RunView;
 
 use super::queue::await_turn;
 use crate::cli::FollowArgs;
@@ -26,16 +30,29 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
         (Err(_), Some(reason)) => return Ok(fail(&format!("run {run} could not be followed to its end: {reason}"))),
         (view, _) => view?,
     };
+    let mut view = Arc::unwrap_or_clone(view);
+    // Its locustfile may still set the exit code.
+    while view.verdict.exit_code.is_none() {
+        tokio::time::sleep(limits::CLIENT_VIEW_EVERY).await;
+        view = client.view(run, Detail::Brief).await?;
+    }
+    let gate = override_gate(&view, arguments);
+    if view.gate.as_ref() != Some(&gate) {
+        view.verdict = evaluate(&view, &gate, view.locustfile_code());
+    }
     print_to_stderr(&summary_text(&view));
-    let FollowArgs { exit_code_on_error, fail_on_invalid, .. } = *arguments;
-    let circumstances = Circumstances {
-        policy: ExitPolicy { exit_code_on_error, fail_on_invalid },
-        locustfile_code: view.master_side.as_ref().and_then(|side| side.finished?.exit_code),
-        may_be_stopped: false,
-    };
-    let Verdict { exit, reason } = evaluate(&view, circumstances);
-    reason.iter().for_each(|reason| print_to_stderr(&format!("akrida: {reason}\n")));
-    Ok(exit)
+    Ok(announce(&view.verdict))
+}
+
+/// The gate of a run, with what the flags change for this process.
+fn override_gate(view: &RunView, arguments: &FollowArgs) -> Gate {
+    let gate = view.gate.clone().unwrap_or(Gate { may_be_stopped: false, ..Gate::default() });
+    Gate {
+        exit_code_on_error: arguments.exit_code_on_error.unwrap_or(gate.exit_code_on_error),
+        fail_on_invalid: arguments.fail_on_invalid || gate.fail_on_invalid,
+        is_strict: arguments.strict || gate.is_strict,
+        ..gate
+    }
 }
 
 pub(super) fn fail(reason: &str) -> Exit {

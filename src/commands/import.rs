@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use akrida_actors::user::functions;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_import::limits::{IMPORT_BYTES_MAX, REFERENCED_BYTES_MAX};
 use akrida_import::{ImportOptions, Imported, SourceFile, Tool, decoded, import_with, locust};
 use akrida_locust::python::interpreter::SearchPaths;

@@ -28,7 +28,7 @@ use std::rc::Rc;
 
 use akrida_api::MasterUrl;
 use akrida_client::{ClientError, ClusterClient, RetryPolicy};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_node::{master, worker};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::options::Log;

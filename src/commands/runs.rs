@@ -6,7 +6,7 @@ use std::rc::Rc;
 use akrida_api::scenarios::{BASELINE, RepeatRun};
 use akrida_api::{MasterUrl, RunListed, run_id};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
-use akrida_cluster::verdict::{Exit, reason_of_others};
+use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::compare::Comparison;
@@ -75,7 +75,14 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         }
         RunsCommand::Again { run, turn } => {
             let wait_for_turn_ms = turn.wait_for_turn.map(|time| time.as_millis() as u64);
-            let repeat = RepeatRun { wait_for_turn_ms, detach: turn.detach, user: super::local_user() };
+            let repeat = RepeatRun {
+                wait_for_turn_ms,
+                detach: turn.detach,
+                user: super::local_user(),
+                fail_on_invalid: turn.fail_on_invalid,
+                strict: turn.strict,
+                may_be_stopped: false,
+            };
             return attend(client, client.repeat(named(client, run).await?, &repeat), *turn).await;
         }
         RunsCommand::Pin { run } => client.set_baseline(named(client, run).await?, true).await?,
@@ -155,6 +162,6 @@ fn export(view: &RunView, to: &ExportTo) -> anyhow::Result<()> {
     }
     write(to.summary_json.as_deref(), &|| Ok(summary::to_text(view)))?;
     write(to.json_file.as_deref(), &|| Ok(json::to_text(view)))?;
-    write(to.junit.as_deref(), &|| Ok(junit::to_text(view, reason_of_others(view).as_deref())))?;
+    write(to.junit.as_deref(), &|| Ok(junit::to_text(view)))?;
     write(to.html.as_deref(), &|| Ok(html::report(view, None, Theme::default())?))
 }

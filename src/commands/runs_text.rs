@@ -7,7 +7,8 @@ use jiff::Timestamp;
 /// A table of runs.
 pub(super) fn list(runs: &[RunListed]) -> String {
     let heads = [
-        "ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "PROFILE", "OWNER",
+        "ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "VERDICT",
+        "PROFILE", "OWNER",
     ];
     render_with_headers(&heads, &runs.iter().map(row).collect::<Vec<_>>())
 }
@@ -24,6 +25,7 @@ fn row(run: &RunListed) -> Vec<String> {
         run.failures.to_string(),
         run.thresholds_missed.to_string(),
         run.validity.clone(),
+        run.verdict.as_ref().map_or("-", |verdict| if verdict.passed { "PASSED" } else { "FAILED" }).to_owned(),
         run.profile.clone().unwrap_or_default(),
         run.owner.clone().unwrap_or_default(),
     ]

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use akrida_api::scenarios::{ScenarioDetails, ScenarioListed};
 use akrida_api::{MasterUrl, RunParams};
 use akrida_client::{ClusterClient, RetryPolicy};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_model::one_line::one_line;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::table::render_with_headers;
@@ -59,6 +59,8 @@ fn start_keys(name: &str, changes: &StartChanges, turn: TurnArgs) -> Value {
         "select_tags": changes.select_workers,
         "wait_for_turn_ms": turn.wait_for_turn.map(|time| time.as_millis() as u64),
         "detach": turn.detach,
+        "fail_on_invalid": turn.fail_on_invalid.then_some(true),
+        "strict": turn.strict.then_some(true),
     });
     if let Some(keys) = keys.as_object_mut() {
         keys.retain(|_, value| !value.is_null());

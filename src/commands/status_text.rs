@@ -152,6 +152,7 @@ mod tests {
                 requests: 12_345,
                 failures: 6,
                 thresholds_missed: 0,
+                verdict: None,
                 validity: "VALID".to_owned(),
                 owner: None,
                 version: None,

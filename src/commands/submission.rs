@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use akrida_client::{ClientError, ClusterClient};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;

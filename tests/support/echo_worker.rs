@@ -53,7 +53,6 @@ impl EchoWorker {
             http: HttpOptions::default(),
             external_runner: Some(Arc::new(NoUsers)),
             arbiters: 1,
-            seed: 1,
             compile: None,
             row_origin: RowOrigin::Leader,
             capture: Default::default(),

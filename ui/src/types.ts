@@ -214,6 +214,23 @@ export interface Hook {
   worker: string | null;
 }
 
+/** How a run came out. */
+export interface Verdict {
+  passed: boolean;
+  exit_code: number;
+  reasons: string[];
+  warnings: string[];
+}
+
+/** The requests of a name that were in flight when their users were stopped. */
+export interface Unanswered {
+  method: string;
+  name: string;
+  count: number;
+  waiting: number;
+  max_age_us: number;
+}
+
 /** A run as the live feed tells it, or as its summary does, which has the series, too. */
 export interface Run {
   run: RunHead;
@@ -232,6 +249,9 @@ export interface Run {
   search?: Search;
   /** Why the run failed, or is failing. Only in the live feed. */
   failure_reasons?: string[];
+  /** Null until it is final. Masters before 0.3.0 report none. */
+  verdict?: Verdict | null;
+  unanswered?: Unanswered[];
   /** How late the generator started what it had planned. */
   schedule_lag_us: Distribution | null;
 }
@@ -324,6 +344,7 @@ export interface RunListed extends RunLabel {
   requests: number;
   failures: number;
   thresholds_missed: number;
+  verdict?: Verdict | null;
   validity: string;
 }
 

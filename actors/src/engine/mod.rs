@@ -47,6 +47,7 @@ use crate::user::feeders::source::{AskRows, LeaderRows, LocalLeases, RowSource};
 use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
 use crate::user::remote::RemoteUsers;
+use crate::user::seeds::UserSeeds;
 use crate::worker::{MasterSideLink, RunWarning};
 use hooks::RunHooks;
 use host::UserHost;
@@ -91,6 +92,7 @@ struct Preparation {
     prepared: Prepared,
     hooks: Option<Arc<RunHooks>>,
     assignment: Arc<Assignment>,
+    seeds: Arc<UserSeeds>,
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
     capture: Arc<RunCapture>,
@@ -137,6 +139,7 @@ impl Engine {
                 options,
                 prepared,
                 hooks,
+                seeds: Arc::new(UserSeeds::from_assignment(&assignment)),
                 assignment,
                 feeders: shared,
                 permit,
@@ -196,22 +199,23 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, hooks, assignment, feeders, permit, capture, remote_users, load: among } = self;
+        let Self { options, prepared, hooks, assignment, seeds, feeders, permit, capture, remote_users, load: among } =
+            self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
-        let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, options.seed).sharing(feeders);
+        let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, 0).sharing(feeders);
         let context = ArbiterContext { remote_users, ..context.with_natives(options.natives).permitted_by(permit) };
         let setup_values = hooks.and_then(|hooks| hooks.values.get(place.arbiter as usize).cloned());
         let context = ArbiterContext { setup_values, ..context.captured_by(capture) };
         let (iterations, has_arrivals) =
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
-        let context = ArbiterContext { iterations, has_arrivals, ..context };
+        let context = ArbiterContext { iterations, has_arrivals, seeds, ..context };
         context.recorder.borrow_mut().max_names = assignment.max_names;
         context.recorder.borrow_mut().load =
             among.as_ref().filter(|load| load.has_siblings).map_or(0, |load| 1 << load.number);
         let is_open = assignment.plan.arrivals().is_some();
         let context = Rc::new(if is_open { context.open() } else { context });
-        let load = OpenLoad::new(&assignment, place, options.seed.wrapping_add(place.arbiter));
+        let load = OpenLoad::new(&assignment, place, context.seeds.for_arrivals(place.arbiter));
         let load = load.map(|load| among.iter().fold(load, |load, among| load.numbered(among.number)));
         let collector = StatsCollector::new(Rc::clone(&context)).start();
         ArbiterActors { host: UserHost::new(context, load).start(), collector }

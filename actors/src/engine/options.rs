@@ -24,8 +24,6 @@ pub struct EngineOptions {
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
     /// Arbiters, each with a thread of its own; at least 1.
     pub arbiters: usize,
-    /// Seed of all random choices of users.
-    pub seed: u64,
     /// Makes a scenario of what a run brings; `None` if `scenario` is the only one.
     pub compile: Option<Compile>,
     /// Where rows come from that only one user may have.

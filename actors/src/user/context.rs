@@ -23,6 +23,7 @@ use super::iterations::SharedIterations;
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
 use super::remote::RemoteUsers;
+use super::seeds::UserSeeds;
 use super::setup_values::SetupValues;
 use crate::clock::{ArbiterClock, PlanClock};
 
@@ -64,8 +65,8 @@ pub struct ArbiterContext {
     pub observer: Option<Rc<dyn Observer>>,
     /// Where users draw rows from; shared with the other arbiters.
     pub feeders: Arc<RunFeeders>,
-    /// Seed of all random choices; mixed with the user's index.
-    pub seed: u64,
+    /// The seeds of all random choices; shared with the other arbiters.
+    pub seeds: Arc<UserSeeds>,
 }
 
 impl ArbiterContext {
@@ -93,7 +94,7 @@ impl ArbiterContext {
             hook: None,
             observer: None,
             feeders,
-            seed,
+            seeds: Arc::new(UserSeeds::new(seed)),
         }
     }
 

@@ -42,6 +42,7 @@ mod request;
 mod request_body;
 mod request_program;
 mod runner;
+pub mod seeds;
 mod session;
 pub mod setup_values;
 pub mod step_kinds;

@@ -71,7 +71,11 @@ impl Runner {
     pub(super) fn new(context: SharedContext, program: Rc<Program>, spec: UserSpec, stop: Rc<StopSignal>) -> Self {
         let class = &program.classes[spec.class];
         let client = Client::with_rules(Rc::clone(&program.network), spec.index, Rc::clone(&class.connection));
-        let session = Session::new(spec, Arc::clone(&class.name), context.seed, client);
+        let seed = match context.dispatcher {
+            Some(_) => context.seeds.for_open(spec.index),
+            None => context.seeds.take_for_closed(spec.index),
+        };
+        let session = Session::new(spec, Arc::clone(&class.name), seed, client);
         let session = session.with_setup_values(context.setup_values.clone());
         let rows = HeldRows::none(&context, spec.class);
         let polls = stop.polls();

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use akrida_http::client::Client;
-use akrida_model::plan::mixed::finalised;
 use akrida_scenario::render::Renderer;
 use akrida_scenario::template::Templates;
 use fastrand::Rng;
@@ -30,7 +29,7 @@ impl Session {
     pub(super) fn new(spec: UserSpec, class: Arc<str>, seed: u64, client: Client) -> Self {
         Self {
             variables: Arc::new(Variables::of(spec.index, class)),
-            random: Rng::with_seed(mixed(seed, spec.index.0)),
+            random: Rng::with_seed(seed),
             client,
             siblings: Vec::new(),
             deferred: None,
@@ -86,11 +85,6 @@ impl Session {
     }
 }
 
-/// A seed of its own for each user.
-fn mixed(seed: u64, index: u64) -> u64 {
-    finalised(seed ^ index.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15))
-}
-
 #[cfg(test)]
 mod tests {
     use std::rc::Rc;
@@ -100,12 +94,18 @@ mod tests {
     use akrida_model::ids::UserIndex;
 
     use super::super::functions::register;
+    use super::super::seeds::UserSeeds;
     use super::*;
 
     fn session(index: u64) -> Session {
         let spec = UserSpec { index: UserIndex(index), class: 0, intended_start_us: 0 };
         let network = Rc::new(Network::new(&HttpOptions::default()));
-        Session::new(spec, "Shopper".into(), 1, Client::new(network, spec.index))
+        Session::new(
+            spec,
+            "Shopper".into(),
+            UserSeeds::new(1).take_for_closed(spec.index),
+            Client::new(network, spec.index),
+        )
     }
 
     fn text(session: &mut Session, source: &str) -> Option<String> {

@@ -316,6 +316,7 @@ pub fn assignment() -> Assignment {
         stop_timeout_ms: 0,
         has_hooks: false,
         max_names: None,
+        seed: None,
         capture: Default::default(),
         is_hosted: false,
     }

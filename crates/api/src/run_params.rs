@@ -5,6 +5,7 @@ use std::time::Duration;
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::parse::{Options, parse};
+use akrida_state::verdict::Gate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -60,6 +61,22 @@ pub struct RunParams {
     /// Where samples link to: an `http` or `https` URL in which `{trace_id}` stands for the trace id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace_url: Option<String>,
+    /// The exit code of a failed run, up to 255; 1 without it. With 0 the run passes, with warnings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 255)]
+    pub exit_code_on_error: Option<u8>,
+    /// Whether an INVALID run fails, with exit code 3.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fail_on_invalid: bool,
+    /// Whether gaps in its checks fail the run. It implies `fail_on_invalid`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub strict: bool,
+    /// Whether anyone may stop the run before its time without failing it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_stopped: bool,
+    /// The seed of the users' random values; a new one without it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seed: Option<u64>,
 }
 
 impl Default for RunParams {
@@ -80,11 +97,37 @@ impl Default for RunParams {
             trace_context: false,
             trace_sampled: None,
             trace_url: None,
+            exit_code_on_error: None,
+            fail_on_invalid: false,
+            strict: false,
+            may_be_stopped: false,
+            seed: None,
         }
     }
 }
 
 impl RunParams {
+    /// How the run is judged, without what its scenario adds.
+    #[must_use]
+    pub fn to_gate(&self) -> Gate {
+        Gate {
+            exit_code_on_error: self.exit_code_on_error.unwrap_or(1),
+            fail_on_invalid: self.fail_on_invalid,
+            is_strict: self.strict,
+            may_be_stopped: self.may_be_stopped,
+            scenario_gaps: Vec::new(),
+        }
+    }
+
+    /// Adds the gate and the seed of the process that will exit with the run's verdict.
+    pub fn inherit(&mut self, process: &Self) {
+        self.exit_code_on_error = self.exit_code_on_error.or(process.exit_code_on_error);
+        self.fail_on_invalid |= process.fail_on_invalid;
+        self.strict |= process.strict;
+        self.may_be_stopped |= process.may_be_stopped;
+        self.seed = self.seed.or(process.seed);
+    }
+
     /// The settings of samples and traces.
     ///
     /// # Errors

@@ -145,6 +145,22 @@ pub struct RunListed {
     /// Whether it is the baseline of its scenario.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_baseline: bool,
+    /// Whether it has passed, once that is final.
+    #[serde(default)]
+    pub verdict: Option<RunVerdict>,
+}
+
+/// How a run came out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RunVerdict {
+    /// Whether the exit code is 0.
+    pub passed: bool,
+    /// The exit code of the run.
+    pub exit_code: u8,
+    /// Why it has failed.
+    pub reasons: Vec<String>,
+    /// What would fail it under a stricter gate.
+    pub warnings: Vec<String>,
 }
 
 impl RunListed {
@@ -168,6 +184,12 @@ impl RunListed {
             version: line.run.origin.version.as_deref().map(str::to_owned),
             is_named: line.run.origin.is_named,
             is_baseline: line.run.origin.is_baseline,
+            verdict: line.verdict.exit_code.map(|exit_code| RunVerdict {
+                passed: line.verdict.has_passed(),
+                exit_code,
+                reasons: line.verdict.reasons.clone(),
+                warnings: line.verdict.warnings.clone(),
+            }),
         }
     }
 }

@@ -89,6 +89,15 @@ pub struct RepeatRun {
     /// The name to record if the cluster requires no authentication.
     #[serde(default)]
     pub user: Option<String>,
+    /// As for a start: whether an INVALID run fails.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fail_on_invalid: bool,
+    /// Whether the repeat is strict although the run was not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub strict: bool,
+    /// As for a start: whether anyone may stop it early.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_stopped: bool,
 }
 
 /// What the leader knows of a start whose scenario it has taken from its own state. No client can set it.

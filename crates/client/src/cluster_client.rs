@@ -16,7 +16,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_state::drill::DrillNote;
-use akrida_state::view::RunView;
+use akrida_state::view::{RunView, Status};
 use awc::http::Method;
 use bytes::Bytes;
 use futures_util::future::join;
@@ -138,7 +138,11 @@ impl ClusterClient {
             Detail::WithSeries => "?series=true",
         };
         let answer = self.masters.send(&get(&(paths::of_run(paths::RUN_VIEW, &run.to_string()) + query))).await?;
-        rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))
+        let view: RunView =
+            rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))?;
+        let has_ended = view.status == Status::Stopped;
+        // Masters before 0.3.0 send no verdict.
+        Ok(if view.findings.is_some() { view } else { view.with_verdict(has_ended) })
     }
 
     /// The summary of a run.
@@ -163,6 +167,14 @@ impl ClusterClient {
     /// When it is not active, or the cluster cannot act.
     pub async fn stop(&self, run: RunId) -> Result<(), ClientError> {
         self.change(paths::of_run(paths::RUN_STOP, &run.to_string()), &Value::Null).await
+    }
+
+    /// Stops a run that this client has started.
+    ///
+    /// # Errors
+    /// As [`ClusterClient::stop`].
+    pub async fn interrupt(&self, run: RunId) -> Result<(), ClientError> {
+        self.change(paths::of_run(paths::RUN_STOP, &run.to_string()) + "?own=true", &Value::Null).await
     }
 
     /// Forgets the statistics of a run so far.

@@ -62,7 +62,7 @@ impl FollowedRun {
     /// # Errors
     /// When too many orders wait.
     pub fn order(&self, order: OperatorCommand) -> Result<(), String> {
-        let is_stop = matches!(order, OperatorCommand::Stop);
+        let is_stop = matches!(order, OperatorCommand::Interrupt);
         self.orders.try_send(order).map_err(|_| "too many commands are pending".to_owned())?;
         self.is_stopped_from_here.set(is_stop || self.is_stopped_from_here.get());
         Ok(())
@@ -117,6 +117,7 @@ async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Re
     while let Some(order) = orders.recv().await {
         let done = match order {
             OperatorCommand::Stop => client.stop(run).await,
+            OperatorCommand::Interrupt => client.interrupt(run).await,
             OperatorCommand::Reset => client.reset(run).await,
             OperatorCommand::Edit { users, rate } => {
                 client.edit(run, &EditRun { users, spawn_rate_per_s: rate.as_per_second() }).await

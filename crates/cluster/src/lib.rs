@@ -11,20 +11,20 @@
 //! - [`autostart`]: starts the run that masters were told to start, once
 //! - [`master_side`]: the host of a run's master-side code, and its message streams with workers
 //! - [`chunks`]: replicates large data files
-//! - [`verdict`]: the exit code of a run
+//! - [`exit`]: the exit codes of the program
 //! - [`worker`]: a worker's decisions
 //! - [`wire`]: the messages between masters and workers
 
 pub mod autostart;
 pub mod chunks;
 pub mod coordinator;
+pub mod exit;
 #[cfg(test)]
 mod fixtures;
 pub mod limits;
 pub mod master;
 pub mod master_side;
 pub mod membership;
-pub mod verdict;
 pub mod wire;
 pub mod wiring;
 pub mod worker;

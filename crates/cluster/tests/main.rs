@@ -18,6 +18,7 @@ mod series_formats;
 mod state_formats;
 mod state_variants;
 mod untimed_formats;
+mod verdict_formats;
 mod webhook_formats;
 mod wire_formats;
 mod wire_frames;

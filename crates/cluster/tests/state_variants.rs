@@ -99,6 +99,7 @@ fn of_runs() -> Vec<Sample> {
         StopReason::Quit,
         StopReason::Iterations,
         StopReason::SearchEnded,
+        StopReason::Interrupted,
     ];
     let participants = [
         ParticipantState::Joining,

@@ -168,6 +168,7 @@ impl Draw {
             stop_timeout_ms: self.numbers[3],
             has_hooks: false,
             max_names: None,
+            seed: None,
             capture: Default::default(),
             is_hosted: false,
         }

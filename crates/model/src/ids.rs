@@ -9,6 +9,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RunId(pub u64);
 
+impl RunId {
+    /// The seed of a run that is given none. Ids are random; 53 bits survive every reader of JSON.
+    #[must_use]
+    pub fn default_seed(self) -> u64 {
+        self.0 & ((1 << 53) - 1)
+    }
+}
+
 impl fmt::Display for RunId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)

@@ -8,9 +8,10 @@ use crate::utc;
 /// The test case that passes if the run does.
 const WHOLE_RUN: &str = "the run passes";
 
-/// A test case for each threshold, and one for the run as a whole, which fails for `reason`.
+/// A test case with the verdict of the run, and one for each threshold. Warnings and the validity are the suite's output.
 #[must_use]
-pub fn to_text(view: &RunView, reason: Option<&str>) -> String {
+pub fn to_text(view: &RunView) -> String {
+    let reason = Some(&*view.verdict.message).filter(|_| !view.verdict.has_passed());
     let suite = escaped(&view.run.scenario);
     // Jenkins takes what stands before the last dot for the package of a class.
     let class = suite.replace('.', "_");
@@ -18,9 +19,12 @@ pub fn to_text(view: &RunView, reason: Option<&str>) -> String {
     let missed: Vec<_> = missed.collect();
     let names = view.thresholds.iter().map(|result| &*result.text);
     let seconds = finite(view.elapsed_s);
-    let mut cases: String =
-        names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())).collect();
-    cases += &case(&class, WHOLE_RUN, seconds, reason);
+    let mut cases = case(&class, WHOLE_RUN, seconds, reason);
+    cases.extend(names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())));
+    let mut output = vec![view.verdict.as_str().to_owned()];
+    output.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {}", escaped(warning))));
+    output.push(format!("Validity: {}", view.validity.verdict.as_str()));
+    let output = output.join("\n");
     let tests = missed.len() + 1;
     let failures = missed.iter().flatten().count() + usize::from(reason.is_some());
     let began = utc::to_seconds(view.run.started_unix_ms);
@@ -29,7 +33,8 @@ pub fn to_text(view: &RunView, reason: Option<&str>) -> String {
         r#"<?xml version="1.0" encoding="UTF-8"?>
 <testsuites>
   <testsuite name="{suite}" {counts} time="{seconds:.3}" timestamp="{began}">
-{cases}  </testsuite>
+{cases}    <system-out>{output}</system-out>
+  </testsuite>
 </testsuites>
 "#
     )
@@ -84,24 +89,30 @@ mod tests {
         let expected = r#"<?xml version="1.0" encoding="UTF-8"?>
 <testsuites>
   <testsuite name="shop.yml" tests="3" failures="2" errors="0" skipped="0" time="4.000" timestamp="2026-11-24T21:57:56Z">
+    <testcase classname="shop_yml" name="the run passes" time="4.000">
+      <failure message="thresholds missed: 1 of 2">thresholds missed: 1 of 2</failure>
+    </testcase>
     <testcase classname="shop_yml" name="p95 &lt; 300ms" time="0.000">
       <failure message="p95 &lt; 300ms: failed">p95 &lt; 300ms: failed</failure>
     </testcase>
     <testcase classname="shop_yml" name="failures &lt; 9" time="0.000"/>
-    <testcase classname="shop_yml" name="the run passes" time="4.000">
-      <failure message="thresholds missed: 1 of 2">thresholds missed: 1 of 2</failure>
-    </testcase>
+    <system-out>FAILED
+Validity: VALID</system-out>
   </testsuite>
 </testsuites>
 "#;
-        assert_eq!(to_text(&view, Some("thresholds missed: 1 of 2")), expected);
+        (view.verdict.exit_code, view.verdict.message) = (Some(1), "thresholds missed: 1 of 2".to_owned());
+        assert_eq!(to_text(&view), expected);
         view.thresholds.clear();
-        assert!(to_text(&view, None).contains(r#"tests="1" failures="0""#));
+        view.verdict.exit_code = Some(0);
+        assert!(to_text(&view).contains(r#"tests="1" failures="0""#));
     }
 
     #[test]
     fn no_text_breaks_the_file() {
-        let text = to_text(&sample_view::hostile(), Some("a\nb"));
+        let mut view = sample_view::hostile();
+        (view.verdict.message, view.verdict.warnings) = ("a\nb".to_owned(), vec!["<script>\u{1b}".to_owned()]);
+        let text = to_text(&view);
         assert!(text.contains("&lt;script&gt;") && !text.contains("<script"), "{text}");
         assert!(text.chars().all(|character| character == '\n' || !character.is_control()), "{text}");
     }

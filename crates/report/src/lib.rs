@@ -52,6 +52,7 @@ pub mod stats_requests;
 
 pub mod summary;
 pub mod table;
+mod unanswered;
 pub mod utc;
 pub mod validity_text;
 pub mod worker_report;

@@ -81,7 +81,7 @@ pub fn schedule_lag(lag: &Histogram) -> Option<String> {
 pub fn stop_reason(reason: StopReason) -> &'static str {
     match reason {
         StopReason::RunTime => "run_time",
-        StopReason::Requested => "requested",
+        StopReason::Requested | StopReason::Interrupted => "requested",
         StopReason::Threshold => "threshold",
         StopReason::DataExhausted => "data_exhausted",
         StopReason::WorkerLost => "worker_lost",

@@ -72,7 +72,8 @@ pub(crate) fn console(view: &RunView) -> String {
 
 /// `metrics` of the summary.
 pub(crate) fn to_json(view: &RunView) -> Value {
-    view.metrics.0.iter().map(|(name, values)| entry(name, values, view.elapsed_s)).collect()
+    let span_s = |name: &str| view.metric_spans_s.get(name).copied().unwrap_or(view.elapsed_s);
+    view.metrics.0.iter().map(|(name, values)| entry(name, values, span_s(name))).collect()
 }
 
 fn entry(name: &str, values: &MetricValues, elapsed_s: f64) -> Value {

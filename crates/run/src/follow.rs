@@ -84,7 +84,7 @@ pub async fn follow(
                 OperatorRequest::Stop => {
                     stopping = true;
                     tracing::info!("stopping the run; interrupt again to exit immediately");
-                    give(group, OperatorCommand::Stop).await?;
+                    give(group, OperatorCommand::Interrupt).await?;
                 }
                 OperatorRequest::AddUsers(delta) => add_users(group, &views, &display, delta).await?,
             },

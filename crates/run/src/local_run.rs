@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_cluster::coordinator::OperatorCommand;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
 use akrida_http::HttpOptions;
 use akrida_locust::python::outline::Outline;
@@ -83,7 +83,6 @@ async fn run_scenario(
         scenario: Some(Arc::clone(scenario)),
         natives: Arc::clone(natives),
         arbiters: options.processes.get(),
-        seed: fastrand::u64(..),
         compile: None,
         row_origin: RowOrigin::Own,
         capture: options.open_capture()?,
@@ -113,11 +112,15 @@ pub fn conclude(
     outputs: &mut Outputs,
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
+    let mut gate = run_spec::gate(scenario, &options.params);
+    gate.may_be_stopped |= is_stopped_from_here;
+    let view = &RunView { verdict: outcome::complete_verdict(view, &gate, said), ..view.clone() };
+    if options.params.seed.is_some() && view.seed.is_none() {
+        tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
+    }
     outputs::print_summary(view);
-    let (exit, reason) = outcome::of(view, said, is_stopped_from_here, options);
-    outputs.finish(view, reason.as_deref(), scenario, options)?;
-    reason.iter().for_each(|reason| print_to_stderr(&format!("akrida: {reason}\n")));
-    Ok(exit)
+    outputs.finish(view, scenario, options)?;
+    Ok(outcome::announce(&view.verdict))
 }
 
 /// How a run is shown while it lasts, and which follows this load shape.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::RunParams;
-use akrida_cluster::verdict::ExitPolicy;
 use akrida_config::logging::LoggingConfig;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
@@ -78,10 +77,6 @@ pub struct RunOptions {
     pub locust_processes: NonZeroUsize,
     /// The workers that a run waits for. A master has that in its configuration too.
     pub workers: ExpectedWorkers,
-    /// The exit code of a run with failures, from 0 to 255.
-    pub exit_code_on_error: i32,
-    /// Whether an INVALID measurement has an exit code of its own.
-    pub fail_on_invalid: bool,
     /// How certificates are judged and shown.
     pub tls: Tls,
     /// When names are resolved, if not as the scenario says.
@@ -110,12 +105,6 @@ impl RunOptions {
             RequestLog::open(path, *selection).with_context(|| format!("--request-log: cannot open {}", path.display()))
         });
         Ok(CaptureOptions { no_samples: self.params.no_samples, request_log: request_log.transpose()? })
-    }
-}
-
-impl From<&RunOptions> for ExitPolicy {
-    fn from(options: &RunOptions) -> Self {
-        Self { exit_code_on_error: options.exit_code_on_error, fail_on_invalid: options.fail_on_invalid }
     }
 }
 

@@ -1,21 +1,23 @@
-//! Evaluates a run (`akrida_cluster::verdict`) under the options of this process.
+//! The verdict of a run for the process that has started it.
 
-use akrida_cluster::verdict::{Circumstances, Exit, Verdict, evaluate};
+use akrida_cluster::exit::Exit;
+use akrida_os::stdio::print_to_stderr;
+use akrida_state::verdict::{Gate, Verdict, evaluate};
 use akrida_state::view::RunView;
 
-use crate::options::{RunOptions, StartMode};
+/// The stored verdict, unless this process has inputs that the view lacks: the exit code of its locustfile, which comes
+/// after the last view, or the gate, which clusters before version 6 do not store.
+#[must_use]
+pub fn complete_verdict(view: &RunView, own_gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
+    match &view.gate {
+        Some(_) if view.verdict.exit_code.is_some() && locustfile_code.is_none() => view.verdict.clone(),
+        stored => evaluate(view, stored.as_ref().unwrap_or(own_gate), locustfile_code),
+    }
+}
 
-/// The exit code of a run that has ended, and the reason unless it passed. `locustfile_code` is the exit code that the
-/// code of a locustfile gives it.
-pub fn of(
-    view: &RunView,
-    locustfile_code: Option<u8>,
-    is_stopped_from_here: bool,
-    options: &RunOptions,
-) -> (Exit, Option<String>) {
-    // Beside the web UI, whoever looks at it may end the run.
-    let may_be_stopped = is_stopped_from_here || options.mode != StartMode::Headless;
-    let Verdict { exit, reason } =
-        evaluate(view, Circumstances { policy: options.into(), locustfile_code, may_be_stopped });
-    (exit, reason)
+/// Prints a verdict as the last line, and returns its exit code.
+#[must_use]
+pub fn announce(verdict: &Verdict) -> Exit {
+    print_to_stderr(&format!("akrida: {}\n", verdict.message));
+    Exit::from_code(verdict.exit_code.unwrap_or(1))
 }

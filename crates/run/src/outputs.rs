@@ -63,15 +63,9 @@ impl Outputs {
         }
     }
 
-    /// Writes everything of a finished run, which has not passed if there is a reason. What fails does not keep the rest from
-    /// being written; the error names all of it.
-    pub fn finish(
-        &mut self,
-        view: &RunView,
-        reason: Option<&str>,
-        scenario: &Scenario,
-        options: &RunOptions,
-    ) -> anyhow::Result<()> {
+    /// Writes everything of a finished run. What fails does not keep the rest from being written; the error names all
+    /// of it.
+    pub fn finish(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
         let wanted = &options.outputs;
         let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
         let html = wanted.html.as_deref().map(|name| report_name(name, &view.run));
@@ -79,7 +73,7 @@ impl Outputs {
             if wanted.json_stdout { print_all(json::to_text(view)) } else { Ok(()) },
             self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(view)?)),
             write(wanted.summary_json.as_deref(), || Ok(summary::to_text(view))),
-            write(wanted.junit.as_deref(), || Ok(junit::to_text(view, reason))),
+            write(wanted.junit.as_deref(), || Ok(junit::to_text(view))),
             write(wanted.json_file.as_deref(), || Ok(json::to_text(view))),
             write(html.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?)),
         ];

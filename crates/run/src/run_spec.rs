@@ -21,6 +21,7 @@ use akrida_scenario::select::select;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::master_side::HostKind;
+use akrida_state::verdict::{Gate, gaps};
 use anyhow::{Context, anyhow, ensure};
 
 use crate::locustfile::own_file::OwnFile;
@@ -33,6 +34,24 @@ use crate::scenario_file::ScenarioText;
 
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
 pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
+    let spec = build(scenario, params)?;
+    if gate(scenario, params).is_strict {
+        let gaps = gaps::predict(&spec);
+        ensure!(gaps.is_empty(), "a strict run would fail: {}", gaps.join("; "));
+    }
+    Ok(spec)
+}
+
+/// How a run is judged.
+#[must_use]
+pub fn gate(scenario: &Scenario, params: &RunParams) -> Gate {
+    let unseen = scenario.hooks.first_record.iter().map(|path| {
+        format!("{}: {path}: no threshold sees what a setup or teardown records; use a `check`", scenario.name).into()
+    });
+    Gate { is_strict: params.strict || scenario.is_strict, scenario_gaps: unseen.collect(), ..params.to_gate() }
+}
+
+fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let rate = SpawnRate::per_second(params.spawn_rate_per_s).context("--spawn-rate is out of range")?;
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
@@ -72,6 +91,8 @@ pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         max_names: params.max_names,
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
+        gate: Some(gate(scenario, params)),
+        seed: params.seed,
     })
 }
 
@@ -119,6 +140,10 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> 
         warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }
     warnings.extend(too_late_loads(scenario, params.run_time));
+    warnings.extend(of(scenario, params).iter().flat_map(gaps::predict));
+    if params.seed.is_some() && locustfile::is_one(&options.scenario) {
+        warnings.push("--seed does not seed Python's random numbers".to_owned());
+    }
     // The flag has rejected invalid ones.
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
     warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));

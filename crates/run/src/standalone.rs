@@ -33,7 +33,7 @@ impl Standalone {
         let coordinator = CoordinatorActor::start_in_arbiter(&Arbiter::new().handle(), move |_| coordinator);
         let id = WorkerId("standalone".into());
         let worker_id = id.clone();
-        let incarnation = Incarnation(engine.seed);
+        let incarnation = Incarnation(fastrand::u64(..));
         let worker = WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
             WorkerActor::new(worker_id, incarnation, engine).with_memory_limit(container::usable_memory_bytes())
         });

@@ -20,6 +20,8 @@ pub struct Hooks {
     pub steps: [Vec<Step>; 3],
     /// The variables that the steps of setup and refresh set: all users can read them.
     pub exports: Vec<Arc<str>>,
+    /// The path of their first `record` step, whose values are in no statistics.
+    pub first_record: Option<String>,
     /// Their base URL, if it is not the scenario's.
     pub host: Option<Arc<str>>,
     /// The document's variables.

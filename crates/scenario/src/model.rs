@@ -45,6 +45,8 @@ pub struct Scenario {
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,
+    /// Whether gaps in its checks fail a run.
+    pub is_strict: bool,
     /// Its setup, refresh and teardown.
     pub hooks: Hooks,
     /// Warnings about its file, and about how a part of it was selected.

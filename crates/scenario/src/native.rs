@@ -44,6 +44,8 @@ pub struct Settings {
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,
+    /// Whether gaps in its checks fail a run.
+    pub is_strict: bool,
 }
 
 /// What the code of a kind of user says of itself.
@@ -79,7 +81,7 @@ pub struct NativeTask {
 }
 
 /// Reads settings, and the data files that they name: a part of a scenario file with the keys `host`, `connection`, `load`,
-/// `data`, `metrics`, `thresholds` and `validity`, and `users` with the `load` of classes.
+/// `data`, `metrics`, `thresholds`, `strict` and `validity`, and `users` with the `load` of classes.
 ///
 /// # Errors
 /// Every problem, in the order of the lines. What is wrong with a data file is said where it is named.
@@ -134,6 +136,7 @@ pub fn scenario(
         load: settings.load,
         thresholds: settings.thresholds,
         validity: settings.validity,
+        is_strict: settings.is_strict,
         hooks: Hooks::default(),
         remarks: Vec::new(),
         templates: Arc::new(Templates::new(register)),

@@ -45,6 +45,8 @@ pub enum Bug {
     LoneAutostart,
     /// Followers evaluate a run while it is still stopping.
     EarlyVerdict,
+    /// A client judges a run without the gate that is stored with it.
+    ForgetGate,
     /// A master that does not answer counts as having a chunk.
     AssumeChunk,
     /// A run is proposed without securing its chunks.
@@ -71,7 +73,7 @@ pub enum Bug {
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 28] = [
+    pub const ALL: [Self; 29] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -89,6 +91,7 @@ impl Bug {
         Self::EarlyChangeAck,
         Self::LoneAutostart,
         Self::EarlyVerdict,
+        Self::ForgetGate,
         Self::AssumeChunk,
         Self::SkipUpload,
         Self::StaleHost,
@@ -123,6 +126,7 @@ impl Bug {
             Self::EarlyChangeAck => "early-change-ack",
             Self::LoneAutostart => "lone-autostart",
             Self::EarlyVerdict => "early-verdict",
+            Self::ForgetGate => "forget-gate",
             Self::AssumeChunk => "assume-chunk",
             Self::SkipUpload => "skip-upload",
             Self::StaleHost => "stale-host",
@@ -155,7 +159,7 @@ impl Bug {
             Self::KeepArrivals | Self::LoseArrivals => &[G, J],
             Self::KeepLostVoter | Self::EarlyChangeAck => &[K],
             Self::LoneAutostart => &[L],
-            Self::EarlyVerdict => &[M],
+            Self::EarlyVerdict | Self::ForgetGate => &[M],
             Self::AssumeChunk | Self::SkipUpload => &[N],
             Self::RepeatHook => &[Invariant::Q],
             Self::StaleHost | Self::SecondSetup => &[O],

@@ -12,6 +12,7 @@ use akrida_state::command::{Command, LossPolicy, RunSpec, Strategy};
 use akrida_state::master_side::HostKind;
 use akrida_state::request::RequestKey;
 use akrida_state::run::RunPhase;
+use akrida_state::verdict::Gate;
 
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
@@ -236,7 +237,12 @@ impl OperatorRequest {
 /// A run of one class.
 pub(crate) fn spec(users: u64, per_s: u32, run_time_us: Option<u64>) -> RunSpec {
     let run_time_ms = run_time_us.map(|us| us / MS);
-    RunSpec { run_time_ms, ..RunSpec::of_one_class("simulated", "User", Plan::new(users, rate(per_s), run_time_us)) }
+    let gate = Some(Gate { exit_code_on_error: 7, fail_on_invalid: true, may_be_stopped: false, ..Gate::default() });
+    RunSpec {
+        run_time_ms,
+        gate,
+        ..RunSpec::of_one_class("simulated", "User", Plan::new(users, rate(per_s), run_time_us))
+    }
 }
 
 fn rate(per_s: u32) -> SpawnRate {

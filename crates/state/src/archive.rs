@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use crate::cluster_version::SHARED_CLUSTER;
+use crate::master_side::MasterSide;
 use crate::participant::ParticipantState;
 use crate::run::Run;
 use crate::worker::LossReason;
@@ -14,9 +15,17 @@ impl Run {
         self.kept_bytes > 0
     }
 
-    /// Whether a host still runs its master-side code, which chooses the exit code after the end.
+    /// Whether its master-side code may still choose the exit code. A run with a gate also waits for a host to take over,
+    /// so that its verdict never changes.
     fn awaits_host(&self) -> bool {
-        self.master_side().is_some_and(|side| side.owner.is_some() && side.finished.is_none())
+        let may_get_host = |side: &MasterSide| self.spec.gate.is_some() && side.failure.is_none();
+        self.master_side().is_some_and(|side| side.finished.is_none() && (side.owner.is_some() || may_get_host(side)))
+    }
+
+    /// Whether its verdict is final.
+    #[must_use]
+    pub fn is_judged(&self) -> bool {
+        self.is_over() && !self.awaits_host()
     }
 }
 

@@ -9,7 +9,7 @@ use akrida_model::positional::is_set;
 
 use crate::ClusterState;
 use crate::access::{AccessChange, Role};
-use crate::command::Command;
+use crate::command::{Command, StopReason};
 
 /// The highest version that this build knows. What changes before the first release is part of that.
 ///
@@ -59,6 +59,8 @@ impl Command {
     #[must_use]
     pub fn since(&self) -> u32 {
         match self {
+            Self::StartRun { spec, .. } if spec.gate.is_some() || spec.seed.is_some() => RELEASE_0_3,
+            Self::StopRun { reason: StopReason::Interrupted, .. } => RELEASE_0_3,
             Self::MergeDeltas(batch)
                 if batch.intervals.seconds.values().any(|second| second.measurements.needs_version_6()) =>
             {

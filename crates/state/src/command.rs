@@ -349,4 +349,6 @@ pub enum StopReason {
     Iterations,
     /// Its capacity search has ended.
     SearchEnded,
+    /// The client that started it asked for it. A run records that in its gate, and has [`Self::Requested`] as its reason.
+    Interrupted,
 }

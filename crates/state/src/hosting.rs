@@ -9,6 +9,7 @@ use akrida_model::plan::rate::SpawnRate;
 use crate::command::{Refusal, StopReason};
 use crate::master_side::{Fallback, Finished, HostAction, HostFailure, HostId, HostKind, HostLoss, MasterSide};
 use crate::run::{Run, RunPhase};
+use crate::verdict::NOT_JUDGED;
 use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
@@ -41,6 +42,13 @@ impl MasterSide {
     #[must_use]
     pub fn blocks_launch_without_host(&self, run: &Run) -> bool {
         self.owner.is_none() && !self.may_launch && run.phase() == RunPhase::Preparing
+    }
+
+    /// Whether the run is over, and has no verdict until a host claims it.
+    #[must_use]
+    pub fn blocks_verdict_without_host(&self, run: &Run) -> bool {
+        let is_unhosted = self.owner.is_none() && self.finished.is_none() && self.failure.is_none();
+        is_unhosted && run.is_over() && run.spec.gate.is_some()
     }
 
     pub(super) fn claim(
@@ -150,6 +158,10 @@ impl MasterSide {
     }
 
     pub(super) fn time_out(&mut self, run: &mut Run, epoch: u64, time_ms: u64) -> Result<Vec<Effect>, Refusal> {
+        if epoch == self.epoch && self.blocks_verdict_without_host(run) {
+            self.finished = Some(Finished { exit_code: self.may_launch.then_some(NOT_JUDGED) });
+            return Ok(Vec::new());
+        }
         if epoch != self.epoch || !self.blocks_launch_without_host(run) {
             return Err(Refusal::WrongHostEpoch);
         }

@@ -51,6 +51,7 @@ mod runs;
 mod search;
 pub mod slots;
 pub mod snapshot;
+pub mod verdict;
 pub mod view;
 pub mod warning;
 pub mod webhooks;

@@ -22,7 +22,24 @@ impl Run {
         }
         let last = stats.series.points().map(|(_, point)| point).rfind(|point| point.requests > 0);
         let last_us = last.map_or(0, |point| self.last_request_us(point, plan_end_us));
-        last_us.max(plan_end_us).max(stats.since_us)
+        // Runs from before cluster version 6 keep the rates that were reported for them.
+        let at_plan_rate_us = self.spec().gate.as_ref().and_then(|_| self.end_at_plan_rate_us(plan_end_us));
+        last_us.min(at_plan_rate_us.unwrap_or(u64::MAX)).max(plan_end_us).max(stats.since_us)
+    }
+
+    /// When the requests after the plan would have ended at the rate that the run had until then. They add no more time than
+    /// that, or one slow response would lower every rate.
+    fn end_at_plan_rate_us(&self, plan_end_us: u64) -> Option<u64> {
+        let stats = self.stats();
+        let points = stats.series.points().map(|(_, point)| point);
+        let later = points.filter(|point| point.to_us > plan_end_us.max(stats.since_us));
+        let (from_us, late_requests) = later.fold((plan_end_us, 0_u64), |(from_us, requests), point| {
+            (from_us.min(point.from_us), requests.saturating_add(point.requests))
+        });
+        let (requests, before_us) = (stats.total.requests(), from_us.checked_sub(stats.since_us)?);
+        let span_us =
+            (u128::from(before_us) * u128::from(requests)).checked_div(requests.checked_sub(late_requests)?.into())?;
+        stats.since_us.checked_add(span_us.try_into().ok()?)
     }
 
     /// When the last request of the last point ended. If nothing was cut off, the run was over with it. Otherwise the point

@@ -83,7 +83,11 @@ impl Run {
     pub(super) fn stop(&mut self, at_us: u64, reason: StopReason, time_ms: u64) -> Vec<Effect> {
         let was_preparing = self.phase() == RunPhase::Preparing;
         self.spec.plan = self.spec.plan.ended_at(at_us);
-        self.stop_reason.get_or_insert(reason);
+        let is_interrupted = reason == StopReason::Interrupted;
+        if is_interrupted && self.stop_reason.is_none() {
+            self.spec.gate.iter_mut().for_each(|gate| gate.may_be_stopped = true);
+        }
+        self.stop_reason.get_or_insert(if is_interrupted { StopReason::Requested } else { reason });
         if was_preparing {
             return self.end(time_ms, &[]);
         }

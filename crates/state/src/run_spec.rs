@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::master_side::HostKind;
 use crate::provenance::Provenance;
+use crate::verdict::Gate;
 use crate::worker::Worker;
 
 /// The specification of a run.
@@ -68,12 +69,18 @@ pub struct RunSpec {
     /// Its owner, its version, and how to repeat it. From cluster version 5 on.
     #[serde(default)]
     pub provenance: Option<Box<Provenance>>,
+    /// How it is judged; `None` before cluster version 6, when only its client knew.
+    #[serde(default)]
+    pub gate: Option<Gate>,
+    /// The seed of its random values, if one was given. From version 6 on.
+    #[serde(default)]
+    pub seed: Option<u64>,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks, max_names, capture, provenance });
+} optional { validity, search, metrics, hooks, max_names, capture, provenance, gate, seed });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -106,6 +113,8 @@ impl RunSpec {
             max_names: None,
             capture: CaptureSettings::default(),
             provenance: None,
+            gate: None,
+            seed: None,
         }
     }
 }

@@ -20,6 +20,7 @@ mod sharing;
 mod size;
 mod starting;
 mod validity;
+mod verdicts;
 mod webhooks;
 
 use std::sync::Arc;

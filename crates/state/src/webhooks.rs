@@ -15,7 +15,7 @@ use crate::{ClusterState, Effect};
 pub enum WebhookEvent {
     /// A threshold has failed in mid-run, or was missed at the end.
     ThresholdMissed,
-    /// The run is over, teardown included.
+    /// The run is over, teardown included, and has its verdict.
     RunEnded,
 }
 
@@ -102,7 +102,7 @@ impl WebhookEvent {
     /// Evaluating the thresholds of a whole run merges its histograms, so that is left to the sender.
     fn may_have_occurred(self, run: &Run) -> bool {
         match self {
-            Self::RunEnded => run.is_over(),
+            Self::RunEnded => run.is_judged(),
             Self::ThresholdMissed if run.is_over() => !run.spec().thresholds.is_empty(),
             // A capacity search violates thresholds on purpose.
             Self::ThresholdMissed => run.watch.has_failure() && !run.is_warming_up() && run.search().is_none(),

@@ -35,6 +35,7 @@ fn begin(is_hosted: bool) -> ToWorker {
         stop_timeout_ms: 0,
         has_hooks: false,
         max_names: None,
+        seed: None,
         capture: Default::default(),
         is_hosted,
     }))

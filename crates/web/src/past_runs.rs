@@ -3,6 +3,7 @@
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
+use akrida_api::RunParams;
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::scenarios::RepeatRun;
 use akrida_api::{StartRun, run_id};
@@ -36,8 +37,10 @@ pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<Strin
             return Ok(answer);
         }
         let start = library.repeat_of(run).await.map_err(of_unknown_run)?.map_err(|reason| refuse(&reason))?;
-        let RepeatRun { wait_for_turn_ms, detach, user } = repeat.clone();
-        let start = StartRun { wait_for_turn_ms, detach, user, ..start };
+        let RepeatRun { wait_for_turn_ms, detach, user, fail_on_invalid, strict, may_be_stopped } = repeat.clone();
+        let strict = strict || start.params.strict;
+        let params = RunParams { exit_code_on_error: None, fail_on_invalid, strict, may_be_stopped, ..start.params };
+        let start = StartRun { wait_for_turn_ms, detach, user, params, ..start };
         site.start_run(&relayed, start).await.map_err(|failure| match failure {
             LeaderFailure::Control(ControlError::FilesLacking) => refuse("its large files are no longer stored"),
             LeaderFailure::Failure(failure) if failure.is("bad_run") => refuse(&failure.to_string()),

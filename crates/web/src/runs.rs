@@ -222,13 +222,28 @@ pub(super) async fn current_view(news: Query<UpdateQuery>, site: Data<AppState>)
     packed(&*view.ok_or_else(Failure::no_such_run)?)
 }
 
+/// Who stops a run.
+#[derive(Debug, Deserialize)]
+pub(super) struct StopQuery {
+    /// The client that has started it.
+    #[serde(default)]
+    own: bool,
+}
+
 /// Stops a run, or cancels it if it is queued. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
 /// first.
-pub(super) async fn stop(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn stop(
+    request: HttpRequest,
+    payload: Payload,
+    id: Path<String>,
+    query: Query<StopQuery>,
+    site: Data<AppState>,
+) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        let stopped = site.order_done(&relayed, &OperatorCommand::To(run, Box::new(OperatorCommand::Stop))).await;
+        let stop = if query.own { OperatorCommand::Interrupt } else { OperatorCommand::Stop };
+        let stopped = site.order_done(&relayed, &OperatorCommand::To(run, Box::new(stop))).await;
         let ends_anyway = match &stopped {
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::NoSuchRun))) => {

@@ -56,10 +56,16 @@ pub struct LoadFlags {
     pub threshold: Vec<Threshold>,
     /// Exit code if a request failed or a user raised an exception [default: 1]
     #[arg(long, value_name = "CODE", value_parser = values::exit_code, allow_negative_numbers = true)]
-    pub exit_code_on_error: Option<i32>,
+    pub exit_code_on_error: Option<u8>,
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
+    /// Fail on every warning of the verdict; implies --fail-on-invalid
+    #[arg(long)]
+    pub strict: bool,
+    /// Seed of the users' random values, to repeat those of an earlier run [default: a new one]
+    #[arg(long, value_name = "N", value_parser = values::seed, allow_negative_numbers = true)]
+    pub seed: Option<u64>,
 }
 
 impl LoadFlags {
@@ -77,6 +83,10 @@ impl LoadFlags {
             arrival_rate_per_s: self.arrival_rate,
             max_users: self.arrival_rate.and(self.users),
             max_names: self.max_names,
+            exit_code_on_error: self.exit_code_on_error,
+            fail_on_invalid: self.fail_on_invalid,
+            strict: self.strict,
+            seed: self.seed,
             ..defaults
         }
     }

@@ -13,12 +13,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_client::{ClusterClient, RetryPolicy};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
 use akrida_run::logging;
-use akrida_run::options::{RunOptions, StartMode};
+use akrida_run::options::RunOptions;
 use akrida_run::runnable::{self, no_large_files};
 use akrida_state::view::RunView;
 use akrida_target_server::{TargetOptions, start};
@@ -99,7 +99,7 @@ fn options() -> anyhow::Result<Box<RunOptions>> {
     match cli::parse(typed.map(OsString::from), &surroundings()) {
         Ok(Invocation::Run(mut options)) => {
             // Whoever looks at its pages may stop it there.
-            options.mode = StartMode::Autostart { autoquit: None };
+            options.params.may_be_stopped = true;
             Ok(options)
         }
         Ok(_) => bail!("the demo's options do not ask for a run"),
@@ -121,8 +121,8 @@ fn surroundings() -> Environment {
 
 #[cfg(test)]
 mod tests {
-    use akrida_run::outcome;
     use akrida_state::command::StopReason;
+    use akrida_state::verdict::evaluate;
 
     use super::*;
 
@@ -132,6 +132,6 @@ mod tests {
         (view.run.stop_reason, view.run.run_time_s) = (Some(StopReason::Requested), Some(15.0));
         view.run.ended_unix_ms = Some(4_700);
         let options = options().expect("they are right");
-        assert_eq!(outcome::of(&view, None, false, &options), (Exit::Passed, None));
+        assert!(evaluate(&view, &options.params.to_gate(), None).has_passed());
     }
 }

@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 use akrida_api::{Drill, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::{check_writable, replace};

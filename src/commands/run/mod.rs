@@ -11,7 +11,7 @@ use std::sync::Arc;
 use akrida_api::{StartRun, WorkerStatus};
 use akrida_client::{ClientError, ClusterClient, Detail, RetryPolicy, follow, limits};
 use akrida_cluster::coordinator::OperatorCommand;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_model::bundle::Bundle;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::{print_all, print_to_stderr};
@@ -160,7 +160,7 @@ pub(super) async fn run_scenario(
         hosting.attach_own(&followed, run).await;
     }
     if started.is_unwanted {
-        followed.order(OperatorCommand::Stop).map_err(|error| anyhow!(error))?;
+        followed.order(OperatorCommand::Interrupt).map_err(|error| anyhow!(error))?;
     }
     let shape = start.bundle.as_deref().and_then(locustfile::shapes::followed);
     let display = display(options, followed.views(), shape)?;

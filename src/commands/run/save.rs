@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_api::scenarios::SaveScenario;
 use akrida_client::ClusterClient;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_model::bundle::Bundle;
 use akrida_os::stdio::print_to_stderr;
 use akrida_run::bundle_file::LargeFile;

@@ -42,7 +42,7 @@ fn every_command_is_in_the_manual() {
 
 #[test]
 fn every_exit_code_is_in_the_manual() {
-    for exit in [Exit::Passed, Exit::Failed { code: 1 }, Exit::Usage, Exit::Invalid] {
+    for exit in [Exit::Passed, Exit::Failed { code: 1 }, Exit::Usage, Exit::from_code(3)] {
         assert!(MANUAL.lines().any(|line| line.starts_with(&format!("| {} |", exit.code()))), "{exit:?}");
     }
 }

@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use akrida::cli::flags::logging::LogLevel;
 use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, ProjectOptions, Tls};
-use akrida::cli::{Exit, ExpectedWorkers, Invocation, RunOptions, StartMode};
+use akrida::cli::{ExpectedWorkers, Invocation, RunOptions, StartMode};
 use akrida_api::RunParams;
+use akrida_state::verdict::evaluate;
+use akrida_state::view::{RunView, validity};
 
 use super::surroundings::Surroundings;
 
@@ -34,6 +36,11 @@ fn defaults_are_those_of_locust() {
             arrival_rate_per_s: None,
             max_users: None,
             max_names: None,
+            exit_code_on_error: None,
+            fail_on_invalid: false,
+            strict: false,
+            may_be_stopped: false,
+            seed: None,
             ..RunParams::default()
         },
         load_flags: Vec::new(),
@@ -50,8 +57,6 @@ fn defaults_are_those_of_locust() {
         processes: NonZeroUsize::new(2).unwrap(),
         locust_processes: NonZeroUsize::MIN,
         workers: ExpectedWorkers::default(),
-        exit_code_on_error: 1,
-        fail_on_invalid: false,
         tls: Tls { insecure: false, ca: None, client: None },
         dns: None,
         allowed_hosts: Vec::new(),
@@ -183,12 +188,20 @@ fn how_a_run_ends() {
     let strict = surroundings.run(&["--fail-on-invalid"]);
     let lenient = surroundings.run(&["--exit-code-on-error", "7"]);
     let silent = surroundings.run(&["--exit-code-on-error", "0"]);
-    assert_eq!(Exit::of_run(false, false, &strict).code(), 0);
-    assert_eq!(Exit::of_run(true, false, &strict).code(), 1);
-    assert_eq!(Exit::of_run(true, true, &strict).code(), 3);
-    assert_eq!(Exit::of_run(false, true, &lenient).code(), 0);
-    assert_eq!(Exit::of_run(true, true, &lenient).code(), 7);
-    assert_eq!(Exit::of_run(true, false, &silent), Exit::Passed);
+    let code = |has_failed: bool, is_invalid: bool, options: &RunOptions| {
+        let mut view = RunView::before_the_first();
+        view.total.failures = has_failed.into();
+        view.validity.reasons.extend(is_invalid.then(|| (validity::Verdict::Invalid, "late".to_owned())));
+        evaluate(&view, &options.params.to_gate(), None).exit_code
+    };
+    assert_eq!(
+        [code(false, false, &strict), code(true, false, &strict), code(true, true, &strict)],
+        [0, 1, 3].map(Some)
+    );
+    assert_eq!(
+        [code(false, true, &lenient), code(true, true, &lenient), code(true, false, &silent)],
+        [0, 7, 0].map(Some)
+    );
 }
 
 #[test]

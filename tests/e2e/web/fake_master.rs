@@ -135,7 +135,7 @@ impl FakeMaster {
             OperatorCommand::Reset => {
                 (Command::ResetStatistics { run: run?, at_us: 1, keep_series: false }, Reply::Done)
             }
-            OperatorCommand::Stop => {
+            OperatorCommand::Stop | OperatorCommand::Interrupt => {
                 (Command::StopRun { run: run?, at_us: 1, reason: StopReason::Requested }, Reply::Done)
             }
             OperatorCommand::SetScenario(bundle) => (Command::SetScenario { bundle, replaces: true }, Reply::Done),

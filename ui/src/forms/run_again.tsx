@@ -36,7 +36,7 @@ export function RunAgain({ run }: { run: RunHead }) {
 function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
   const cluster = useCluster();
   const [isBusy, problem, submit] = useAction(async (form) => {
-    const started = await act(`api/v1/runs/${run.id}/again`, queueKeys(form));
+    const started = await act(`api/v1/runs/${run.id}/again`, { ...queueKeys(form), may_be_stopped: true });
     done();
     showStarted(started as StartResponse, isInUse(cluster));
   });

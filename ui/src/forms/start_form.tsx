@@ -89,6 +89,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       run_time_ms: text("time") === "" ? null : spanMs(text("time")),
       stop_timeout_ms: spanMs(text("grace")),
       reset_stats: form.has("reset"),
+      may_be_stopped: true,
       host: text("host") || null,
       profile: text("label") || null,
       thresholds: linesOf(text("thresholds")),

@@ -15,7 +15,7 @@ import { useAction } from "../parts/form";
 import { Notice, Waiting } from "../parts/notice";
 import { RunsChart } from "../parts/runs_chart";
 import { SpectrumChart } from "../parts/spectrum";
-import { Badge, Thresholds, ValidityView } from "../parts/verdict";
+import { Badge, Thresholds, ValidityView, VerdictView } from "../parts/verdict";
 import { supportsSharing, useCluster } from "../sharing";
 import type { Compared, Latencies, Summary } from "../types";
 import { Charts, COMPARED } from "./charts";
@@ -101,7 +101,7 @@ interface CardProps {
   changed: () => void;
 }
 
-function RunCard({ run: { run, validity, thresholds }, number, changed }: CardProps) {
+function RunCard({ run: { run, verdict, validity, thresholds }, number, changed }: CardProps) {
   const mayAct = mayChange(useIdentity(), run.owner);
   const cluster = useCluster();
   // Who writes notes looks at other pages for the figures. Nothing while nobody writes.
@@ -142,6 +142,7 @@ function RunCard({ run: { run, validity, thresholds }, number, changed }: CardPr
           {run.stop_reason !== null && `, ${endingOf(run.stop_reason)}`}
         </span>
       </p>
+      {verdict && <VerdictView verdict={verdict} />}
       <ValidityView validity={validity} />
       <Thresholds thresholds={thresholds} isOver={run.status === "stopped"} />
       <p class="files">

@@ -7,7 +7,7 @@ import { RunAgain } from "../forms/run_again";
 import { Chart, settled } from "../parts/chart";
 import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
 import { Tiles } from "../parts/tiles";
-import { Badge, Thresholds, ValidityBadge } from "../parts/verdict";
+import { Badge, Thresholds, ValidityBadge, VerdictBadge } from "../parts/verdict";
 import type { Line, Point, Run, Threshold } from "../types";
 
 /** Rows of each list, and the height of the charts, with which the page fits a screen of 1400 × 900. */
@@ -53,27 +53,23 @@ function top(lines: Line[], score: (line: Line) => number): Line[] {
   return scored.sort((one, other) => score(other) - score(one)).slice(0, ROWS_MAX);
 }
 
-/** The verdict comes from the master, which applies the rules of the exit code. One of 0.1.0 reports none. */
-function verdictOf({ run, totals, failure_reasons: reasons }: Run): Parameters<typeof Badge>[0] | null {
-  const isOver = run.status === "stopped";
-  if (reasons === undefined) {
+/** How a run stands until it has its verdict. */
+function standingOf({ run, totals, search, failure_reasons: reasons }: Run): Parameters<typeof Badge>[0] | null {
+  if (reasons === undefined || run.status === "stopped") {
     return null;
   }
-  if (!isOver && run.is_warming_up) {
-    return { word: "Warming up", tone: "calm" };
+  if (search !== undefined || run.is_warming_up) {
+    return { word: search ? "Searching" : "Warming up", tone: "calm" };
   }
   if (reasons.length > 0) {
-    return { word: isOver ? "Failed" : "Failing", tone: "bad" };
+    return { word: "Failing", tone: "bad" };
   }
-  if (totals.requests === 0) {
-    return { word: "No requests", tone: "calm" };
-  }
-  return { word: isOver ? "Passed" : "Passing", tone: "good" };
+  return totals.requests === 0 ? { word: "No requests", tone: "calm" } : { word: "Passing", tone: "good" };
 }
 
 function Headline({ run: whole }: { run: Run }) {
-  const { run, validity, search, failure_reasons: reasons = [] } = whole;
-  const verdict = search !== undefined && run.status !== "stopped" ? SEARCHING : verdictOf(whole);
+  const { run, verdict, validity, search, failure_reasons: reasons = [] } = whole;
+  const standing = standingOf(whole);
   const facts = [
     `Started ${dateTime(run.started_unix_ms)}${run.owner ? ` by ${run.owner}` : ""}`,
     run.version && `version ${shortVersion(run.version)}`,
@@ -82,12 +78,15 @@ function Headline({ run: whole }: { run: Run }) {
   const summary = reasons.length > 0 ? reasons.join("; ") : search && `Capacity: ${search.conclusion}`;
   return (
     <section class="card headline" aria-label="Verdict">
-      {verdict && <Badge {...verdict} />}
+      {verdict ? <VerdictBadge verdict={verdict} /> : standing && <Badge {...standing} />}
       <div>
         <h2>
           {runTitle(run)}
           {summary && <span class={reasons.length > 0 ? "reason bad" : "reason"}>{summary}</span>}
         </h2>
+        {verdict?.warnings.map((warning) => (
+          <p key={warning}>Warning: {warning}</p>
+        ))}
         <p class="muted">{facts.filter(Boolean).join(" · ")}</p>
       </div>
       <a href={linkTo("statistics")} title={validity.reasons.map(({ reason }) => reason).join("\n")}>
@@ -97,8 +96,6 @@ function Headline({ run: whole }: { run: Run }) {
     </section>
   );
 }
-
-const SEARCHING = { word: "Searching", tone: "calm" } as const;
 
 interface PanelProps {
   title: string;

@@ -6,7 +6,7 @@ import { useLook } from "../hooks";
 import { useLasting } from "../lasting";
 import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
-import { Badge, ValidityBadge } from "../parts/verdict";
+import { Badge, ValidityBadge, VerdictBadge } from "../parts/verdict";
 import type { RunListed } from "../types";
 import { ChosenRuns } from "./chosen_runs";
 
@@ -41,6 +41,13 @@ const COLUMNS: Column<RunListed>[] = [
     title: "Failed thresholds",
     show: (row) => (row.thresholds_missed === 0 ? "0" : <Badge word={count(row.thresholds_missed)} tone="bad" />),
     sort: (row) => row.thresholds_missed,
+  },
+  {
+    key: "verdict",
+    title: "Verdict",
+    show: (row) => (row.verdict ? <VerdictBadge verdict={row.verdict} /> : NONE),
+    sort: (row) => row.verdict?.exit_code ?? -1,
+    isText: true,
   },
   {
     key: "validity",
@@ -142,6 +149,7 @@ function has(row: RunListed, word: string): boolean {
   const date = OF_DATES.test(word) ? dateTime(row.started_unix_ms) : "";
   const words = [
     row.scenario,
+    row.verdict && (row.verdict.passed ? "passed" : "failed"),
     row.profile,
     row.owner,
     row.notes,

@@ -7,7 +7,8 @@ import { Metrics } from "../parts/metrics";
 import { Path } from "../parts/path";
 import { SearchSteps } from "../parts/search";
 import { type Column, Table } from "../parts/table";
-import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView } from "../parts/verdict";
+import { UnansweredView } from "../parts/unanswered";
+import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView, VerdictView } from "../parts/verdict";
 import type { Line, Run } from "../types";
 
 /** A row of the table. The aggregate has no page of its own. */
@@ -159,10 +160,17 @@ export function Statistics({ run }: { run: Run }) {
         />
       )}
       <div class="cards">
+        {run.verdict && (
+          <section class="card">
+            <h2>Verdict</h2>
+            <VerdictView verdict={run.verdict} />
+          </section>
+        )}
         <section class="card">
           <h2>Validity</h2>
           <ValidityView validity={run.validity} />
         </section>
+        <UnansweredView rows={run.unanswered ?? []} />
         <LoadView run={run} />
         <HooksView run={run} />
         {run.thresholds.length > 0 && (

@@ -1,5 +1,5 @@
 import { observed } from "../format";
-import type { Threshold, Validity } from "../types";
+import type { Threshold, Validity, Verdict } from "../types";
 import { LongList } from "./long_list";
 
 const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", no_data: "no data" };
@@ -14,6 +14,21 @@ const MEANINGS = {
 /** A word in the colour of what it means. */
 export function Badge({ word, tone }: { word: string; tone: "good" | "warning" | "bad" | "calm" }) {
   return <span class={`badge ${tone}`}>{word}</span>;
+}
+
+export function VerdictBadge({ verdict: { passed } }: { verdict: Verdict }) {
+  return <Badge word={passed ? "Passed" : "Failed"} tone={passed ? "good" : "bad"} />;
+}
+
+/** Whether a run has passed, and why not. */
+export function VerdictView({ verdict }: { verdict: Verdict }) {
+  const lines = [...verdict.reasons, ...verdict.warnings.map((warning) => `Warning: ${warning}`)];
+  return (
+    <div>
+      <VerdictBadge verdict={verdict} /> <span class="muted">exit code {verdict.exit_code}</span>
+      <LongList kind="reasons" lines={lines.map((line) => <li key={line}>{line}</li>)} />
+    </div>
+  );
 }
 
 export function ValidityBadge({ verdict }: { verdict: string }) {

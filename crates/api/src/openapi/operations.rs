@@ -44,7 +44,9 @@ fn runs(api: &mut Writer) {
     .asked::<u64>("wait_ms", "How long to wait for a change.")
     .fails(&[400, 404])
     .gives_as(200, MSGPACK, bytes());
-    api.post("stopRun", paths::RUN_STOP, "Stops a run, or cancels it if it is queued.").gives::<Done>(200);
+    api.post("stopRun", paths::RUN_STOP, "Stops a run, or cancels it if it is queued.")
+        .asked::<bool>("own", "Whether the caller has started the run: an early stop then fails only a strict run.")
+        .gives::<Done>(200);
     api.post("editRun", paths::RUN_EDIT, "Changes the users of a run.").takes::<EditRun>().gives::<Done>(200);
     api.post("resetRun", paths::RUN_RESET, "Resets the statistics of a run.").gives::<Done>(200);
     api.post("describeRun", paths::RUN_DESCRIBE, "Changes the label and the notes of a run.")

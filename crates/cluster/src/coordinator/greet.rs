@@ -196,5 +196,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },
+        seed: spec.seed,
     }
 }

@@ -144,7 +144,7 @@ impl Coordinator {
             Vec::new()
         } else if side.owner.is_some() {
             self.propose(Command::LoseHost { run: id, epoch, at_us: self.edit_instant_us(run, at) })
-        } else if side.blocks_launch_without_host(run) {
+        } else if side.blocks_launch_without_host(run) || side.blocks_verdict_without_host(run) {
             self.propose(Command::TimeOutHostClaim { run: id, epoch })
         } else {
             Vec::new()

@@ -182,6 +182,8 @@ pub enum OperatorCommand {
     Reset,
     /// Stop the active run.
     Stop,
+    /// The same for the client that has started it, which does not fail it.
+    Interrupt,
     /// Take a run out of the queue.
     Cancel(RunId),
     /// Keep this scenario for runs that bring none.

@@ -25,11 +25,16 @@ impl Coordinator {
                 if state.cluster_version() < cluster_version::SHARED_CLUSTER {
                     spec.provenance = None;
                 }
+                if state.cluster_version() < cluster_version::RELEASE_0_3 {
+                    // Its client judges it. A strict run is refused, since it must not pass unchecked.
+                    spec.gate.take_if(|gate| !gate.is_strict);
+                }
                 Ok(Command::StartRun { run, spec })
             }
-            OperatorCommand::Edit { .. } | OperatorCommand::Reset | OperatorCommand::Stop => {
-                self.order_run(only_active_run(state)?, order, at)
-            }
+            OperatorCommand::Edit { .. }
+            | OperatorCommand::Reset
+            | OperatorCommand::Stop
+            | OperatorCommand::Interrupt => self.order_run(only_active_run(state)?, order, at),
             OperatorCommand::Cancel(run) => {
                 state.find_queued(run).map(|_| Command::Dequeue { run, reason: DequeueReason::Cancelled })
             }
@@ -44,7 +49,8 @@ impl Coordinator {
             },
             // It may start before this is applied, and is stopped then.
             OperatorCommand::To(run, order)
-                if matches!(*order, OperatorCommand::Stop) && state.queued(run).is_some() =>
+                if matches!(*order, OperatorCommand::Stop | OperatorCommand::Interrupt)
+                    && state.queued(run).is_some() =>
             {
                 Ok(Command::StopRun { run, at_us: 0, reason: StopReason::Requested })
             }
@@ -68,7 +74,10 @@ impl Coordinator {
             (OperatorCommand::Reset, _) => {
                 Ok(Command::ResetStatistics { run, at_us: self.instant_us(active, at), keep_series: false })
             }
-            (OperatorCommand::Stop, _) => {
+            (OperatorCommand::Interrupt, _) if active.spec().gate.is_some() => {
+                Ok(Command::StopRun { run, at_us: self.instant_us(active, at), reason: StopReason::Interrupted })
+            }
+            (OperatorCommand::Stop | OperatorCommand::Interrupt, _) => {
                 Ok(Command::StopRun { run, at_us: self.instant_us(active, at), reason: StopReason::Requested })
             }
             (other, _) => self.order(other, at.now, at.state),

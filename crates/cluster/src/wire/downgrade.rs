@@ -7,7 +7,7 @@
 //! - protocol 3: load reports and client paths in deltas
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 //! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
-//! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas
+//! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas; the seed
 
 use std::sync::Arc;
 
@@ -31,6 +31,10 @@ impl ToWorker {
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
             Self::IntervalWidth { .. } if protocol < 5 => None,
+            Self::Begin(mut assignment) if protocol < 6 && assignment.seed.is_some() => {
+                assignment.seed = None;
+                Self::Begin(assignment).for_protocol(protocol)
+            }
             // Such a worker keeps 500 names apart.
             Self::Begin(mut assignment)
                 if protocol < 5 && (assignment.max_names.is_some() || is_set(&assignment.capture)) =>

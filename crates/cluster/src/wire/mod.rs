@@ -219,11 +219,14 @@ pub struct Assignment {
     /// Its samples and trace context. From protocol 5 on.
     #[serde(default)]
     pub capture: CaptureSettings,
+    /// The seed of its random values, if one was given. From protocol 6 on.
+    #[serde(default)]
+    pub seed: Option<u64>,
 }
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks, max_names, capture });
+} optional { is_hosted, has_hooks, max_names, capture, seed });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

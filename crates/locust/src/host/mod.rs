@@ -28,8 +28,7 @@ pub use hosted_run::RunSetup;
 use local_users::LocalReports;
 use protocol::{Load, RouteRequest, RouteResponse, Settings};
 
-/// The exit code of a run that its locustfile should have judged and did not: nobody may take it for a good one.
-pub const NOT_JUDGED: u8 = 2;
+pub use akrida_state::verdict::NOT_JUDGED;
 
 /// The merged figures of a run so far: `report` as a Locust worker sends it, and `exceptions` as Locust's page has them.
 pub type ReadFigures = Box<dyn Fn() -> Option<Value> + Send>;

@@ -1,11 +1,13 @@
 //! The identity of a line in the statistics: a request or a transaction.
 
+use std::fmt;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::text::cut_at;
 use crate::limits;
+use crate::one_line::one_line;
 
 /// What kind of thing is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -70,5 +72,12 @@ impl EndpointKey {
             method: method.unwrap_or_else(|| Arc::clone(&self.method)),
             kind: self.kind,
         })
+    }
+}
+
+/// `GET /cart`, on one line.
+impl fmt::Display for EndpointKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(one_line(&format!("{} {}", self.method, self.name)).trim_start())
     }
 }

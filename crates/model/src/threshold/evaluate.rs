@@ -96,8 +96,7 @@ impl ThresholdState {
             return;
         }
         self.judged_until_s = due_s;
-        let after_us = stats.since_us.saturating_add(u64::from(threshold.after_s) * 1_000_000);
-        let first_s = after_us.div_ceil(1_000_000).max(judged_s + 1);
+        let first_s = threshold.first_judged_s(stats.since_us).max(judged_s + 1);
         match threshold.judged {
             Judged::AtEnd => {}
             Judged::Continuously => {
@@ -184,6 +183,13 @@ impl ThresholdState {
 }
 
 impl Threshold {
+    /// The end of the first second that is judged, in statistics that begin at this plan time.
+    #[must_use]
+    pub fn first_judged_s(&self, since_us: u64) -> u64 {
+        let after_us = since_us.saturating_add(u64::from(self.after_s) * 1_000_000);
+        after_us.div_ceil(1_000_000).max(since_us / 1_000_000 + 1)
+    }
+
     /// Whether the limit is kept by a figure of a run that goes on.
     fn is_kept_by(&self, figure: Fraction) -> bool {
         if self.judged == Judged::Continuously && self.metric.only_grows() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use akrida_api::RunParams;
 use akrida_cluster::autostart::StartOutcome;
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
 use akrida_locust::host::protocol::Load;
 use akrida_locust::host::{Ending, Host};
@@ -24,7 +24,7 @@ use akrida_run::options::{RunOptions, StartMode};
 use akrida_run::outputs::Outputs;
 use akrida_run::run_group::RunGroup;
 use akrida_run::runnable::Origin;
-use akrida_run::{locustfile, outcome, run_spec};
+use akrida_run::{locustfile, run_spec};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
@@ -190,7 +190,7 @@ impl RunMode {
         }
         let Some(own) = &mut self.own else {
             signals.next().await;
-            return Ok(Exit::Passed.and_by_locustfile(master_side::quit(hosting, control).await.unwrap_or(0)));
+            return Ok(Exit::from_code(master_side::quit(hosting, control).await.unwrap_or(0)));
         };
         let _intent = Intent::keep(own.wish.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
@@ -216,14 +216,15 @@ impl RunMode {
                     _ => judge(hosting, &view).await,
                 };
                 let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, options)?;
-                (exit, autoquit(options.mode), Some((view, is_stopped_from_here)))
+                (exit, autoquit(options.mode), Some(view))
             }
         };
         let is_told = options.mode != StartMode::Headless && stays(quits_after, signals).await;
-        if let Some((view, is_stopped_from_here)) = result.filter(|_| outlives_run)
+        if let Some(view) = result.filter(|_| outlives_run)
             && let Some(said) = master_side::quit(hosting, control).await
         {
-            exit = outcome::of(&view, Some(said), is_stopped_from_here, options).0;
+            // The reports must have this verdict, too.
+            exit = conclude(&view, &own.scenario, Some(said), true, &mut own.outputs, options)?;
         }
         if !is_told {
             ordered_shutdown::farewell(control).await;
@@ -340,7 +341,7 @@ impl AutostartRun {
 /// The same for all masters that were told the same.
 fn fingerprint(spec: &RunSpec) -> u64 {
     // Masters of earlier versions must get the same.
-    let spec = RunSpec { provenance: None, ..spec.clone() };
+    let spec = RunSpec { provenance: None, gate: spec.gate.clone().filter(|gate| gate.is_strict), ..spec.clone() };
     let bytes = rmp_serde::to_vec(&spec).expect("writing to memory does not fail");
     let digest = Sha256::digest(bytes);
     u64::from_be_bytes(digest.first_chunk().copied().expect("a digest of 32 bytes"))

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
@@ -73,7 +73,7 @@ impl BrowserRuns {
         let said = master_side::quit(hosting, control).await;
         match last {
             Some(view) => conclude(&view, &self.scenario, said, true, &mut self.outputs, options),
-            None => Ok(Exit::Passed.and_by_locustfile(said.unwrap_or(0))),
+            None => Ok(Exit::from_code(said.unwrap_or(0))),
         }
     }
 

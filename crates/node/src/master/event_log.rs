@@ -69,11 +69,11 @@ impl EventLog {
     }
 
     fn tell_run(&mut self, run: &Run) {
-        let is_new = self.told.runs.insert(run.id(), run.is_over()).is_none();
-        if is_new && (!run.is_over() || self.saw(run.started_unix_ms())) {
+        let is_new = self.told.runs.insert(run.id(), run.is_judged()).is_none();
+        if is_new && (!run.is_judged() || self.saw(run.started_unix_ms())) {
             log_begin(&RunLine::of(run));
         }
-        if run.is_over() && run.ended_unix_ms().is_some_and(|ended_unix_ms| self.saw(ended_unix_ms)) {
+        if run.is_judged() && run.ended_unix_ms().is_some_and(|ended_unix_ms| self.saw(ended_unix_ms)) {
             log_end(&RunLine::of(run));
         }
     }
@@ -87,7 +87,7 @@ impl EventLog {
 impl LogCursor {
     fn news(mut self, state: &ClusterState) -> PendingEvents {
         let actions = state.audit().actions_after(self.action).cloned().collect();
-        let changed = state.runs().filter(|run| self.runs.remove(&run.id()) != Some(run.is_over()));
+        let changed = state.runs().filter(|run| self.runs.remove(&run.id()) != Some(run.is_judged()));
         let mut runs: Vec<_> = changed.cloned().collect();
         runs.reverse();
         PendingEvents { actions, runs, forgotten: self.runs.into_keys().collect() }
@@ -108,15 +108,16 @@ fn log_begin(RunLine { run, .. }: &RunLine) {
 fn log_end(line: &RunLine) {
     let run = &line.run;
     tracing::info!(
-        run = %run.id,
-        scenario = &*run.scenario,
-        profile = run.profile.as_deref(),
-        reason = run.stop_reason.map(stop_reason),
-        lasted_s = run.ended_unix_ms.map(|ended| ended.saturating_sub(run.started_unix_ms) / 1_000),
-        requests = line.requests,
-        failures = line.failures,
-        thresholds_missed = line.thresholds_missed,
-        validity = line.validity.as_str(),
-        "the run has ended"
-    );
+            run = %run.id,
+            scenario = &*run.scenario,
+            profile = run.profile.as_deref(),
+            reason = run.stop_reason.map(stop_reason),
+            lasted_s = run.ended_unix_ms.map(|ended| ended.saturating_sub(run.started_unix_ms) / 1_000),
+            requests = line.requests,
+            failures = line.failures,
+            thresholds_missed = line.thresholds_missed,
+            validity = line.validity.as_str(),
+    verdict = line.verdict.as_str(),
+            "the run has ended"
+        );
 }

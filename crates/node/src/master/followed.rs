@@ -57,7 +57,7 @@ impl RunGroup for Followed {
     }
 
     async fn order(&self, order: OperatorCommand) -> anyhow::Result<Result<(), String>> {
-        let is_stop = matches!(order, OperatorCommand::Stop);
+        let is_stop = matches!(order, OperatorCommand::Interrupt);
         let done = self.control.order(OperatorCommand::To(self.run, Box::new(order)), None).await;
         if is_stop {
             self.own_stop.note(&done);

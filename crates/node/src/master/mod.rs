@@ -41,7 +41,7 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use actix::{Addr, Arbiter};
-use akrida_cluster::verdict::Exit;
+use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
 use akrida_coordinator::CoordinatorActor;
@@ -360,7 +360,10 @@ fn build_spec(config: &MasterConfig, control: &Arc<Control>, part: &RunMode) -> 
     let build = web_parts::build_spec_of(distribution(config), large_files(control), part.own_file());
     // Pages know nothing of this master's flags for samples and traces, which were checked when they were read.
     let defaults = part.load().parse_capture().unwrap_or_default();
+    let of_one_machine = part.runs_users().then(|| part.load());
     Arc::new(move |start| {
+        let start = &mut start.clone();
+        of_one_machine.iter().for_each(|process| start.params.inherit(process));
         let mut spec = build(start)?;
         spec.capture = spec.capture.or(&defaults);
         Ok(spec)

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use akrida_cluster::verdict::reason_of_others;
 use akrida_model::bundle::Bundle;
 use akrida_model::url_credentials::without_login;
 use akrida_report::{csv, exceptions, html, junit};
@@ -72,7 +71,7 @@ fn text_of(document: Document, shown: &Shown, bundled: &Bundled<'_>) -> anyhow::
         Document::MetricsCsv => csv::metrics(view),
         Document::Exceptions => exceptions::exceptions(view).to_string(),
         Document::Tasks => tasks(shown, bundled)?.to_string(),
-        Document::Junit => junit::to_text(view, reason_of_others(view).as_deref()),
+        Document::Junit => junit::to_text(view),
         Document::Report(theme) => {
             let ratios = ratios(view, shown.bundle.as_deref(), bundled)?.map(|ratios| ratios.to_json());
             html::report(view, ratios.as_ref(), theme_of(theme))?

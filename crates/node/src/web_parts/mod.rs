@@ -75,7 +75,7 @@ pub fn renderers() -> Renderers {
 /// A run for the live feed. The web UI shows the verdict without having rules of its own.
 fn live_run_with_verdict(view: &RunView) -> Value {
     let mut run = live_run::live_run(view);
-    run["failure_reasons"] = akrida_cluster::verdict::failure_reasons(view).into();
+    run["failure_reasons"] = view.verdict.reasons.clone().into();
     run
 }
 

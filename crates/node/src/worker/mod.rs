@@ -11,8 +11,8 @@ use actix::{Actor, Addr, Arbiter};
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::engine::{Compile, EngineOptions, Prepared, RowOrigin};
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
+use akrida_cluster::exit::Exit;
 use akrida_cluster::limits;
-use akrida_cluster::verdict::Exit;
 use akrida_config::WorkerConfig;
 use akrida_config::worker::Performance;
 use akrida_http::{HttpOptions, KeptMax};
@@ -51,7 +51,7 @@ pub fn run(origin: &Origin, role: &WorkerRole) -> anyhow::Result<Exit> {
             None => None,
         };
         let profile = profile(origin, role);
-        let worker = start_worker(engine(origin, role, incarnation, files, bridge)?, role, profile, incarnation);
+        let worker = start_worker(engine(origin, role, files, bridge)?, role, profile, incarnation);
         // Before the links: to look masters up may take long.
         let _monitoring = watched::start(&role.config, worker.clone())?;
         let links = MasterLinks::start(links_options, worker.clone().recipient()).await;
@@ -132,7 +132,6 @@ pub fn profile(origin: &Origin, role: &WorkerRole) -> WorkerProfile {
 fn engine(
     origin: &Origin,
     role: &WorkerRole,
-    incarnation: Incarnation,
     files: WorkerFiles,
     bridge: Option<Addr<Bridge>>,
 ) -> anyhow::Result<EngineOptions> {
@@ -162,7 +161,6 @@ fn engine(
         natives,
         http: HttpOptions::default(),
         arbiters,
-        seed: incarnation.0,
         compile: Some(Compile(Arc::new(move |bundle| {
             let read_large = files.reader();
             let external_runner = external_runner(&origin, bundle, &read_large, bridge.as_ref(), &compile_options);

@@ -46,7 +46,6 @@ pub(crate) fn start(
         natives,
         http: HttpOptions::default(),
         arbiters: options.processes.get(),
-        seed: incarnation.0,
         compile: Some(Compile(Arc::new(compile))),
         row_origin: RowOrigin::Leader,
         capture: options.open_capture()?,

@@ -1,6 +1,5 @@
 //! The bodies of webhooks.
 
-use akrida_cluster::verdict::reason_of_others;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_model::threshold::quantity::Unit;
@@ -12,7 +11,7 @@ use akrida_state::webhooks::WebhookEvent;
 use serde_json::{Value, json};
 
 /// The parts of the summary JSON that an event has. Their size does not grow with the endpoints.
-const SUMMARY_KEYS: [&str; 4] = ["run", "totals", "thresholds", "validity"];
+const SUMMARY_KEYS: [&str; 5] = ["verdict", "run", "totals", "thresholds", "validity"];
 
 /// Missed thresholds that a Slack message lists.
 const SLACK_THRESHOLDS_MAX: usize = 10;
@@ -34,11 +33,11 @@ fn missed(view: &RunView) -> impl Iterator<Item = &ThresholdResult> {
 
 /// Why an ended run has failed.
 fn failure(view: &RunView) -> Option<String> {
-    reason_of_others(view).filter(|_| view.status == Status::Stopped)
+    view.verdict.exit_code.filter(|code| *code != 0).map(|_| view.verdict.message.clone())
 }
 
 fn has_passed(event: WebhookEvent, view: &RunView) -> bool {
-    event == WebhookEvent::RunEnded && failure(view).is_none()
+    event == WebhookEvent::RunEnded && view.verdict.has_passed()
 }
 
 fn occurred_unix_ms(event: WebhookEvent, view: &RunView) -> u64 {
@@ -77,6 +76,7 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
         format!("{requests} requests, {failures} failures{}", p95.unwrap_or_default()),
     ];
     lines.extend(failure(view).filter(|_| event == WebhookEvent::RunEnded));
+    lines.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {warning}")));
     lines.extend(missed(view).take(SLACK_THRESHOLDS_MAX).map(|result| format!("• {result}")));
     let text = lines.iter().map(|line| escape_for_slack(line)).collect::<Vec<_>>().join("\n");
     json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false })

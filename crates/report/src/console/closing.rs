@@ -15,6 +15,9 @@ const LABEL_WIDTH: usize = 18;
 /// Reasons for leaving the fast path that are printed; the summary file has all.
 const FALLBACKS_SHOWN: usize = 5;
 
+/// The same for names with unanswered requests.
+const UNANSWERED_SHOWN: usize = 10;
+
 pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
@@ -40,6 +43,10 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text.extend(crate::origin::facts(&view.run.origin).map(|(label, fact)| line(label, &printable(&fact))));
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
     text += &line("Interrupted", &view.interrupted.to_string());
+    text += &unanswered(view);
+    if view.sent_before_reset > 0 {
+        text += &line("Left out", &format!("{} requests, sent before the statistics began", view.sent_before_reset));
+    }
     text += &locust_client(view);
     text += &generator_errors(view);
     text.extend(crate::hooks::lines(&view.hooks).iter().map(|(label, hook)| line(label, &printable(hook))));
@@ -47,6 +54,10 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text.extend(dropped.map(|lines| line("Request log", &format!("{lines} lines dropped"))));
     text += &left_out(view);
     text += &drills(view);
+    text.extend(view.seed.map(|seed| line("Seed", &seed.to_string())));
+    text += &line("Verdict", view.verdict.as_str());
+    text.extend(view.verdict.reasons.iter().map(|reason| line("", &printable(reason))));
+    text.extend(view.verdict.warnings.iter().map(|warning| line("", &format!("Warning: {}", printable(warning)))));
     let verdict = view.validity.verdict;
     text += &line("Validity", &format!("{}: {}", verdict.as_str(), validity_text::meaning(verdict)));
     for (verdict, reason) in &view.validity.reasons {
@@ -88,6 +99,15 @@ fn arrivals_text(arrivals: ArrivalsView) -> String {
         Distribution::Poisson => "about ",
     };
     format!("{about}{due} due, {started} started, {late} late, {dropped} dropped, {missed} missed")
+}
+
+fn unanswered(view: &RunView) -> String {
+    let rows = crate::unanswered::rows(view);
+    let mut text: String = rows.iter().take(UNANSWERED_SHOWN).map(|row| line("", &printable(&row.to_text()))).collect();
+    if rows.len() > UNANSWERED_SHOWN {
+        text += &line("", &format!("and {} more; --summary-json has all names", rows.len() - UNANSWERED_SHOWN));
+    }
+    text
 }
 
 fn locust_client(view: &RunView) -> String {

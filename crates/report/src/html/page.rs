@@ -19,6 +19,8 @@ pub(super) struct Page {
     facts: Vec<(&'static str, String)>,
     /// Label, value and remark of the most important figures.
     key_figures: Vec<(&'static str, String, String)>,
+    outcome: Outcome,
+    unanswered: Vec<String>,
     verdict: &'static str,
     verdict_class: &'static str,
     verdict_meaning: &'static str,
@@ -44,6 +46,16 @@ pub(super) struct Page {
     client_paths: Vec<[String; 4]>,
     version: &'static str,
     run_id: String,
+}
+
+/// Whether the run has passed.
+#[derive(Serialize)]
+struct Outcome {
+    word: &'static str,
+    class: &'static str,
+    remark: String,
+    reasons: Vec<String>,
+    warnings: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -105,6 +117,8 @@ pub(super) fn content(view: &RunView) -> Page {
         title: view.run.scenario.to_string(),
         facts: facts(view),
         key_figures: key_figures(view),
+        outcome: outcome(view),
+        unanswered: crate::unanswered::rows(view).iter().map(|row| row.to_text()).collect(),
         verdict,
         verdict_class: match verdict {
             "VALID" => "valid",
@@ -136,6 +150,16 @@ pub(super) fn content(view: &RunView) -> Page {
     }
 }
 
+fn outcome(RunView { verdict, .. }: &RunView) -> Outcome {
+    Outcome {
+        word: verdict.as_str(),
+        class: verdict.exit_code.map_or("degraded", |code| if code == 0 { "valid" } else { "invalid" }),
+        remark: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
+        reasons: verdict.reasons.clone(),
+        warnings: verdict.warnings.clone(),
+    }
+}
+
 fn facts(view: &RunView) -> Vec<(&'static str, String)> {
     let run = &view.run;
     let mut facts = Vec::new();
@@ -161,6 +185,7 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
         facts.push(("User classes", classes.collect::<Vec<_>>().join(", ")));
     }
     facts.extend(view.schedule_lag.as_ref().and_then(load_text::schedule_lag).map(|lag| ("Schedule lag", lag)));
+    facts.extend(view.seed.map(|seed| ("Seed", seed.to_string())));
     facts.extend(crate::hooks::lines(&view.hooks));
     facts.extend(view.incidents.drills.iter().map(|drill| ("Drill", drill_text::cost(drill))));
     facts

@@ -122,7 +122,7 @@ fn of_program(options: &RunOptions) -> BTreeMap<String, Value> {
         ("json_file", path(&outputs.json_file)),
         ("only_summary", json!(options.console.only_summary)),
         ("print_stats", json!(options.console.print_stats)),
-        ("exit_code_on_error", json!(options.exit_code_on_error)),
+        ("exit_code_on_error", json!(options.params.to_gate().exit_code_on_error)),
         ("processes", json!((processes > 1).then_some(processes))),
         ("expect_workers", json!(options.workers.count.unwrap_or(processes as u64))),
         ("expect_workers_max_wait", json!(options.workers.max_wait.map_or(0, |wait| wait.as_secs()))),

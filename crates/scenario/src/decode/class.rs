@@ -27,6 +27,7 @@ pub(super) struct Document {
     pub(super) load: Load,
     pub(super) thresholds: Vec<Threshold>,
     pub(super) validity: ValidityLimits,
+    pub(super) is_strict: bool,
 }
 
 /// What the document says for all classes.
@@ -58,6 +59,7 @@ impl<'n> Decoder<'n> {
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
+        let is_strict = self.optional(&object, "strict", Self::switch);
         if let Some(sets) = object.get("task_sets") {
             self.task_sets(&sets);
         }
@@ -79,6 +81,7 @@ impl<'n> Decoder<'n> {
             load: load?.unwrap_or_default(),
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
+            is_strict: is_strict?.unwrap_or_default(),
         })
     }
 
@@ -95,6 +98,7 @@ impl<'n> Decoder<'n> {
         let thresholds = self.optional(&object, "thresholds", Self::thresholds);
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
+        let is_strict = self.optional(&object, "strict", Self::switch);
         data?;
         Some(Settings {
             host: host?,
@@ -105,6 +109,7 @@ impl<'n> Decoder<'n> {
             metrics: self.metrics.clone(),
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
+            is_strict: is_strict?.unwrap_or_default(),
         })
     }
 

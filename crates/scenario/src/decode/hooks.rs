@@ -27,6 +27,7 @@ impl<'n> Decoder<'n> {
     pub(super) fn hooks(&mut self, document: &Object<'n>) -> Option<Hooks> {
         let (drawn, first_use) = (self.names.drawn.clone(), self.names.uses());
         self.names.noted.clear();
+        self.first_record = None;
         let setup = self.optional(document, "setup", |decoder, at| decoder.section(at, &SETUP));
         let mut exports: BTreeSet<_> = self.names.noted.drain(..).collect();
         let teardown = self.optional(document, "teardown", |decoder, at| decoder.section(at, &TEARDOWN));
@@ -47,6 +48,7 @@ impl<'n> Decoder<'n> {
             },
             steps: [setup.steps, setup.refresh_steps, teardown.steps],
             exports: exports.into_iter().map(Into::into).collect(),
+            first_record: self.first_record.take(),
             ..Hooks::default()
         })
     }

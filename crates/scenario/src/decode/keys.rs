@@ -24,7 +24,8 @@ tables! {
     /// The document itself.
     SCENARIO = "scenario" [
         "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
-        "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "validity" "include"
+        "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "strict" "validity"
+        "include"
     ];
     /// The value of `setup` when it is more than steps.
     SETUP = "setup" ["steps" "timeout" "refresh"];
@@ -140,7 +141,7 @@ tables! {
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
-    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "validity", "users"],
+    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "strict", "validity", "users"],
 };
 
 /// An entry of `users` in those settings.

@@ -45,6 +45,7 @@ impl<'n> Decoder<'n> {
     /// The value of `record`.
     pub(super) fn recordings(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Recording>> {
         let entries = self.entries(cursor, "an object of metrics and their values, such as `{ orders: 1 }`")?;
+        self.first_record.get_or_insert_with(|| cursor.path.clone());
         self.all(entries, |decoder, entry| {
             let at = cursor.entry(entry);
             let value = decoder.value(&at);

@@ -77,6 +77,8 @@ struct Decoder<'n> {
     metrics: MetricKinds,
     /// Whether their declaration has a problem, which is not reported again where they are used.
     has_invalid_metrics: bool,
+    /// The path of the first `record` step since this was cleared.
+    first_record: Option<String>,
     /// The tables of data files read so far.
     tables: Tables<'n>,
     /// The files that requests send, as far as they were read; `None` for one with a problem.
@@ -104,6 +106,7 @@ impl<'n> Decoder<'n> {
             feeders: Vec::new(),
             metrics: MetricKinds::new(),
             has_invalid_metrics: false,
+            first_record: None,
             tables: Tables::new(),
             sent_files: BTreeMap::new(),
             set_depth: 0,
@@ -154,6 +157,7 @@ pub(super) fn decode<'n>(
         load: decoded.load,
         thresholds: decoded.thresholds,
         validity: decoded.validity,
+        is_strict: decoded.is_strict,
         hooks: decoded.hooks,
         remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,

@@ -1,35 +1,47 @@
-//! M: every master reaches the same verdict for a run, also after a restart or from a snapshot.
+//! M: every reader sees the same verdict of a run, on any master, also after a restart or from a snapshot. It never changes.
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::verdict::{Circumstances, ExitPolicy, Verdict, evaluate};
 use akrida_model::ids::RunId;
 use akrida_state::run::Run;
+use akrida_state::verdict::Verdict;
 use akrida_state::view::RunView;
+use akrida_state::view::line::RunLine;
 
 use super::{Counts, Invariant};
-
-/// The strictest ones, so that as much of a run as possible counts.
-const CIRCUMSTANCES: Circumstances = Circumstances {
-    policy: ExitPolicy { exit_code_on_error: 1, fail_on_invalid: true },
-    locustfile_code: None,
-    may_be_stopped: false,
-};
+use crate::bugs::Bug;
 
 /// The first verdict for each run.
 #[derive(Debug, Default)]
 pub(crate) struct VerdictWatch(BTreeMap<RunId, Verdict>);
 
 impl VerdictWatch {
-    /// A master evaluates a run.
-    pub(crate) fn evaluate(&mut self, run: &Run, counts: &mut Counts) -> Result<(), (Invariant, String)> {
-        let verdict = evaluate(&RunView::of(run), CIRCUMSTANCES);
-        counts.failed_verdicts += u64::from(verdict.reason.is_some());
-        let first = self.0.entry(run.id()).or_insert_with(|| verdict.clone());
-        if *first == verdict {
-            Ok(())
-        } else {
-            Err((Invariant::M, format!("run {} is {verdict:?} here, and {first:?} elsewhere", run.id())))
+    /// The readers of a master look at a run.
+    pub(crate) fn evaluate(
+        &mut self,
+        run: &Run,
+        bug: Option<Bug>,
+        counts: &mut Counts,
+    ) -> Result<(), (Invariant, String)> {
+        let view = RunView::of(run);
+        counts.failed_verdicts += u64::from(!view.verdict.has_passed());
+        let sent = rmp_serde::to_vec_named(&view.clone().into_brief()).expect("writing to memory does not fail");
+        let mut received: RunView = rmp_serde::from_slice(&sent).expect("a view is read as it was written");
+        received.gate.take_if(|_| bug == Some(Bug::ForgetGate));
+        let readers = [
+            ("reports", view.verdict),
+            ("the list", RunLine::of(run).verdict),
+            ("a client", received.with_verdict(true).verdict),
+        ];
+        for (reader, verdict) in readers {
+            let first = self.0.entry(run.id()).or_insert_with(|| verdict.clone());
+            if *first != verdict {
+                return Err((
+                    Invariant::M,
+                    format!("run {} is {verdict:?} for {reader}, and {first:?} elsewhere", run.id()),
+                ));
+            }
         }
+        Ok(())
     }
 }

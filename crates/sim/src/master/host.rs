@@ -113,12 +113,12 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
 }
 
 impl SimulatedHost<'_> {
-    /// Evaluates a run when this process first sees it ended, as a master that follows the run does.
+    /// Evaluates a run when this process first sees it judged, as a master that follows the run does.
     fn evaluate_ended_run(&mut self, master: &Master<Asker>) {
         let is_hasty = self.bug == Some(Bug::EarlyVerdict) && master.coordinator().is_none();
         for run in master.state().open_runs() {
-            if (run.is_over() || (is_hasty && run.phase() == RunPhase::Stopping)) && self.evaluated.insert(run.id()) {
-                let checked = self.oracle.verdicts.evaluate(run, &mut self.oracle.counts);
+            if (run.is_judged() || (is_hasty && run.phase() == RunPhase::Stopping)) && self.evaluated.insert(run.id()) {
+                let checked = self.oracle.verdicts.evaluate(run, self.bug, &mut self.oracle.counts);
                 self.oracle.check(checked);
             }
         }

@@ -165,6 +165,11 @@ fn a_verdict_before_the_end_of_the_run_is_caught() {
 }
 
 #[test]
+fn a_reader_that_ignores_the_stored_gate_is_caught() {
+    is_caught(Bug::ForgetGate);
+}
+
+#[test]
 fn a_chunk_that_is_acknowledged_without_a_majority_is_caught() {
     is_caught(Bug::AssumeChunk);
 }

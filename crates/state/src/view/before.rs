@@ -66,6 +66,13 @@ impl RunView {
             search: None,
             metrics: Metrics::default(),
             samples: super::samples::SamplesView::default(),
+            unanswered: Default::default(),
+            sent_before_reset: 0,
+            metric_spans_s: Default::default(),
+            seed: None,
+            gate: None,
+            findings: None,
+            verdict: crate::verdict::Verdict::pending(Vec::new()),
         }
     }
 }

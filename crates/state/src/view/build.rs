@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use akrida_model::plan::Plan;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
-use akrida_model::stats::measurements::{EndpointMeasurements, total_of};
+use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
 use akrida_model::stats::run::RunStats;
+use akrida_model::stats::sources::LoadSet;
 
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
@@ -22,6 +23,7 @@ use super::{
     history, idle, loads, no_requests,
 };
 use crate::run::{Run, RunPhase};
+use crate::verdict::Findings;
 
 impl RunView {
     /// What there is to show of a run.
@@ -31,15 +33,12 @@ impl RunView {
         let users = stats.users_per_class();
         let classes = run.spec().classes.iter().cloned();
         let (current, elapsed_s) = (stats.current(), elapsed_s(run));
+        let (until_us, metric_sources) = (run.measured_until_us(), stats.total.sources.metrics.iter());
         let (requests, groups) =
-            endpoints(stats, elapsed_s, &current).partition(|(kind, _)| *kind == EndpointKind::Request);
+            endpoints(stats, until_us, &current).partition(|(kind, _)| *kind == EndpointKind::Request);
         let views = |lines: Vec<(EndpointKind, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
-        let incidents = incidents(run);
         Self {
-            run: info(run),
-            status: status(run),
             elapsed_s,
-            user_count: stats.users(),
             users_per_class: classes.zip(users.into_iter().chain(std::iter::repeat(0))).collect(),
             endpoints: views(requests),
             groups: views(groups),
@@ -51,27 +50,51 @@ impl RunView {
                 &total_of(&current),
             ),
             errors: errors(run),
-            exceptions: exceptions(stats),
             generator_errors: stats.total.generator_errors.iter().map(|(kind, n)| (Arc::clone(kind), *n)).collect(),
             http_exchanges: stats.total.http_exchanges,
             interrupted: stats.total.interrupted,
             schedule_lag: stats.total.schedule_lag.clone(),
             arrivals: arrivals(run),
-            thresholds: run.threshold_results(),
             history: history::points(run),
-            validity: validity(run, &incidents),
-            incidents,
             heat: stats.heat.clone(),
             breakdown: BreakdownView::of(run),
             rounded_latencies: stats.total.rounded_latencies,
-            master_side: run.master_side().map(MasterSideView::of),
-            hooks: HooksView::of(run),
             client_paths: stats.total.client_paths.clone(),
-            loads: loads::of(run),
-            search: SearchView::of(run),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
             samples: SamplesView::of(run),
+            unanswered: stats.total.unanswered.clone(),
+            sent_before_reset: stats.total.sent_before_reset,
+            metric_spans_s: metric_sources
+                .map(|(name, loads)| (Arc::clone(name), active_s(stats, until_us, *loads)))
+                .collect(),
+            seed: run.spec().gate.as_ref().map(|_| run.spec().seed.unwrap_or(run.id().default_seed())),
+            ..Self::outline(run)
         }
+    }
+
+    /// The verdict and what it rests on, without tables and series.
+    pub(super) fn outline(run: &Run) -> Self {
+        let (stats, incidents, empty) = (run.stats(), incidents(run), Self::before_the_first());
+        let failures =
+            requests_of(&stats.total.endpoints).map(EndpointMeasurements::failures).fold(0, u64::saturating_add);
+        let outline = Self {
+            run: info(run),
+            status: status(run),
+            user_count: stats.users(),
+            total: EndpointView { requests: stats.total.requests(), failures, ..empty.total },
+            exceptions: exceptions(stats),
+            thresholds: run.threshold_results(),
+            validity: validity(run, &incidents),
+            incidents,
+            master_side: run.master_side().map(MasterSideView::of),
+            hooks: HooksView::of(run),
+            loads: loads::of(run),
+            search: SearchView::of(run),
+            gate: run.spec().gate.clone(),
+            findings: Some(Findings::from_run(run)),
+            ..empty
+        };
+        outline.with_verdict(run.is_judged())
     }
 }
 
@@ -84,7 +107,7 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     if let Some(search) = SearchView::of(run) {
         return search.validity(run, stop_reason, incidents).with_reasons(hooks.reasons());
     }
-    let silence = silence(run);
+    let silence = Silence::from_run(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
         .with_reasons(Shortfall::of(run).iter().filter_map(Shortfall::reason).collect())
@@ -99,14 +122,6 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
         .with_reasons(master_side::reasons(run))
         .with_reasons(hooks.reasons())
         .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
-}
-
-/// While a run goes on, requests may still be answered.
-fn silence(run: &Run) -> Option<Silence> {
-    let interrupted = run.stats().total.interrupted;
-    let is_streaming = super::silence::is_streaming(&run.stats().total.metrics, run.measured_until_us());
-    let is_over = run.phase() == RunPhase::Ended && interrupted > 0 && !is_streaming;
-    is_over.then(|| Silence::at_the_end(&history::points(run), interrupted, target_users(run))).flatten()
 }
 
 pub(super) fn info(run: &Run) -> RunInfo {
@@ -143,7 +158,7 @@ fn told_at_us(run: &Run) -> u64 {
     run.stats().until_us.max(run.edited_at_us())
 }
 
-fn target_users(run: &Run) -> u64 {
+pub(super) fn target_users(run: &Run) -> u64 {
     let target = |plan: &Plan, at_us| plan.arrivals().map_or_else(|| plan.target_at(at_us), |open| open.users_max);
     let (plan, at_us) = (run.plan(), told_at_us(run));
     // After the end, the loads that ran last.
@@ -214,15 +229,20 @@ pub(super) fn unix_ms(run: &Run, plan_us: u64) -> u64 {
     run.started_unix_ms().saturating_add(plan_us / 1_000)
 }
 
+fn active_s(stats: &RunStats, until_us: u64, loads: LoadSet) -> f64 {
+    stats.total.sources.active_us(loads, stats.since_us..until_us) as f64 / 1e6
+}
+
 fn endpoints<'a>(
     stats: &'a RunStats,
-    elapsed_s: f64,
+    until_us: u64,
     current: &'a BTreeMap<EndpointKey, EndpointMeasurements>,
 ) -> impl Iterator<Item = (EndpointKind, EndpointView)> + 'a {
     let none = EndpointMeasurements::default();
     stats.total.endpoints.iter().map(move |(key, total)| {
         let current = current.get(key).unwrap_or(&none);
-        (key.kind, endpoint(stats, elapsed_s, key, total, current))
+        let loads = stats.total.sources.endpoints.get(key).copied().unwrap_or(0);
+        (key.kind, endpoint(stats, active_s(stats, until_us, loads), key, total, current))
     })
 }
 

@@ -1,11 +1,10 @@
 //! The line of a run in a list.
 
-use akrida_model::stats::measurements::{EndpointMeasurements, requests_of};
 use akrida_model::threshold::result::ThresholdResult;
 
-use super::validity::Verdict;
-use super::{RunInfo, RunView, Status, build};
+use super::{RunInfo, RunView, Status, validity};
 use crate::run::Run;
+use crate::verdict::Verdict;
 
 /// What of a [`RunView`] fits in a line. It is made without merging the latencies of all endpoints.
 #[derive(Clone, Debug, PartialEq)]
@@ -23,25 +22,16 @@ pub struct RunLine {
     /// Thresholds that were not kept.
     pub thresholds_missed: u64,
     /// Whether the generator spoiled the run.
-    pub validity: Verdict,
+    pub validity: validity::Verdict,
+    /// Whether it has passed.
+    pub verdict: Verdict,
 }
 
 impl RunLine {
     /// What there is to say of a run.
     #[must_use]
     pub fn of(run: &Run) -> Self {
-        let stats = run.stats();
-        Self {
-            run: build::info(run),
-            status: build::status(run),
-            user_count: stats.users(),
-            requests: stats.total.requests(),
-            failures: requests_of(&stats.total.endpoints)
-                .map(EndpointMeasurements::failures)
-                .fold(0, u64::saturating_add),
-            thresholds_missed: missed(&run.threshold_results()),
-            validity: build::validity(run, &build::incidents(run)).verdict,
-        }
+        Self::from(&RunView::outline(run))
     }
 }
 
@@ -55,6 +45,7 @@ impl From<&RunView> for RunLine {
             failures: view.total.failures,
             thresholds_missed: missed(&view.thresholds),
             validity: view.validity.verdict,
+            verdict: view.verdict.clone(),
         }
     }
 }

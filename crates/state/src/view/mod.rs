@@ -25,6 +25,7 @@ pub mod trend;
 pub mod validity;
 pub mod workers;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::ids::{RunId, WorkerId};
@@ -34,11 +35,13 @@ use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::metrics::Metrics;
+use akrida_model::stats::unanswered::Unanswered;
 use akrida_model::threshold::result::ThresholdResult;
 use serde::{Deserialize, Serialize};
 
 use crate::command::StopReason;
 use crate::drill::DrillNote;
+use crate::verdict::{Findings, Gate, Verdict};
 use crate::worker::LossReason;
 use hooks::HooksView;
 use master_side::{LostHostView, MasterSideView};
@@ -117,6 +120,27 @@ pub struct RunView {
     /// Examples of failures and of slow requests.
     #[serde(default, skip_serializing_if = "samples::SamplesView::is_empty")]
     pub samples: samples::SamplesView,
+    /// The interrupted requests by name.
+    #[serde(default)]
+    pub unanswered: Unanswered,
+    /// Requests that are left out because they were sent before the statistics were reset.
+    #[serde(default)]
+    pub sent_before_reset: u64,
+    /// For each custom metric of a run with several loads: the seconds in which its loads ran.
+    #[serde(default)]
+    pub metric_spans_s: BTreeMap<Arc<str>, f64>,
+    /// The seed of its random values; `None` before cluster version 6.
+    #[serde(default)]
+    pub seed: Option<u64>,
+    /// How it is judged; `None` before cluster version 6.
+    #[serde(default)]
+    pub gate: Option<Gate>,
+    /// What the verdict has found in it; `None` from masters before 0.3.0.
+    #[serde(default)]
+    pub findings: Option<Findings>,
+    /// Whether it has passed.
+    #[serde(default)]
+    pub verdict: Verdict,
 }
 
 /// What happened in mid-run to the cluster that generated the load.
@@ -295,7 +319,7 @@ pub struct EndpointView {
     pub current_rps: f64,
     /// Failures per second over the current window.
     pub current_failures_per_s: f64,
-    /// Requests per second over the whole segment.
+    /// Requests per second over the whole segment, as far as the loads ran that send them.
     pub total_rps: f64,
     /// Failures per second over the whole segment.
     pub total_failures_per_s: f64,

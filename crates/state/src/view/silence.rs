@@ -7,9 +7,11 @@ use std::fmt;
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::metrics::Metrics;
+use akrida_model::stats::unanswered::RequestState;
 
-use super::{HistoryPoint, RunView};
+use super::{HistoryPoint, RunView, build, history};
 use crate::limits;
+use crate::run::{Run, RunPhase};
 
 /// A time at the end of a run in which no request ended, though some were under way.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -22,13 +24,23 @@ pub struct Silence {
 
 /// Whether streams had events until shortly before this instant of plan time. Those that outlast a run are interrupted,
 /// though their target answers.
-pub(super) fn is_streaming(metrics: &Metrics, until_us: u64) -> bool {
+fn is_streaming(metrics: &Metrics, until_us: u64) -> bool {
     let quiet_us = metrics.last_event_us().map(|at_us| until_us.saturating_sub(at_us));
     quiet_us.is_some_and(|us| u128::from(us) < limits::STREAM_SILENCE_MAX.as_micros())
 }
 
 impl Silence {
-    /// The one at the end of a run.
+    /// The one at the end of a run. While it goes on, requests may still be answered.
+    pub(crate) fn from_run(run: &Run) -> Option<Self> {
+        let total = &run.stats().total;
+        let excused = [RequestState::Waiting, RequestState::Streaming].map(|state| total.unanswered.count(state));
+        let owed = excused.into_iter().fold(total.interrupted, u64::saturating_sub);
+        let is_over =
+            run.phase() == RunPhase::Ended && owed > 0 && !is_streaming(&total.metrics, run.measured_until_us());
+        is_over.then(|| Self::at_the_end(&history::points(run), owed, build::target_users(run))).flatten()
+    }
+
+    /// The same from the view of a master before 0.3.0.
     #[must_use]
     pub fn of(view: &RunView) -> Option<Self> {
         let since_ms = view.run.statistics_since_unix_ms.saturating_sub(view.run.started_unix_ms);

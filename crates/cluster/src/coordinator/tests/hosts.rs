@@ -2,9 +2,10 @@
 
 use akrida_state::cluster_version;
 use akrida_state::master_side::{HostAction, HostKind, MasterSide};
+use akrida_state::verdict::{Gate, evaluate};
 
 use super::*;
-use crate::verdict::{Circumstances, Exit, ExitPolicy, evaluate};
+
 use crate::wire::master_side::{HostRequest, HostStatus, Segment};
 
 const LAUNCH: HostAction =
@@ -84,10 +85,8 @@ impl Leader {
         assert!(self.has_ended() && !self.run().was_launched());
         let reason = format!("the run was not started, since {why}");
         assert_eq!(self.verdict(), (Verdict::Invalid, reason.clone()));
-        let policy = ExitPolicy { exit_code_on_error: 0, fail_on_invalid: false };
-        let circumstances = Circumstances { policy, locustfile_code: Some(0), may_be_stopped: true };
-        let verdict = evaluate(&RunView::of(self.run()), circumstances);
-        assert_eq!((verdict.exit, verdict.reason), (Exit::Failed { code: 1 }, Some(reason)));
+        let verdict = evaluate(&RunView::of(self.run()), &Gate { exit_code_on_error: 0, ..Gate::default() }, Some(0));
+        assert_eq!((verdict.exit_code, verdict.message), (Some(1), reason));
     }
 }
 

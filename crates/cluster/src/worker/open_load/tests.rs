@@ -26,6 +26,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
         stop_timeout_ms: 0,
         has_hooks: false,
         max_names: None,
+        seed: None,
         capture: Default::default(),
         is_hosted: false,
     }

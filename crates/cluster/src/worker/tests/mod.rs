@@ -46,6 +46,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         stop_timeout_ms: 0,
         has_hooks: false,
         max_names: None,
+        seed: None,
         capture: Default::default(),
         is_hosted: false,
     }

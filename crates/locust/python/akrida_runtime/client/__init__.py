@@ -9,7 +9,17 @@ from __future__ import annotations
 import logging
 from typing import Any
 
-from . import fasthttp_fast, fasthttp_transport, hosts, link, pinned, requests_fast, requests_transport, shortcut, unanswered
+from . import (
+    fasthttp_fast,
+    fasthttp_transport,
+    hosts,
+    link,
+    pinned,
+    requests_fast,
+    requests_transport,
+    shortcut,
+    unanswered,
+)
 
 
 def install(configuration: dict[str, Any]) -> None:

@@ -9,12 +9,12 @@ from time import time
 from typing import Any, Callable
 
 import geventhttpclient
+from gevent import GreenletExit
 from geventhttpclient import url as urls
 from geventhttpclient import useragent
 from geventhttpclient.client import HTTPClientPool
 from geventhttpclient.header import Headers
 from geventhttpclient.response import HTTPSocketPoolResponse
-from gevent import GreenletExit
 from locust.contrib import fasthttp
 from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 

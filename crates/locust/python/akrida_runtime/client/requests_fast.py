@@ -115,7 +115,9 @@ def install() -> None:
                 return stock_request(session, method, url, name, *arguments, **options)
             is_caught = options.pop("catch_response", False)
             label = session.explicit_name = name or session.request_name or name
-            sent = send(session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options)
+            sent = send(
+                session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options
+            )
             if isinstance(sent, Call):
                 return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
             first, status = sent.previous or sent, sent.reply.status

@@ -26,6 +26,9 @@ impl MetricSet {
         });
         let help = "1 for the validity of the run, 0 for the other values.";
         self.gauges("locust_run_validity", help, verdicts);
+        let verdicts =
+            ["PASSED", "FAILED"].map(|word| ([("verdict", word)], f64::from(u8::from(word == run.verdict.as_str()))));
+        self.gauges("locust_run_verdict", "1 for the verdict of the run once it has ended, otherwise 0.", verdicts);
         let (rps, failures_per_s) = (run.total.current_rps, run.total.current_failures_per_s);
         let errors_rate = if is_active && rps > 0.0 { (failures_per_s / rps).clamp(0.0, 1.0) } else { 0.0 };
         self.gauge("locust_errors_rate", "Failures per request over the last 10 s, from 0 to 1.", errors_rate);

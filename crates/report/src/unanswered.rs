@@ -1,0 +1,50 @@
+//! The requests that had not ended when their users were stopped.
+
+use std::cmp::Reverse;
+
+use akrida_model::stats::unanswered::RequestState;
+use akrida_state::view::RunView;
+use serde::Serialize;
+
+/// Those of one name.
+#[derive(Serialize)]
+pub(crate) struct UnansweredRow<'a> {
+    method: &'a str,
+    name: &'a str,
+    count: u64,
+    streaming: u64,
+    waiting: u64,
+    min_age_us: u64,
+    max_age_us: u64,
+}
+
+/// A row for each name, the oldest first.
+pub(crate) fn rows(view: &RunView) -> Vec<UnansweredRow<'_>> {
+    let rows = view.unanswered.0.iter().map(|(key, requests)| {
+        let ages = requests.all_ages();
+        UnansweredRow {
+            method: &key.method,
+            name: &key.name,
+            count: ages.count(),
+            streaming: requests.count(RequestState::Streaming),
+            waiting: requests.count(RequestState::Waiting),
+            min_age_us: ages.min_us().unwrap_or(0),
+            max_age_us: ages.max_us().unwrap_or(0),
+        }
+    });
+    let mut rows: Vec<_> = rows.collect();
+    rows.sort_by_key(|row| Reverse(row.max_age_us));
+    rows
+}
+
+impl UnansweredRow<'_> {
+    /// "GET /pay: 12 unanswered for 1.0 to 9.3 s"
+    pub(crate) fn to_text(&self) -> String {
+        let Self { method, name, count, .. } = self;
+        let [min_s, max_s] = [self.min_age_us, self.max_age_us].map(|us| format!("{:.1}", us as f64 / 1e6));
+        let ages = if min_s == max_s { max_s } else { format!("{min_s} to {max_s}") };
+        let states = [(self.streaming, "still streaming"), (self.waiting, "meant to wait")];
+        let states = states.iter().filter(|(count, _)| *count > 0).map(|(count, state)| format!(", {count} {state}"));
+        format!("{method} {name}: {count} unanswered for {ages} s{}", states.collect::<String>())
+    }
+}

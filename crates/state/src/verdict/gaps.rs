@@ -1,0 +1,82 @@
+//! Gaps in a gate: what a run leaves unchecked. Each is a warning, and fails a strict run.
+
+use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::stats::unanswered::RequestState;
+use akrida_model::threshold::{Judged, Threshold};
+
+use super::{Gate, flaws, list};
+use crate::command::{RunSpec, StopReason};
+use crate::run::Run;
+use crate::view::RunView;
+
+/// The gaps that a run will have, as far as its specification tells.
+#[must_use]
+pub fn predict(spec: &RunSpec) -> Vec<String> {
+    let of_scenario = spec.gate.iter().flat_map(|gate| &gate.scenario_gaps).map(ToString::to_string);
+    let end_us = spec.plan.ends_at_us().filter(|_| spec.search.is_none()).unwrap_or(u64::MAX);
+    of_scenario.chain(too_long_thresholds(&spec.thresholds, spec.warm_up_ms * 1_000, end_us)).collect()
+}
+
+/// Those that the statistics of an ended run show.
+pub(super) fn find(run: &Run) -> impl Iterator<Item = String> {
+    let stats = run.stats();
+    let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX).min(stats.until_us);
+    [uncovered_failures(run), too_long_thresholds(&run.spec().thresholds, stats.since_us, end_us), no_requests(run)]
+        .into_iter()
+        .flatten()
+}
+
+/// Those that depend on the gate.
+pub(super) fn in_view(view: &RunView, gate: &Gate) -> Vec<String> {
+    gate.scenario_gaps.iter().map(ToString::to_string).chain(cut_short(view, gate)).collect()
+}
+
+fn cut_short(view: &RunView, gate: &Gate) -> Option<String> {
+    if view.search.is_some() {
+        let is_unfinished = matches!(view.run.stop_reason?, StopReason::Requested | StopReason::RunTime);
+        return is_unfinished.then(|| "the run was stopped before its search had ended".to_owned());
+    }
+    if let Some(time) = flaws::time_until_stop(view) {
+        return gate.may_be_stopped.then(|| format!("the run was stopped after {time}"));
+    }
+    let iterations = view.loads.iter().filter_map(|load| load.iterations);
+    let left = iterations.map(|counts| counts.planned.saturating_sub(counts.completed)).fold(0, u64::saturating_add);
+    (view.run.stop_reason == Some(StopReason::Requested) && left > 0)
+        .then(|| format!("the run was stopped with {left} of its iterations left"))
+}
+
+/// Any threshold on failures excuses all of them, also those of names that it does not look at.
+fn uncovered_failures(run: &Run) -> Option<String> {
+    let limits = run.spec().thresholds.iter().filter(|threshold| threshold.metric.is_of_failures());
+    limits.clone().next()?;
+    let uncovered = run.stats().total.endpoints.iter().filter(|(key, measured)| {
+        key.kind == EndpointKind::Request
+            && measured.failures() > 0
+            && !limits.clone().any(|limit| limit.applies_to(key))
+    });
+    let names =
+        list(uncovered.map(|(key, measured)| format!("{key} ({} of {})", measured.failures(), measured.requests())))?;
+    Some(format!("no threshold covers the failures of {names}"))
+}
+
+fn too_long_thresholds(thresholds: &[Threshold], since_us: u64, end_us: u64) -> Option<String> {
+    let cannot_fail = |threshold: &&Threshold| match threshold.judged {
+        Judged::Sustained { violated_s } => {
+            threshold.first_judged_s(since_us) + u64::from(violated_s) > end_us / 1_000_000 + 1
+        }
+        Judged::AtEnd | Judged::Continuously => false,
+    };
+    let texts = list(thresholds.iter().filter(cannot_fail).map(|threshold| format!("`{threshold}`")))?;
+    let measured_s = end_us.saturating_sub(since_us) as f64 / 1e6;
+    Some(format!("{texts} cannot fail in a run that measures {measured_s:.0} s: `for` and `after` take longer"))
+}
+
+/// Streams and conversations may outlast a run.
+fn no_requests(run: &Run) -> Option<String> {
+    let total = &run.stats().total;
+    let has_any = total.requests() > 0
+        || total.metrics.last_event_us().is_some()
+        || total.unanswered.count(RequestState::Streaming) > 0
+        || total.unanswered.count(RequestState::Waiting) > 0;
+    (!has_any).then(|| "the run measured no request".to_owned())
+}

@@ -1,0 +1,208 @@
+//! Whether a run has passed, and why not. Every input is stored with the run, and every output shows `RunView::verdict`.
+
+mod flaws;
+pub mod gaps;
+mod stalls;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::run::{Run, RunPhase};
+use crate::view::silence::Silence;
+use crate::view::{RunView, validity};
+
+/// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
+pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
+
+/// The exit code of a run in which listeners of a locustfile raised exceptions and nothing else failed, as Locust has it.
+const LISTENER_RAISED: u8 = 2;
+
+/// The exit code of a run whose locustfile was to choose one, and could not.
+pub const NOT_JUDGED: u8 = 2;
+
+/// The exit code of an INVALID run that is to fail.
+const INVALID: u8 = 3;
+
+/// Names that one reason lists.
+const LISTED_MAX: usize = 5;
+
+/// How a run is judged, beside its thresholds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Gate {
+    /// The exit code of a failed run; 0 lets it pass.
+    pub exit_code_on_error: u8,
+    /// Whether an INVALID run fails.
+    pub fail_on_invalid: bool,
+    /// Whether gaps fail it, and an INVALID run fails.
+    pub is_strict: bool,
+    /// Whether a stop before its time is a gap instead of a failure. Set, too, when its own client stops it.
+    pub may_be_stopped: bool,
+    /// The gaps that its scenario shows.
+    pub scenario_gaps: Vec<Arc<str>>,
+}
+
+/// That of a run which has stored none.
+impl Default for Gate {
+    fn default() -> Self {
+        Self {
+            exit_code_on_error: 1,
+            fail_on_invalid: false,
+            is_strict: false,
+            may_be_stopped: true,
+            scenario_gaps: Vec::new(),
+        }
+    }
+}
+
+/// What a verdict needs of a run beyond the figures of its view.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Findings {
+    /// The target, or endpoints, that had stopped answering at the end.
+    pub stalls: Vec<String>,
+    /// What the run has left unchecked.
+    pub gaps: Vec<String>,
+}
+
+/// How a run came out, or how an active one stands so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verdict {
+    /// `None` until the run has ended and its locustfile has had its say.
+    pub exit_code: Option<u8>,
+    /// Why it has failed, or is failing.
+    pub reasons: Vec<String>,
+    /// What does not fail it, though a stricter gate would.
+    pub warnings: Vec<String>,
+    /// All but the warnings, in one line.
+    pub message: String,
+}
+
+impl Verdict {
+    /// Whether the run has ended and passed.
+    #[must_use]
+    pub fn has_passed(&self) -> bool {
+        self.exit_code == Some(0)
+    }
+
+    /// PASSED, FAILED, or PENDING until it is final.
+    #[must_use]
+    pub fn as_str(&self) -> &'static str {
+        match self.exit_code {
+            Some(0) => "PASSED",
+            Some(_) => "FAILED",
+            None => "PENDING",
+        }
+    }
+
+    pub(crate) fn pending(reasons: Vec<String>) -> Self {
+        Self { reasons, message: "the run has not ended yet".to_owned(), ..Self::default() }
+    }
+}
+
+impl Findings {
+    /// None before the end: requests may still be answered. A search judges each of its steps instead.
+    pub(crate) fn from_run(run: &Run) -> Self {
+        if run.phase() != RunPhase::Ended || run.search().is_some() {
+            return Self::default();
+        }
+        let mut findings = stalls::find(run);
+        findings.gaps.extend(gaps::find(run));
+        findings
+    }
+
+    /// What can be told from the view of a master before 0.3.0.
+    fn from_older_view(view: &RunView, gate: &Gate) -> Self {
+        let unchecked = gate.is_strict.then(|| "--strict needs masters of version 0.3.0 or later".to_owned());
+        let silence = Silence::of(view).filter(|_| view.search.is_none());
+        Self { stalls: silence.iter().map(ToString::to_string).collect(), gaps: unchecked.into_iter().collect() }
+    }
+}
+
+impl RunView {
+    /// The exit code that its locustfile has set.
+    #[must_use]
+    pub fn locustfile_code(&self) -> Option<u8> {
+        self.master_side.as_ref()?.finished?.exit_code
+    }
+
+    /// The same with the verdict of its stored inputs, once all of them are there.
+    #[must_use]
+    pub fn with_verdict(self, is_final: bool) -> Self {
+        let gate = self.gate.clone().unwrap_or_default();
+        let verdict = if is_final {
+            evaluate(&self, &gate, self.locustfile_code())
+        } else {
+            Verdict::pending(flaws::so_far(&self))
+        };
+        Self { verdict, ..self }
+    }
+}
+
+/// Judges a run that has ended.
+#[must_use]
+pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
+    if let Some(message) = flaws::fatal_failure(view) {
+        return Verdict { exit_code: Some(1), reasons: vec![message.clone()], warnings: Vec::new(), message };
+    }
+    let Findings { stalls, gaps } = view.findings.clone().unwrap_or_else(|| Findings::from_older_view(view, gate));
+    let mut flaws = [flaws::at_the_end(view, gate, locustfile_code.is_some()), stalls].concat();
+    let mut warnings = [gaps::in_view(view, gate), gaps].concat();
+    if gate.is_strict {
+        flaws.extend(warnings.drain(..).map(|gap| format!("strict: {gap}")));
+    }
+    let by_locustfile = judge_by_locustfile(view, locustfile_code, !flaws.is_empty());
+
+    // In the order of their precedence for the exit code.
+    let mut causes = Vec::new();
+    match describe_invalid(view) {
+        Some(invalid) if gate.fail_on_invalid || gate.is_strict => causes.push((INVALID, invalid)),
+        invalid => warnings.extend(invalid),
+    }
+    causes.extend(by_locustfile);
+    match gate.exit_code_on_error {
+        0 => warnings.extend(flaws.iter().map(|flaw| format!("allowed by --exit-code-on-error 0: {flaw}"))),
+        code => causes.extend(flaws.into_iter().map(|flaw| (code, flaw))),
+    }
+    let exit_code = causes.first().map_or(0, |(code, _)| *code);
+    let reasons: Vec<_> = causes.into_iter().map(|(_, reason)| reason).collect();
+    let message = match exit_code {
+        0 => "the run has passed".to_owned(),
+        code => format!("the run has failed (exit code {code}): {}", reasons.join("; ")),
+    };
+    Verdict { exit_code: Some(exit_code), reasons, warnings, message }
+}
+
+fn judge_by_locustfile(view: &RunView, code: Option<u8>, has_flaws: bool) -> Option<(u8, String)> {
+    match (code, flaws::listeners(view).filter(|_| !has_flaws)) {
+        (None | Some(LISTENER_RAISED), Some(raised)) => Some((LISTENER_RAISED, raised)),
+        (None | Some(0), _) => None,
+        (Some(NOT_JUDGED), _) if view.master_side.as_ref().is_some_and(|side| side.owner.is_none()) => {
+            Some((NOT_JUDGED, "no process was left to run the last listeners of its locustfile".to_owned()))
+        }
+        (Some(code), _) => Some((code, "its locustfile set the exit code".to_owned())),
+    }
+}
+
+fn describe_invalid(view: &RunView) -> Option<String> {
+    let causes = view.validity.reasons.iter().filter(|(weight, _)| *weight == validity::Verdict::Invalid);
+    Some(format!("the measurement is INVALID ({})", list(causes.map(|(_, cause)| cause.clone()))?))
+}
+
+/// The first few items in one line; `None` without any.
+fn list(items: impl IntoIterator<Item = String>) -> Option<String> {
+    let mut items = items.into_iter();
+    let first: Vec<_> = items.by_ref().take(LISTED_MAX).collect();
+    let more = match items.count() {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    (!first.is_empty()).then(|| first.join(", ") + &more)
+}
+
+/// Whether an exception of a run comes from a listener of a locustfile, and from no user. Only processes that we start tell.
+#[must_use]
+pub fn is_of_listener(traceback: &str) -> bool {
+    traceback.ends_with(OF_LISTENER)
+}

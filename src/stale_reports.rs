@@ -1,0 +1,46 @@
+//! Clears the verdict files of an earlier run, which a pipeline would take for those of a run that wrote none.
+
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, File};
+use std::io::Read;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use akrida_os::stdio::print_to_stderr;
+
+const FLAGS: [&str; 2] = ["--junit", "--summary-json"];
+
+/// A JUnit file or a summary has one of these in its first bytes.
+const MARKS: [&str; 2] = ["<testsuites>", "\"akrida_version\""];
+const HEAD_BYTES: u64 = 128;
+
+/// The files that arguments name, even if others of them are invalid.
+pub(crate) fn find_in(arguments: &[OsString]) -> Vec<PathBuf> {
+    let value_at = |at: usize, flag: &str| match arguments[at].as_bytes().strip_prefix(flag.as_bytes())? {
+        [] => arguments.get(at + 1).map(PathBuf::from),
+        [b'=', value @ ..] => Some(OsStr::from_bytes(value).into()),
+        _ => None,
+    };
+    (0..arguments.len()).flat_map(|at| FLAGS.map(|flag| value_at(at, flag))).flatten().collect()
+}
+
+/// Removes those that are reports: an invalid command line may name any file. A link or a mounted file is emptied.
+pub(crate) fn clear<'a>(files: impl IntoIterator<Item = &'a PathBuf>) {
+    for file in files.into_iter().filter(|file| is_report(file)) {
+        if (file.is_symlink() || fs::remove_file(file).is_err())
+            && let Err(error) = File::options().write(true).truncate(true).open(file)
+        {
+            print_to_stderr(&format!(
+                "akrida: {} is of an earlier run, and cannot be removed: {error}\n",
+                file.display()
+            ));
+        }
+    }
+}
+
+fn is_report(file: &Path) -> bool {
+    let mut head = Vec::new();
+    file.is_file()
+        && File::open(file).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head)).is_ok()
+        && MARKS.iter().any(|mark| String::from_utf8_lossy(&head).contains(mark))
+}
