@@ -14,7 +14,7 @@
 #   *.crate                         what `cargo publish --workspace --exclude akrida-sim --allow-dirty` publishes after this
 #   SHA256SUMS
 #
-# The tests of clusters run first, as upgrades from the last tag such as v0.2.0, or from 0.1.0 if there is none. Needs
+# The tests of clusters run first, as upgrades from the last tag such as v0.3.0, or from 0.2.0 if there is none. Needs
 # cargo-deb, maturin and zig, which scripts/install-test-tools.sh --full installs. CONTRIBUTING.md says what a version may change.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

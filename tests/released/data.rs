@@ -5,9 +5,11 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::{released_file, run};
+use super::{file_of, run};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::raw_http;
+
+const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
 
 /// Keys whose values are no figures of a run: the build that answers, and sentences that may be reworded.
 const FREE_KEYS: [&str; 2] = ["akrida_version", "reasons"];
@@ -23,12 +25,20 @@ fn prepare_master() -> Cluster {
 
 #[test]
 fn a_master_starts_on_the_released_data_directory() {
+    RELEASES.into_iter().for_each(start_on_data_directory);
+}
+
+fn start_on_data_directory(release: &str) {
     let mut cluster = prepare_master();
     let data = cluster.data(0);
     fs::create_dir(&data).expect("a directory");
-    run(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(released_file("data.tar.gz")).arg("-C").arg(&data));
+    run(Command::new("tar")
+        .args(["--no-same-owner", "-xzf"])
+        .arg(file_of(release, "data.tar.gz"))
+        .arg("-C")
+        .arg(&data));
     cluster.start_master(0);
-    assert_released_responses(&cluster);
+    assert_released_responses(&cluster, release);
 
     // A master sets aside a snapshot that it cannot read, and does without it if the log reaches back far enough.
     let files = fs::read_dir(&data).expect("the directory").map(|file| file.expect("a file").file_name());
@@ -39,22 +49,27 @@ fn a_master_starts_on_the_released_data_directory() {
 
 #[test]
 fn the_released_backup_is_restored() {
+    RELEASES.into_iter().for_each(restore_backup);
+}
+
+fn restore_backup(release: &str) {
     let mut cluster = prepare_master();
     run(Command::new("tar")
         .args(["--no-same-owner", "-xzf"])
-        .arg(released_file("backup.tar.gz"))
+        .arg(file_of(release, "backup.tar.gz"))
         .arg("-C")
         .arg(cluster.folder()));
     let mut restore = cluster.command(&["cluster", "restore", "cluster.backup", "--config", "masters.yml"]);
     run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
     fs::rename(cluster.folder().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
     cluster.start_master(0);
-    assert_released_responses(&cluster);
+    assert_released_responses(&cluster, release);
 }
 
 /// Asks with the API token that is part of the data.
-fn assert_released_responses(cluster: &Cluster) {
-    let released: Value = serde_json::from_slice(&fs::read(released_file("data.json")).expect("a file")).expect("JSON");
+fn assert_released_responses(cluster: &Cluster, release: &str) {
+    let released: Value =
+        serde_json::from_slice(&fs::read(file_of(release, "data.json")).expect("a file")).expect("JSON");
     let authorization = format!("Bearer {}", released["token"].as_str().expect("a token"));
     let responses = released["responses"].as_object().expect("responses by their paths");
     assert_eq!(responses["/api/v1/runs"].as_array().map(Vec::len), Some(2));
@@ -68,7 +83,12 @@ fn assert_released_responses(cluster: &Cluster) {
     }
     let ranking = format!("/api/v1/runs/{}/workers", responses["/api/v1/runs"][0]["id"].as_str().expect("an id"));
     let ranking = raw_http::send(&url, "GET", &ranking, &[("authorization", &authorization)], b"").expect("an answer");
-    assert!(ranking.json()["unavailable"].is_string(), "it says that it has no series: {}", ranking.text());
+    assert_eq!(
+        ranking.json()["unavailable"].is_string(),
+        release == "0.1.0",
+        "0.1.0 has no series: {}",
+        ranking.text()
+    );
 }
 
 /// Objects may have gained keys; everything else is equal.

@@ -1,6 +1,7 @@
-//! What version 0.1.0 promises: its data is read, and nothing of its interface goes away. Additions pass.
+//! What releases promise: their data is read, and nothing of their interface goes away. Additions pass.
 //!
-//! `0.1.0/` has what that build wrote, and an inventory for each kind of name. None of it ever changes.
+//! Each has a directory with what its build wrote; `0.1.0/` also has an inventory for each kind of name. None of it ever
+//! changes.
 
 mod command_line;
 mod data;
@@ -16,12 +17,16 @@ mod routes;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// The release.
+/// The release of the inventories.
 const VERSION: &str = "0.1.0";
 
 /// A file of the release.
 fn released_file(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(VERSION).join(name)
+    file_of(VERSION, name)
+}
+
+fn file_of(version: &str, name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(version).join(name)
 }
 
 /// Runs a command that must succeed, and returns its standard output.
