@@ -25,6 +25,7 @@ readonly OLDEST_LOCUST_VERSION=2.15.1
 readonly CLIENT_LIBRARIES=(geventhttpclient==2.7.0 requests==2.34.2 urllib3==2.8.1)
 readonly OLDER_GEVENTHTTPCLIENT_VERSION=2.6.2
 readonly LOCUST_PLUGINS_VERSION=5.0.3
+readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wsproto==1.3.2)
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
@@ -176,6 +177,7 @@ check_node
 install_packages
 install_python locust "locust==$LOCUST_VERSION" "${CLIENT_LIBRARIES[@]}"
 install_oldest_locust
+install_python verdicts "${VERDICT_TEST_PACKAGES[@]}"
 install_python locust-plugins "locust==$LOCUST_VERSION" "locust-plugins==$LOCUST_PLUGINS_VERSION" "${CLIENT_LIBRARIES[@]}"
 install_deployment_tools
 install_python lint "ruff==$RUFF_VERSION" "mypy==$MYPY_VERSION"

@@ -129,8 +129,8 @@ fi
 skipped=(--skip many_seeds::)
 if ! "$is_full"; then skipped+=(--skip privileged:: --skip extended::); fi
 
-differential_command=(target/tools/locust/bin/pytest --quiet tests/differential)
-if "$is_full"; then differential_command+=(--full); fi
+pytest_options=(--quiet)
+if "$is_full"; then pytest_options+=(--full); fi
 
 default_steps() {
   check format cargo fmt --all --check
@@ -145,7 +145,8 @@ default_steps() {
   tests tests "${test_command[@]}" --no-fail-fast -- "${skipped[@]}"
   # `cargo test` has run them already.
   if "$has_nextest"; then tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast; fi
-  tests differential env AKRIDA=target/ci/akrida "${differential_command[@]}"
+  tests differential env AKRIDA=target/ci/akrida target/tools/locust/bin/pytest tests/differential "${pytest_options[@]}"
+  tests verdicts env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/verdicts "${pytest_options[@]}"
 }
 
 full_steps() {

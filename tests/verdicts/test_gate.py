@@ -1,0 +1,131 @@
+"""What only a client used to know is in every output, and so are seeds, rates and gaps."""
+
+import signal
+import time
+
+import pytest
+from broken_target import FAULTS, Target, answer, hang_in_body
+from runs import REPORTS, finish, start, wait_for
+
+# Other tests run at the same time.
+LENIENT = "validity: { invalid_lag: 60s, invalid_lost_arrivals: 50% }\n"
+
+
+def scenario(step, top=""):
+    return f"{LENIENT}{top}\nusers: {{ U: {{ wait_time: 50ms, tasks: {{ t: [ {step} ] }} }} }}"
+
+
+def test_the_chosen_exit_code_is_stored(cluster, tmp_path):
+    with Target(FAULTS["login-fails"]) as target:
+        summary = cluster.run(tmp_path, target, scenario("get: /login"), "-t", "1s", "--exit-code-on-error", "7")
+    assert summary["verdict"]["exit_code"] == 7
+    assert cluster.ask(tmp_path, "follow", "--exit-code-on-error", "9")[0] == 9
+
+
+def test_the_exit_code_of_a_locustfile_is_stored(cluster, tmp_path):
+    text = """
+import time
+from locust import HttpUser, constant, events
+
+class U(HttpUser):
+    wait_time, tasks = constant(0.1), [lambda user: user.client.get("/")]
+
+@events.quitting.add_listener
+def judge(environment):
+    time.sleep(1)
+    environment.process_exit_code = 5
+"""
+    with Target() as target:
+        assert cluster.run(tmp_path, target, text, "-t", "1s")["verdict"]["exit_code"] == 5
+
+
+@pytest.mark.parametrize(("is_own", "top", "code"), [(True, "", 0), (True, "strict: true", 1), (False, "", 1)])
+def test_an_early_stop(cluster, tmp_path, is_own, top, code):
+    def stop(client):
+        wait_for("requests", lambda: len(target.received) > 5)
+        client.send_signal(signal.SIGTERM) if is_own else cluster.ask(tmp_path, "stop", "latest")
+
+    with Target() as target:
+        verdict = cluster.run(tmp_path, target, scenario("get: /", top), "-t", "10m", meanwhile=stop)["verdict"]
+    assert verdict["exit_code"] == code
+    assert any("of 600 s" in text for text in verdict["reasons" if code else "warnings"])
+
+
+def test_a_seed_repeats_what_is_otherwise_new(cluster, process, tmp_path):
+    def draw(place, *arguments):
+        text = scenario('{ get: "/{{ user.index }}/{{ uuid() }}" }', "load: { users: 4, iterations_per_user: 3 }")
+        with Target() as target:
+            return place.run(tmp_path, target, text, *arguments)["run"]["seed"], set(target.received)
+
+    (seed, first), (_, second) = draw(cluster), draw(cluster)
+    assert len(first | second) == 24
+    assert draw(cluster, "--seed", str(seed)) == draw(process, "--seed", str(seed)) == (seed, first)
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        "{ websocket: /ws/a, steps: [ expect: news ] }",
+        "{ websocket: /ws/a, steps: [ send: subscribe, { expect: news, timeout: 10m } ] }",
+        "{ get: /events/a, stream: { format: sse, for: 10m } }",
+    ],
+)
+def test_users_that_are_meant_to_wait_change_nothing(process, tmp_path, step):
+    with Target(lambda *_: hang_in_body) as target:
+        summary = process.run(tmp_path, target, scenario(step), "--strict", "-u", "12", "-r", "100", "-t", "6s")
+    assert summary["verdict"]["passed"], summary["verdict"]
+    assert [(row["count"], row["waiting"]) for row in summary["unanswered"]] == [(12, 12)]
+
+
+@pytest.mark.parametrize("client", ["native", "stock"])
+def test_unanswered_requests_of_a_locustfile_have_the_names_of_answered_ones(process, tmp_path, client):
+    text = """
+from locust import FastHttpUser, HttpUser
+
+class Plain(HttpUser):
+    tasks = [lambda user: user.client.get("/plain", params={"q": "a b"})]
+
+class Fast(FastHttpUser):
+    tasks = [lambda user: user.client.get("/fast")]
+"""
+    with Target(lambda name, _: answer if target.received.count(f"/{name}") == 1 else hang_in_body) as target:
+        summary = process.run(tmp_path, target, text, "-u", "2", "-r", "100", "-t", "3s", "--locust-client", client)
+    assert sorted(row["name"] for row in summary["unanswered"]) == [row["name"] for row in summary["endpoints"]]
+    assert (summary["totals"]["interrupted"], summary["verdict"]["exit_code"]) == (2, 1)
+
+
+def test_a_rate_is_over_the_time_of_its_load(cluster, tmp_path):
+    text = """
+metrics: { orders: counter }
+thresholds: [ "rps(/b) > 15", "rate(orders) > 15/s" ]
+users:
+  Steady: { load: { users: 1, for: 4s }, wait_time: 200ms, tasks: { a: /a } }
+  Burst: { load: { arrival_rate: 30/s, for: 1s, start_after: 1s }, tasks: { b: [ get: /b, record: { orders: 1 } ] } }
+"""
+    with Target() as target:
+        summary = cluster.run(tmp_path, target, text)
+    rates = [summary["endpoints"][1]["rps"], *(threshold["observed"] for threshold in summary["thresholds"])]
+    assert rates == [target.received.count("/b")] * 3
+
+
+def test_requests_of_the_warm_up_are_counted_apart(process, tmp_path):
+    def answer_late(reply):
+        time.sleep(3)
+        answer(reply)
+
+    with Target(lambda *_: answer_late if len(target.received) == 1 else answer) as target:
+        totals = process.run(tmp_path, target, scenario("get: /", "load: { warm_up: 1500ms }"), "-t", "5s")["totals"]
+    assert (totals["sent_before_reset"], totals["requests"]) == (1, len(target.received) - 1)
+
+
+def test_a_refused_run_leaves_no_earlier_verdict(process, tmp_path):
+    top = "load: { iterations: 1 }\nmetrics: { lost: counter }\nteardown: [ record: { lost: 1 } ]"
+    for mistake, message in [("--strict", "teardown[0].record"), ("--users=many", "many"), ("--no-such", "no-such")]:
+        with Target() as target:
+            verdict = process.run(tmp_path, target, scenario("get: /", top))["verdict"]
+        assert verdict["passed"] and "teardown[0].record" in verdict["warnings"][0]
+        code, output = finish(start(tmp_path, "-f", "scenario.yml", "-H", target.url, "--headless", mistake, *REPORTS))
+        assert code == 2 and message in output, output
+        assert not (tmp_path / "junit.xml").exists() and not (tmp_path / "summary.json").exists()
+    assert finish(start(tmp_path, "--no-such", "--junit", "scenario.yml"))[0] == 2
+    assert (tmp_path / "scenario.yml").exists()
