@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
+use akrida_markup::Markup;
 use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
 
@@ -11,7 +12,6 @@ use crate::coding::codings_of;
 use crate::json_document::JsonDocument;
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
-use crate::markup::Markup;
 use crate::response::{Headers, ResponseView};
 use crate::value::json;
 

@@ -9,6 +9,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_markup::XPathQuery;
 use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
 use minijinja::Value;
@@ -18,7 +19,6 @@ use regex::bytes::Regex as BytesRegex;
 
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
-use crate::markup::XPathQuery;
 use crate::model::ValueTemplate;
 use crate::render::Renderer;
 use crate::response::{Field, ResponseView};

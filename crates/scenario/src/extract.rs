@@ -2,19 +2,15 @@
 
 use std::sync::Arc;
 
+use akrida_markup::{ElementRef, Selector, TOO_MANY_MATCHES, XPathQuery, collect_matches, find_attribute};
 use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
 use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
-use scraper::{ElementRef, Selector};
 
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
-use crate::limits::{MATCHES_BYTES_MAX, MATCHES_MAX};
-use crate::markup::{XPathQuery, find_attribute};
 use crate::response::{Field, ResponseView};
-
-const TOO_MANY_MATCHES: &str = "the matches exceed the limit of 100000, or of 16 MiB of text";
 
 /// One extraction from a response.
 #[derive(Clone, Debug)]
@@ -158,17 +154,6 @@ impl Extract {
         };
         Ok(self.default.clone().filter(|_| found.is_empty()).unwrap_or_else(|| Value::from(found)))
     }
-}
-
-/// Collects texts, and gives up at the first one beyond the limits.
-pub(crate) fn collect_matches(matches: impl Iterator<Item = Result<Value, String>>) -> Result<Vec<Value>, String> {
-    let mut bytes = 0;
-    let within_limits = |(index, found): (usize, Result<Value, String>)| {
-        let found = found?;
-        bytes += found.as_str().map_or(0, str::len);
-        if index < MATCHES_MAX && bytes <= MATCHES_BYTES_MAX { Ok(found) } else { Err(TOO_MANY_MATCHES.to_owned()) }
-    };
-    matches.enumerate().map(within_limits).collect()
 }
 
 fn header<'r>(response: &ResponseView<'r>, name: &str) -> Result<Field<'r>, String> {

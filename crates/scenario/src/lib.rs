@@ -25,7 +25,6 @@ mod json_outline;
 pub mod json_query;
 pub mod limits;
 pub mod loads;
-pub mod markup;
 pub mod metrics;
 pub mod model;
 pub mod native;

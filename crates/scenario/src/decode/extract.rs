@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
+use akrida_markup::{Selector, XPathQuery};
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use regex::bytes::Regex;
-use scraper::Selector;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::EXTRACT;
 use crate::extract::{Extract, ExtractFrom};
 use crate::json_query::JsonQuery;
-use crate::markup::XPathQuery;
 
 const SOURCES: &[&str] = &["json", "regex", "css", "xpath", "header", "cookie", "status"];
 

@@ -1,17 +1,23 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
 //! HTML and XML bodies, and the CSS selectors and XPath expressions that search them.
 //!
 //! Each query language has a library with a tree of its own, so a body is parsed in its format and copied into the
 //! other tree when a query needs that.
 
 mod html;
+mod limits;
+mod matches;
 mod xml;
 mod xpath;
 
 use std::cell::OnceCell;
 
-use scraper::{ElementRef, Html, Selector};
+use scraper::Html;
+pub use scraper::{ElementRef, Selector};
 use xmloxide::Document;
 
+pub use matches::{TOO_MANY_MATCHES, collect_matches};
 pub use xpath::XPathQuery;
 
 /// Elements with which HTML and its fragments begin, and XML documents hardly ever.
@@ -21,7 +27,9 @@ const HTML_ROOTS: &[&str] = &[
 ];
 
 /// A parsed body.
-pub(crate) enum Markup {
+pub struct Markup(Trees);
+
+enum Trees {
     Html {
         tree: Html,
         for_xpath: OnceCell<Document>,
@@ -38,7 +46,7 @@ impl Markup {
     ///
     /// # Errors
     /// When it is beyond a limit, or is declared as XML and is not well-formed.
-    pub(crate) fn parse(text: &str, content_type: Option<&str>, is_truncated: bool) -> Result<Self, String> {
+    pub fn parse(text: &str, content_type: Option<&str>, is_truncated: bool) -> Result<Self, String> {
         let text = text.trim_start_matches(|first: char| first == '\u{feff}' || first.is_ascii_whitespace());
         let media_type = content_type.unwrap_or_default().split(';').next().unwrap_or_default();
         let media_type = media_type.trim().to_ascii_lowercase();
@@ -48,19 +56,19 @@ impl Markup {
         let must_be_xml = (has_xml_type || has_declaration) && !starts_like_html && !media_type.contains("html");
         if may_be_xml && !text.is_empty() {
             match xml::parse(text, is_truncated && must_be_xml) {
-                Ok(document) => return Ok(Self::Xml { document, for_css: Default::default() }),
+                Ok(document) => return Ok(Self(Trees::Xml { document, for_css: Default::default() })),
                 Err(reason) if must_be_xml => return Err(reason),
                 Err(_) => {}
             }
         }
-        Ok(Self::Html { tree: html::parse(text)?, for_xpath: OnceCell::new() })
+        Ok(Self(Trees::Html { tree: html::parse(text)?, for_xpath: OnceCell::new() }))
     }
 
     /// The elements that a selector finds. In XML, the case of names is ignored only if nothing matches exactly.
-    pub(crate) fn select<'m>(&'m self, selector: &'m Selector) -> impl Iterator<Item = ElementRef<'m>> {
-        let tree = match self {
-            Self::Html { tree, .. } => tree,
-            Self::Xml { document, for_css: [exact, folded] } => {
+    pub fn select<'m>(&'m self, selector: &'m Selector) -> impl Iterator<Item = ElementRef<'m>> {
+        let tree = match &self.0 {
+            Trees::Html { tree, .. } => tree,
+            Trees::Xml { document, for_css: [exact, folded] } => {
                 let exact = exact.get_or_init(|| xml::copy_for_css(document, false));
                 if exact.select(selector).next().is_some() {
                     exact
@@ -73,15 +81,15 @@ impl Markup {
     }
 
     fn xpath_document(&self) -> &Document {
-        match self {
-            Self::Html { tree, for_xpath } => for_xpath.get_or_init(|| html::copy_for_xpath(tree)),
-            Self::Xml { document, .. } => document,
+        match &self.0 {
+            Trees::Html { tree, for_xpath } => for_xpath.get_or_init(|| html::copy_for_xpath(tree)),
+            Trees::Xml { document, .. } => document,
         }
     }
 }
 
 /// The attribute of this name, or else of this name in another case.
-pub(crate) fn find_attribute<'m>(element: ElementRef<'m>, name: &str) -> Option<&'m str> {
+pub fn find_attribute<'m>(element: ElementRef<'m>, name: &str) -> Option<&'m str> {
     let in_any_case = || element.value().attrs().find(|(other, _)| other.eq_ignore_ascii_case(name));
     element.attr(name).or_else(|| in_any_case().map(|(_, value)| value))
 }

@@ -8,8 +8,8 @@ use xmloxide::xpath::ast::{Axis, BinaryOp, Expr, NodeTest, Step};
 use xmloxide::xpath::{XPathContext, XPathNode, XPathValue, parser};
 
 use super::Markup;
-use crate::extract::collect_matches;
 use crate::limits::{XPATH_BRACKETS_MAX, XPATH_BYTES_MAX};
+use crate::matches::collect_matches;
 
 /// From here on, XPath's numbers cannot tell neighbouring integers apart.
 const INEXACT_FROM: f64 = (1_u64 << 53) as f64;
@@ -45,12 +45,15 @@ impl XPathQuery {
     }
 
     /// Whether it gives nodes, as opposed to one number, string or boolean.
-    pub(crate) fn selects_nodes(&self) -> bool {
+    pub fn selects_nodes(&self) -> bool {
         self.selects_nodes
     }
 
     /// The trimmed text of the first nodes in document order, or the one value that the expression calculates.
-    pub(crate) fn find(&self, markup: &Markup, count_max: usize) -> Result<Vec<Value>, String> {
+    ///
+    /// # Errors
+    /// When the evaluation fails, or its result is beyond a limit.
+    pub fn find(&self, markup: &Markup, count_max: usize) -> Result<Vec<Value>, String> {
         let document = markup.xpath_document();
         Ok(match evaluate(&self.expression, document)? {
             XPathValue::NodeSet(nodes) => {
