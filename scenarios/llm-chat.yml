@@ -23,6 +23,7 @@ users:
             # Chunks with text: not the role, the finish reason, the usage or [DONE].
             filter: { json: { "$.choices[0].delta.content": { regex: "(?s).+" } } }
             until: { equals: "[DONE]" }
+            fail_on: { json: { $.error: { exists: true } } }
             idle_timeout: 30s
           extract: { tokens: $.usage.completion_tokens }
         - record: { completion_tokens: "{{ tokens }}" }

@@ -33,6 +33,11 @@ async fn server() -> Served {
         "/private" => response("200 OK", "", CHAT),
         "/lines" => Reply::SendAndClose(b"HTTP/1.1 200 OK\r\n\r\n{\"n\":1}\n{\"n\":2}".to_vec()),
         "/gzip" => Reply::Send([&b"HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\n\r\n"[..], GZIPPED].concat()),
+        "/cut-gzip" => {
+            Reply::SendAndClose([&b"HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\n\r\n"[..], GZIPPED].concat())
+        }
+        "/cut-event" => response("200 OK", "", "data: a\n\ndata: {\"te"),
+        "/cut-comment" => response("200 OK", "", "data: a\n\n: bye"),
         "/open" => Reply::Send(chunks("data: a\n\n")),
         "/broken" => Reply::SendAndClose(chunks("data: a\n\n")),
         "/mute" => Reply::Send(CHUNKED.into()),
@@ -90,6 +95,12 @@ async fn a_stream_ends_as_its_rules_say_or_fails() {
         ("/mute", "stream: sse, timeout: 300ms", [0, 0], "timed out after 300ms"),
         ("/mute", "stream: { format: sse, idle_timeout: 20ms }", [0, 0], "no event for 20ms"),
         ("/broken", "stream: sse", [1, 0], "response ended early"),
+        ("/cut-gzip", "stream: sse", [1, 1], "response ended early"),
+        ("/cut-gzip", "stream: { format: sse, until: b }", [1, 1], ""),
+        ("/cut-event", "stream: sse", [1, 0], "response ended early"),
+        ("/cut-comment", "stream: sse", [1, 0], ""),
+        ("/chat", "stream: { format: sse, filter: text, fail_on: tokens }", [1, 1], "an event matched `fail_on`"),
+        ("/chat", "stream: { format: sse, fail_on: { event: error } }", [1, 4], ""),
         ("/long", "stream: sse", [0, 0], "an event is longer than 8 MiB"),
         ("/error", "stream: sse", [0, 0], "status was 500"),
     ] {

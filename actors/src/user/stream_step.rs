@@ -120,10 +120,13 @@ fn take_event(
     let observer = user.context.observer.as_deref();
     let (counts, is_last, failure) = user.session.render(&user.program.templates, |renderer| {
         let matches = |condition: &EventMatch| condition.matches(event.name(), &view, &body, renderer);
+        if rules.fail_on.as_ref().is_some_and(matches) {
+            return Err("an event matched `fail_on`".to_owned());
+        }
         let counts = rules.filter.as_ref().is_none_or(matches);
         let failure = if counts { first_failure(&rules.checks, &view, &body, renderer, observer) } else { None };
-        (counts, rules.until.as_ref().is_some_and(matches), failure)
-    });
+        Ok((counts, rules.until.as_ref().is_some_and(matches), failure))
+    })?;
     if !counts {
         user.context.show(&Event::SkipsEvent);
     }

@@ -5,7 +5,7 @@ use akrida_scenario::response::Headers;
 use brotli_decompressor::{BrotliDecompressStream, BrotliResult, BrotliState, StandardAlloc};
 use bytes::{Buf as _, BytesMut};
 use flate2::bufread::GzDecoder;
-use flate2::{Decompress, FlushDecompress, Status};
+use flate2::{Crc, Decompress, FlushDecompress, Status};
 
 use crate::decompress::{GZIP_MAGIC, has_zlib_header};
 use crate::error::HttpError;
@@ -22,6 +22,8 @@ const GZIP_TRAILER_BYTES: usize = 8;
 pub(super) struct Decoder {
     input: BytesMut,
     state: State,
+    /// Of the current gzip member.
+    checksum: Crc,
 }
 
 enum State {
@@ -52,11 +54,20 @@ impl Decoder {
             // The Zstandard decoder holds a whole window back, which would delay events.
             _ => return Err(HttpError::Unsupported("a stream in another coding than gzip, deflate or br")),
         };
-        Ok(Some(Box::new(Self { input: BytesMut::new(), state })))
+        Ok(Some(Box::new(Self { input: BytesMut::new(), state, checksum: Crc::new() })))
     }
 
     pub(super) fn push(&mut self, piece: &[u8]) {
         self.input.extend_from_slice(piece);
+    }
+
+    /// Whether the coded data may end here, once all input is decoded.
+    pub(super) fn is_complete(&self) -> bool {
+        match self.state {
+            State::Header { is_first } => !is_first && self.input.first() != GZIP_MAGIC.first(),
+            State::Deflate { .. } | State::GzipTrailer | State::Brotli(_) => false,
+            State::Ended => true,
+        }
     }
 
     /// The next decoded piece, which may be empty; `None` if it needs more input.
@@ -70,12 +81,17 @@ impl Decoder {
                 let status = inflater.decompress_vec(&self.input, &mut output, FlushDecompress::None);
                 self.input.advance((inflater.total_in() - read_before) as usize);
                 let has_ended = status.map_err(|_| HttpError::UndecodableBody)? == Status::StreamEnd;
+                self.checksum.update(&output);
                 has_ended.then_some(if *is_gzip { State::GzipTrailer } else { State::Ended })
             }
-            State::GzipTrailer => (before >= GZIP_TRAILER_BYTES).then(|| {
-                self.input.advance(GZIP_TRAILER_BYTES);
-                State::Header { is_first: false }
-            }),
+            State::GzipTrailer if before < GZIP_TRAILER_BYTES => None,
+            State::GzipTrailer => {
+                let found = std::mem::take(&mut self.checksum);
+                if (self.input.get_u32_le(), self.input.get_u32_le()) != (found.sum(), found.amount()) {
+                    return Err(HttpError::UndecodableBody);
+                }
+                Some(State::Header { is_first: false })
+            }
             State::Brotli(state) => {
                 output.resize(PIECE_BYTES, 0);
                 let (mut left, mut read, mut room, mut written) = (before, 0, PIECE_BYTES, 0);
@@ -176,6 +192,34 @@ mod tests {
             // One uncompressed meta-block of 9 bytes, and no last one.
             assert_eq!(decode("br", b"\x0b\x04\x80data: a\n\n", size), Ok(b"data: a\n\n".to_vec()));
         }
+    }
+
+    #[test]
+    fn coded_data_is_complete_only_with_its_last_byte() {
+        macro_rules! encode {
+            ($encoder:ident) => {{
+                let mut encoder = $encoder::new(Vec::new(), Compression::fast());
+                encoder.write_all(b"data: a\n\n").and_then(|()| encoder.flush()).expect("memory");
+                encoder.finish().expect("memory")
+            }};
+        }
+        for (coding, member, members) in [
+            ("gzip", encode!(GzEncoder), 2),
+            ("deflate", encode!(ZlibEncoder), 1),
+            ("deflate", encode!(DeflateEncoder), 1),
+            ("br", b"\x0b\x04\x80data: a\n\n\x03".to_vec(), 1),
+        ] {
+            let mut decoder = Decoder::for_response(&Coded(coding)).expect("supported").expect("a coding");
+            for (length, byte) in (1..).zip(member.repeat(members)) {
+                decoder.push(&[byte]);
+                while decoder.next().expect("valid").is_some() {}
+                assert_eq!(decoder.is_complete(), length % member.len() == 0, "{length} bytes of {coding}");
+            }
+        }
+        let mut damaged = encode!(GzEncoder);
+        let checksum_at = damaged.len() - GZIP_TRAILER_BYTES;
+        damaged[checksum_at] ^= 1;
+        assert_eq!(decode("gzip", &damaged, 9), Err(HttpError::UndecodableBody));
     }
 
     #[test]

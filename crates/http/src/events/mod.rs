@@ -47,7 +47,7 @@ impl EventReader {
     /// The next event; `None` at the end of the body. Nothing is lost if its future is dropped.
     ///
     /// # Errors
-    /// When the connection breaks, the body cannot be decoded, or an event is too long.
+    /// When the connection breaks, the body is cut off or cannot be decoded, or an event is too long.
     pub async fn next(&mut self) -> Result<Option<StreamEvent>, HttpError> {
         loop {
             // A server that never pauses must hold up neither other users nor the timeout.
@@ -66,7 +66,7 @@ impl EventReader {
                 OpenBody::Http1(body) => body.read().await,
                 OpenBody::Http2(body) => body.read().await,
             };
-            let Some(piece) = piece? else { return Ok(self.parser.finish()) };
+            let Some(piece) = piece? else { return self.finish() };
             self.received_at = Instant::now();
             self.content_bytes += piece.len() as u64;
             match &mut self.decoder {
@@ -74,6 +74,16 @@ impl EventReader {
                 None => self.unparsed = piece,
             }
         }
+    }
+
+    /// The body has ended. A proxy may frame it correctly although its upstream broke off, so the content is checked too.
+    fn finish(&mut self) -> Result<Option<StreamEvent>, HttpError> {
+        let is_within_coding =
+            self.content_bytes > 0 && self.decoder.as_ref().is_some_and(|decoder| !decoder.is_complete());
+        if is_within_coding || self.parser.is_within_field() {
+            return Err(HttpError::EndedEarly);
+        }
+        Ok(self.parser.finish())
     }
 
     /// When the bytes were read that completed the last event.

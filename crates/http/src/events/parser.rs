@@ -87,6 +87,13 @@ impl Parser {
         Ok(None)
     }
 
+    /// Whether the input so far ends within a line that belongs to a server-sent event.
+    pub(super) fn is_within_field(&self) -> bool {
+        let line = &self.unfinished;
+        let begins = |field: &str| line.starts_with(field.as_bytes()) || field.as_bytes().starts_with(line);
+        self.format == StreamFormat::Sse && !line.is_empty() && ["data:", "event:", "id:"].into_iter().any(begins)
+    }
+
     /// The input has ended. A last line of NDJSON needs no line end; an unfinished server-sent event is discarded.
     pub(super) fn finish(&mut self) -> Option<StreamEvent> {
         if self.format == StreamFormat::Sse { None } else { self.unfinished_line() }

@@ -49,7 +49,7 @@ tables! {
         "multipart" "body" "auth" "timeout" "redirects" "stream" "check" "extract"
     ];
     /// The value of `stream` when it gives more than the format.
-    STREAM = "stream" ["format" "filter" "until" "count" "for" "idle_timeout"];
+    STREAM = "stream" ["format" "filter" "until" "count" "for" "idle_timeout" "fail_on"];
     /// A condition on an event of a stream.
     EVENT_MATCH = "event_match" ["event" "equals" "contains" "regex" "json"];
     /// The value of `request`.

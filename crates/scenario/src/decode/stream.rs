@@ -45,6 +45,7 @@ impl<'n> Decoder<'n> {
             format,
             filter: None,
             until: None,
+            fail_on: None,
             count: None,
             duration: None,
             idle_timeout: None,
@@ -60,6 +61,7 @@ impl<'n> Decoder<'n> {
         let known_format = format.flatten();
         let filter = self.optional(&object, "filter", |decoder, at| decoder.event_match(at, known_format));
         let until = self.optional(&object, "until", |decoder, at| decoder.event_match(at, known_format));
+        let fail_on = self.optional(&object, "fail_on", |decoder, at| decoder.event_match(at, known_format));
         let count = self.optional(&object, "count", |decoder, at| decoder.whole(at, 1, STREAM_EVENTS_MAX));
         let duration = self.optional(&object, "for", Self::stream_duration);
         let idle_timeout = self.optional(&object, "idle_timeout", Self::timeout);
@@ -68,7 +70,7 @@ impl<'n> Decoder<'n> {
             return None;
         };
         let (filter, until, count, duration, idle_timeout) = (filter?, until?, count?, duration?, idle_timeout?);
-        Some(StreamRules { filter, until, count, duration, idle_timeout, ..plain(format) })
+        Some(StreamRules { filter, until, fail_on: fail_on?, count, duration, idle_timeout, ..plain(format) })
     }
 
     fn stream_duration(&mut self, cursor: &Cursor<'n>) -> Option<Duration> {
