@@ -87,6 +87,25 @@ users: { A: { tasks: {
 }
 
 #[test]
+fn a_stream_fails_if_the_server_ends_it_long_before_its_duration() {
+    let target = target();
+    for (call, fails) in [
+        ("Watch, message: { id: 1, count: 2 }", true),
+        ("Watch, message: { id: 1, count: 2 }, max_replies: 3", true),
+        ("Watch, message: { id: 1, count: 2 }, max_replies: 2", false),
+        ("Watch, check: { status: NOT_FOUND }", false),
+        ("Quote, messages: []", true),
+        ("Quote, message: { id: 1 }", false),
+        ("AddAll, message: { id: 1 }", false),
+    ] {
+        let scenario = format!("users: {{ A: {{ tasks: {{ t: [ {{ grpc: shop.Cart/{call}, for: 1m }} ] }} }} }}");
+        let ended = debug(&scenario, &target.url(), &[]);
+        let found = (ended.code, ended.stdout.contains("the stream ended before 60s were over"));
+        assert_eq!(found, (Some(i32::from(fails)), fails), "{call}: {}", ended.stdout);
+    }
+}
+
+#[test]
 fn a_call_goes_only_to_allowed_hosts() {
     let (target, other) = (target(), TcpListener::bind("127.0.0.1:0").expect("binds"));
     other.set_nonblocking(true).expect("a socket");

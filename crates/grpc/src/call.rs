@@ -106,6 +106,10 @@ pub struct Outcome {
     pub exchanges: u32,
     /// The size of all replies as they were sent.
     pub content_bytes: u64,
+    /// How many replies came.
+    pub replies: u64,
+    /// Whether the client had ended its side.
+    pub is_closed: bool,
     /// How it began.
     pub head: Rc<RequestHead>,
     /// The first message that was sent, with its prefix.
@@ -283,6 +287,8 @@ impl Call {
             phases: self.client.phases(self.began),
             exchanges: meter.exchanges_over(),
             content_bytes: self.content_bytes,
+            replies: self.replies,
+            is_closed: self.is_closed,
             head: self.head,
             first_message: self.first_message,
         };

@@ -9,6 +9,7 @@
 //! - [`step`]: the step of scenario files
 
 pub mod call;
+mod early_end;
 pub mod encode;
 pub mod framing;
 pub mod head;

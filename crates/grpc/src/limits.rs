@@ -31,3 +31,6 @@ pub const STREAM_TIME_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// Longest deadline; a longer one is shortened to this.
 pub const DEADLINE_MAX: Duration = Duration::from_secs(365 * 86_400);
+
+/// The share of its `for` after which the server may end a stream: one that sends for just as long ends a little earlier.
+pub const STREAM_DURATION_PERCENT_MIN: u32 = 90;

@@ -245,7 +245,7 @@ impl GrpcProgram {
     /// Checks, extracts and records. Replies are decoded only here, so that it is no part of the latency.
     fn record(&self, user: &mut Runner, Attempt { endpoint, method, outcome, replies }: &Attempt<'_>) -> Flow {
         let (checks, extracts) = (&self.request.checks, &self.request.extracts);
-        let mut failure = outcome.failure(&self.step.expected);
+        let mut failure = outcome.failure(&self.step.expected).or_else(|| self.step.early_end(method, outcome));
         let mut has_variables = extracts.is_empty();
         if let (Ok(status), false) = (&outcome.result, checks.is_empty() && extracts.is_empty()) {
             let decoded = if self.reads_replies { json::of_replies(method, replies) } else { Ok(Vec::new()) };
