@@ -16,6 +16,7 @@ use awc::error::{ConnectError, SendRequestError};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 
+use crate::Method;
 use crate::connect::UserConnector;
 use crate::error::{HttpError, ResponseDefect};
 use crate::header_name::CONNECTION;
@@ -24,7 +25,6 @@ use crate::meter::Meter;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderValue, Method};
 
 /// One user's awc client.
 pub(super) struct AwcTransport {
@@ -78,9 +78,10 @@ impl AwcTransport {
             headers.insert(HOST, exchange.target.host_header().clone());
         }
         if let Some(cookie) = exchange.cookie {
-            let all: Vec<_> = headers.get_all(COOKIE).chain([cookie]).map(HeaderValue::as_bytes).collect();
-            let all = HeaderValue::from_bytes(&all.join(&b"; "[..]));
-            headers.insert(COOKIE, all.unwrap_or_else(|_| cookie.clone()));
+            headers.remove(COOKIE);
+            if !cookie.is_empty() {
+                headers.insert(COOKIE, cookie.clone());
+            }
         }
         if close { request.force_close() } else { request }
     }

@@ -11,13 +11,13 @@ use akrida_model::stats::recorder::Phases;
 use akrida_scenario::connection::ConnectionRules;
 
 use crate::connect::{Network, UserConnector};
-use crate::cookies::Cookies;
+use crate::cookies::{Cookies, set_by_redirect};
 use crate::error::HttpError;
 use crate::http2::duplex::DuplexClient;
 use crate::last_hop::LastHop;
 use crate::meter::Meter;
 use crate::observe::Watch;
-use crate::redirect::next_hop;
+use crate::redirect::{Hop, next_hop};
 use crate::request::{Outgoing, is_idempotent};
 use crate::response::Response;
 use crate::target::Target;
@@ -170,11 +170,11 @@ impl<T: Transport> Session<T> {
     async fn follow(&mut self, request: &Outgoing, last: &mut LastHop) -> Result<Response, HttpError> {
         let mut followed = 0;
         loop {
-            let (method, target, with_body) = match &last.redirect {
-                None => (&request.method, &request.target, true),
-                Some(hop) => (&hop.method, &hop.target, hop.with_body),
+            let (method, target) = match &last.redirect {
+                None => (&request.method, &request.target),
+                Some(hop) => (&hop.method, &hop.target),
             };
-            let response = self.exchange(request, method, target, with_body, &mut last.cookie).await?;
+            let response = self.exchange(request, method, target, last.redirect.as_deref(), &mut last.cookie).await?;
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
                 // Only that of the last response matters: nobody reads what a redirect says.
@@ -184,7 +184,11 @@ impl<T: Transport> Session<T> {
                 return Err(HttpError::TooManyRedirects(request.redirects_max));
             }
             followed += 1;
-            next.with_body &= with_body;
+            next.cookies = set_by_redirect(&response.headers, &last.exchange(request));
+            if let Some(previous) = &last.redirect {
+                next.with_body &= previous.with_body;
+                next.cookies.extend(previous.cookies.iter().take(limits::COOKIES_OF_SERVER_MAX).cloned());
+            }
             *last = LastHop { redirect: Some(Rc::new(next)), cookie: None };
         }
     }
@@ -195,14 +199,15 @@ impl<T: Transport> Session<T> {
         request: &Outgoing,
         method: &Method,
         target: &Target,
-        with_body: bool,
+        redirect: Option<&Hop>,
         cookie: &mut Option<HeaderValue>,
     ) -> Result<Response, HttpError> {
         self.connector.network.check_allowed(target)?;
+        let with_body = redirect.is_none_or(|hop| hop.with_body);
         let with_secrets = request.target.may_share_secrets(target);
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
-        *cookie = self.cookies.header(&exchange);
+        *cookie = self.cookies.header(&exchange, redirect);
         exchange.cookie = cookie.as_ref();
         let mut retries = 0;
         let response = loop {
@@ -230,7 +235,7 @@ impl<T: Transport> Session<T> {
         self.connector.network.check_allowed(target)?;
         let (method, with_body, with_secrets, proxy) = (&Method::GET, false, true, None);
         let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
-        *cookie = self.cookies.header(&exchange);
+        *cookie = self.cookies.header(&exchange, None);
         exchange.cookie = cookie.as_ref();
         let (socket, headers) = Box::pin(websocket::open(&self.connector, &exchange)).await?;
         self.cookies.keep(&headers, &exchange);

@@ -10,7 +10,8 @@ use cookie_store::{Cookie, CookieExpiration, CookieStore};
 use jiff::Timestamp;
 use url::Url;
 
-use crate::header_name::HOST;
+use crate::header_name::{COOKIE, HOST};
+use crate::redirect::Hop;
 use crate::response::ResponseHeaders;
 use crate::transport::Exchange;
 use crate::{HeaderValue, cookie_date, limits};
@@ -40,25 +41,50 @@ impl Cookies {
         forget_surplus(jar, &url);
     }
 
-    /// The value of `Cookie` for a request, if there are cookies for its server.
-    pub(super) fn header(&self, exchange: &Exchange<'_>) -> Option<HeaderValue> {
-        let jar = self.0.as_ref()?.borrow();
-        let url = place(exchange)?;
-        let mut cookies = jar.matches(&url);
-        // Of two with the same name, servers take the first. Those of equal paths stay in the order in which they came
-        // (RFC 6265, section 5.4).
-        cookies.sort_by_key(|cookie| Reverse(cookie.path.len()));
-        let mut text = String::new();
-        for (name, value) in cookies.into_iter().map(|cookie| cookie.name_value()) {
-            if !text.is_empty() {
-                text.push_str("; ");
-            }
-            text.push_str(name);
-            text.push('=');
-            text.push_str(value);
-        }
-        if text.is_empty() { None } else { HeaderValue::try_from(unescape(text)).ok() }
+    /// The whole value of `Cookie` unless it is just the request's own header; empty if none is left. A cookie in that
+    /// header hides those of its name in the jar, until a redirect replaces it.
+    #[inline]
+    pub(super) fn header(&self, exchange: &Exchange<'_>, redirect: Option<&Hop>) -> Option<HeaderValue> {
+        merge(&self.0.as_ref()?.borrow(), exchange, redirect.map_or(&[], |hop| &hop.cookies))
     }
+}
+
+fn merge(jar: &CookieStore, exchange: &Exchange<'_>, of_redirects: &[Cookie<'_>]) -> Option<HeaderValue> {
+    let url = place(exchange)?;
+    let mut cookies = jar.matches(&url);
+    if cookies.is_empty() && of_redirects.is_empty() {
+        return None;
+    }
+    // Of two with the same name, servers take the first. Those of equal paths stay in the order in which they came
+    // (RFC 6265, section 5.4).
+    cookies.sort_by_key(|cookie| Reverse(cookie.path.len()));
+    let mut text = String::new();
+    let mut append = |parts: &[&str]| {
+        if !text.is_empty() {
+            text.push_str("; ");
+        }
+        text.extend(parts.iter().copied());
+    };
+    for (_, line) in exchange.headers().filter(|(name, _)| *name == COOKIE) {
+        for pair in escape(line.as_bytes()).split(';').map(str::trim).filter(|pair| !pair.is_empty()) {
+            let name = pair.split_once('=').map_or(pair, |(name, _)| name.trim_end());
+            if !of_redirects.iter().any(|cookie| cookie.name() == name && cookie.matches(&url)) {
+                cookies.retain(|cookie| cookie.name() != name);
+                append(&[pair]);
+            }
+        }
+    }
+    for cookie in cookies {
+        append(&[cookie.name(), "=", cookie.value()]);
+    }
+    HeaderValue::try_from(unescape(text)).ok()
+}
+
+/// The cookies that a redirect sets or deletes, if the request has a `Cookie` header in which they may replace some.
+pub(super) fn set_by_redirect(headers: &ResponseHeaders, exchange: &Exchange<'_>) -> Vec<Cookie<'static>> {
+    let has_header = exchange.request.headers.iter().any(|(name, _)| *name == COOKIE);
+    let Some(url) = has_header.then(|| place(exchange)).flatten() else { return Vec::new() };
+    headers.cookies().take(limits::COOKIES_OF_SERVER_MAX).filter_map(|line| parse(line, &url)).collect()
 }
 
 /// The cookie of a `Set-Cookie` line. One with a control character is ignored: it could not be sent back.
@@ -191,7 +217,7 @@ mod tests {
     }
 
     fn sent(cookies: &Cookies, request: &Outgoing) -> Option<String> {
-        cookies.header(&exchange(request)).map(|value| value.to_str().expect("text").to_owned())
+        cookies.header(&exchange(request), None).map(|value| value.to_str().expect("text").to_owned())
     }
 
     #[test]
@@ -231,7 +257,10 @@ mod tests {
             b"HTTP/1.1 200 OK\nSet-Cookie: a=caf\xe9\nSet-Cookie: b=\x01\nSet-Cookie: \xe4=voil\xc3\xa0; X=\xff\n\n";
         let mut cookies = Cookies::default();
         cookies.keep(&ResponseHeaders::of_block(HeaderBlock::new(head, false), true), &exchange(&request));
-        assert_eq!(cookies.header(&exchange(&request)).expect("some").as_bytes(), b"a=caf\xe9; \xe4=voil\xc3\xa0");
+        assert_eq!(
+            cookies.header(&exchange(&request), None).expect("some").as_bytes(),
+            b"a=caf\xe9; \xe4=voil\xc3\xa0"
+        );
     }
 
     #[test]

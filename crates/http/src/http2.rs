@@ -211,9 +211,9 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
             request = request.header(name.as_str(), value.as_bytes());
         }
     }
-    own_cookies.extend(exchange.cookie.map(HeaderValue::as_bytes));
-    if !own_cookies.is_empty() {
-        request = request.header("cookie", own_cookies.join(&b"; "[..]));
+    let cookies = exchange.cookie.map_or_else(|| own_cookies.join(&b"; "[..]), |all| all.as_bytes().to_vec());
+    if !cookies.is_empty() {
+        request = request.header("cookie", cookies);
     }
     let length = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(Bytes::len);
     if let Some(length) = length.or(expects_body(exchange.method).then_some(0)) {

@@ -14,7 +14,7 @@ use crate::{HeaderValue, Method};
 #[derive(Clone, Debug, Default)]
 pub struct LastHop {
     pub(crate) redirect: Option<Rc<Hop>>,
-    /// From the user's jar.
+    /// As in an exchange.
     pub(crate) cookie: Option<HeaderValue>,
 }
 
@@ -48,7 +48,7 @@ impl LastHop {
         request.body.as_ref().filter(|_| self.exchange(request).with_body)
     }
 
-    fn exchange<'a>(&'a self, request: &'a Outgoing) -> Exchange<'a> {
+    pub(crate) fn exchange<'a>(&'a self, request: &'a Outgoing) -> Exchange<'a> {
         let (method, target, with_body) = match &self.redirect {
             None => (&request.method, &request.target, true),
             Some(hop) => (&hop.method, &hop.target, hop.with_body),

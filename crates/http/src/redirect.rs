@@ -2,6 +2,8 @@
 
 use std::rc::Rc;
 
+use cookie_store::Cookie;
+
 use crate::Method;
 use crate::error::HttpError;
 use crate::response::Response;
@@ -15,6 +17,8 @@ pub(super) struct Hop {
     pub(super) target: Rc<Target>,
     /// Whether the body goes along.
     pub(super) with_body: bool,
+    /// What the redirects so far have set in place of the request's own cookies.
+    pub(super) cookies: Vec<Cookie<'static>>,
 }
 
 /// Where a response sends the request; `None` when it is no redirect.
@@ -37,7 +41,12 @@ pub(super) fn next_hop(response: &Response, method: &Method, target: &Target) ->
         .and_then(|url| url.join(&location).ok())
         .and_then(|url| Target::of_url(url).ok())
         .ok_or(HttpError::InvalidRedirect)?;
-    Ok(Some(Hop { method: if keeps { method.clone() } else { Method::GET }, target: Rc::new(next), with_body: keeps }))
+    Ok(Some(Hop {
+        method: if keeps { method.clone() } else { Method::GET },
+        target: Rc::new(next),
+        with_body: keeps,
+        cookies: Vec::new(),
+    }))
 }
 
 #[cfg(test)]

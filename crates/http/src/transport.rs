@@ -25,7 +25,7 @@ pub(crate) struct Exchange<'a> {
     pub(crate) with_secrets: bool,
     /// The proxy that the request is sent to, which then needs to know the server.
     pub(crate) proxy: Option<&'a Proxy>,
-    /// The value of `Cookie` from the user's jar.
+    /// The value of `Cookie` with the user's jar, in place of the request's own. An empty one is not sent.
     pub(crate) cookie: Option<&'a HeaderValue>,
 }
 

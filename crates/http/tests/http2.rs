@@ -230,6 +230,17 @@ async fn requests_in_parallel_are_streams_of_one_connection_and_outlive_the_fail
 }
 
 #[actix_rt::test]
+async fn a_cookie_of_the_request_hides_that_of_the_jar() {
+    let server = Server::start(Vec::new()).await;
+    let mut client = client(ConnectionRules::default());
+    for (own, expected) in [("a=1", "a=1"), ("a=1", "a=1; sid=1"), ("sid=own", "sid=own")] {
+        let headers = Rc::from([(HeaderName::from_static("cookie"), HeaderValue::from_static(own))]);
+        client.send(&Outgoing { headers, ..request(&server.url(), Method::GET, None) }).await;
+        assert_eq!(server.requests.take()[0].headers()["cookie"], expected);
+    }
+}
+
+#[actix_rt::test]
 async fn a_connection_lasts_as_the_rules_say() {
     let server = Server::start(Vec::new()).await;
     let mut client = client(ConnectionRules { max_requests: Some(2), ..ConnectionRules::default() });

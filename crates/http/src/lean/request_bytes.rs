@@ -24,14 +24,16 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
         None => write_header(out, "Host", host),
     }
     let mut close = false;
-    let mut jar = exchange.cookie;
+    let mut jar = exchange.cookie.filter(|cookies| !cookies.is_empty());
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {
             // Whether the connection stays open is decided here; a wish to close it is heard.
             close |= value.eq_ignore_ascii_case(b"close");
-        } else if let Some(cookies) = jar.take_if(|_| *name == COOKIE) {
-            write_header(out, name.as_str(), &[value, b"; ", cookies.as_bytes()].concat());
+        } else if exchange.cookie.is_some() && *name == COOKIE {
+            if let Some(cookies) = jar.take() {
+                write_header(out, name.as_str(), cookies.as_bytes());
+            }
         } else if *name != HOST && *name != CONTENT_LENGTH && *name != TRANSFER_ENCODING {
             write_header(out, name.as_str(), value);
         }

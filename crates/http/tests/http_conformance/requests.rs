@@ -122,3 +122,34 @@ async fn a_redirect_stays_on_the_connection() {
         );
     }
 }
+
+#[actix_rt::test]
+async fn a_cookie_of_the_request_hides_that_of_the_jar_until_a_redirect_replaces_it() {
+    let redirect =
+        |lines: &str| answer(&[&format!("HTTP/1.1 302 Found\r\n{lines}Location: /next\r\nContent-Length: 0\r\n\r\n")]);
+    for (own, set, redirected) in [
+        ("a=1; sid=old", "sid=new", Some("a=1; sid=new")),
+        ("a=1; sid=old", "sid=; Max-Age=0", Some("a=1")),
+        ("sid=old", "sid=; Max-Age=0", None),
+        ("sid=old", "sid=new; Path=/other", Some("sid=old")),
+        ("sid=old", "sid=new; Domain=other.test", Some("sid=old")),
+    ] {
+        for transport in BOTH {
+            let script =
+                [redirect(&format!("Set-Cookie: {set}\r\n")), redirect(""), answer(&[OK]), redirect(""), answer(&[OK])];
+            let server = Server::start(vec![hold(script.concat())]).await;
+            let headers = Rc::from([(HeaderName::from_static("cookie"), HeaderValue::from_static(own))]);
+            let login = Outgoing { headers, ..request(server.address, Method::GET) };
+            let mut client = client(transport);
+            for _ in 0..2 {
+                client.send(&login).await.result.unwrap();
+            }
+            let heads = server.requests.take().concat();
+            let sent = heads
+                .iter()
+                .map(|head| str::from_utf8(head).unwrap().lines().find_map(|line| line.strip_prefix("cookie: ")));
+            let expected = [Some(own), redirected, redirected, Some(own), Some(own)];
+            assert_eq!(sent.collect::<Vec<_>>(), expected, "{set} on {transport:?}");
+        }
+    }
+}
