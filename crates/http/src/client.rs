@@ -18,8 +18,9 @@ use crate::last_hop::LastHop;
 use crate::meter::Meter;
 use crate::observe::Watch;
 use crate::redirect::{Hop, next_hop};
-use crate::request::{Outgoing, is_idempotent};
+use crate::request::Outgoing;
 use crate::response::Response;
+use crate::retry::may_retry;
 use crate::target::Target;
 use crate::transport::{AnyTransport, Exchange, Transport};
 use crate::watchdog::{Elapsed, Watchdog};
@@ -146,7 +147,7 @@ impl<'a> Began<'a> {
         meter.end_exchange();
         let result = result.unwrap_or(Err(HttpError::TimedOut(timeout)));
         // A response is over with its last byte, whatever is done with it afterwards.
-        let ended = if result.is_ok() { meter.latest() } else { Instant::now() };
+        let ended = if result.is_ok() { meter.latest() } else { meter.take_dropped_at().unwrap_or_else(Instant::now) };
         let since_start = |then: Instant| then.saturating_duration_since(at).as_micros() as u64;
         let phases = Phases {
             connect_us: meter.connect().map(|took| took.as_micros() as u64),
@@ -211,14 +212,18 @@ impl<T: Transport> Session<T> {
         exchange.cookie = cookie.as_ref();
         let mut retries = 0;
         let response = loop {
-            let result = self.once(&exchange).await;
-            self.connector.meter.end_exchange();
-            match result {
+            let error = match self.once(&exchange).await {
                 Ok(response) => break response,
-                Err(error) if retries < limits::RETRIES_MAX && self.may_repeat(&error, method) => retries += 1,
-                Err(error) => return Err(error),
+                Err(error) => error,
+            };
+            self.connector.meter.end_exchange();
+            // Boxed: it is large, and rare.
+            if !Box::pin(may_retry(&error, &exchange, &self.connector.meter)).await || retries == limits::RETRIES_MAX {
+                return Err(error);
             }
+            retries += 1;
         };
+        self.connector.meter.end_exchange();
         if proxy.is_some() && response.status == proxy::CREDENTIALS_WANTED {
             return Err(proxy::refusal(response.status));
         }
@@ -254,20 +259,6 @@ impl<T: Transport> Session<T> {
             watch.end(&result);
         }
         result
-    }
-
-    /// Whether the server hung up on a connection that was kept from before, and nothing can have been done twice: not
-    /// a byte was written, or the method is idempotent and not a byte came back (RFC 9112, section 9.3.1). What a
-    /// server refuses unseen may be retried whatever the connection (RFC 9113, section 8.7).
-    fn may_repeat(&self, error: &HttpError, method: &Method) -> bool {
-        let meter = &self.connector.meter;
-        if matches!(error, HttpError::RequestRefused(_)) {
-            return true;
-        }
-        error.is_hang_up()
-            && meter.reused()
-            && meter.first_byte().is_none()
-            && (!meter.wrote() || is_idempotent(method))
     }
 }
 

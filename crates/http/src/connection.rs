@@ -40,6 +40,9 @@ impl AsyncRead for MeteredStream {
             Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => this.meter.on_read(0),
             Poll::Ready(Err(_)) | Poll::Pending => {}
         }
+        if this.meter.ended() {
+            this.meter.keep_closed_socket(&this.stream);
+        }
         polled
     }
 }

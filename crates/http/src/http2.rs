@@ -68,7 +68,7 @@ impl Http2Transport {
                 tracing::debug!(%error, "a connection of HTTP/2 has ended");
             }
         });
-        Ok(Connection::new(target, requests, driver))
+        Ok(Connection::new(target, requests, driver, self.connector.meter.round_trip()))
     }
 
     fn is_plain_http1(&self, target: &Target) -> bool {

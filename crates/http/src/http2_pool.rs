@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
 
 use actix_http::uri::Authority;
 use actix_rt::task::JoinHandle;
@@ -35,10 +36,18 @@ pub(super) struct Connection {
     usage: Cell<Usage>,
     streams: Cell<usize>,
     counted: Counted,
+    /// When its last request ended.
+    last_used: Cell<Instant>,
+    round_trip: Duration,
 }
 
 impl Connection {
-    pub(super) fn new(target: &Target, requests: SendRequest<Bytes>, driver: JoinHandle<()>) -> Self {
+    pub(super) fn new(
+        target: &Target,
+        requests: SendRequest<Bytes>,
+        driver: JoinHandle<()>,
+        round_trip: Duration,
+    ) -> Self {
         let (authority, usage) = (target.authority().clone(), Cell::new(Usage::new()));
         Self {
             https: target.https(),
@@ -48,6 +57,8 @@ impl Connection {
             usage,
             streams: Cell::new(0),
             counted: Counted::new(),
+            last_used: Cell::new(Instant::now()),
+            round_trip,
         }
     }
 }
@@ -66,7 +77,7 @@ impl Pool {
     /// A connection to a server; without one, the caller opens it. A request waits for one other to do so, and no more:
     /// the server may not speak HTTP/2.
     pub(super) async fn lease(self: &Rc<Self>, target: &Target, user: &UserConnector) -> Result<Lease, Opening> {
-        if let Some(lease) = self.find(target, &user.rules) {
+        if let Some(lease) = self.find(target, user) {
             return Ok(lease);
         }
         let lock = self.opening_lock(target.authority());
@@ -74,7 +85,7 @@ impl Pool {
             return Err(Some(guard));
         }
         drop(lock.lock().await);
-        self.find(target, &user.rules).ok_or(None)
+        self.find(target, user).ok_or(None)
     }
 
     /// Takes a new connection. If there are too many, the one that has been unused for longest is retired.
@@ -89,7 +100,8 @@ impl Pool {
         self.begin_stream(Rc::new(connection), &user.rules)
     }
 
-    fn find(self: &Rc<Self>, target: &Target, rules: &Rc<ConnectionRules>) -> Option<Lease> {
+    fn find(self: &Rc<Self>, target: &Target, user: &UserConnector) -> Option<Lease> {
+        let UserConnector { rules, meter, .. } = user;
         let mut connections = self.connections.borrow_mut();
         connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.get().is_worn(rules));
         let at = connections
@@ -97,6 +109,8 @@ impl Pool {
             .position(|kept| kept.https == target.https() && kept.authority == *target.authority())?;
         let connection = connections.remove(at);
         drop(connections);
+        let idle = meter.latest().saturating_duration_since(connection.last_used.get());
+        meter.on_shared_connection(idle, connection.round_trip);
         Some(self.begin_stream(connection, rules))
     }
 
@@ -145,6 +159,7 @@ impl Drop for Lease {
         let connection = &self.connection;
         connection.streams.set(connection.streams.get() - 1);
         connection.counted.set_idle(connection.streams.get() == 0);
+        connection.last_used.set(Instant::now());
         if !self.is_kept {
             self.pool.connections.borrow_mut().retain(|other| !Rc::ptr_eq(other, connection));
         }

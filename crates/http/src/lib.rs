@@ -30,10 +30,8 @@
 //! logs that, so a request that it began to answer is an exchange, too.
 //!
 //! A server that closes an idle connection while the next request is on its way never reads that request, although it
-//! was written in full, and nothing the kernel tells without asking for its acknowledgement counters separates this
-//! from a server that read the request and hung up. Therefore an idle connection is asked for a pending end of stream
-//! right before it is used again ([`stream`]), which leaves a window of microseconds; within it the repeated
-//! request counts twice.
+//! was written in full. Therefore an idle connection is asked for a pending end of stream right before it is used again
+//! ([`stream`]), which leaves a window of one round trip; within it the retried request counts twice.
 //!
 //! Over HTTP/2 a request is written in full when its last frame was handed to the connection. One that the server says
 //! it has not looked at (GOAWAY, or a stream that it refused) was not sent.
@@ -66,6 +64,7 @@ pub mod raw;
 pub mod redirect;
 pub mod request;
 pub mod response;
+mod retry;
 pub mod stream;
 pub mod target;
 pub mod transport;

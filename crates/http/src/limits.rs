@@ -1,5 +1,7 @@
 //! The limits and timers of this crate.
 
+use std::time::Duration;
+
 /// Messages of a WebSocket that are kept until they are asked for; beyond it nothing is read.
 pub const WEBSOCKET_MESSAGES_KEPT_MAX: usize = 1_024;
 
@@ -23,6 +25,18 @@ pub const ZSTD_WINDOW_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// Retries of a request that the server did not process.
 pub const RETRIES_MAX: u32 = 3;
+
+/// How much later than a round trip after the request the end of a connection can still be a keep-alive race.
+pub const KEEP_ALIVE_RACE_MARGIN: Duration = Duration::from_millis(250);
+
+/// How much longer than a round trip a reset is awaited after the server has closed without a response.
+pub const RESET_MARGIN: Duration = Duration::from_millis(100);
+
+/// The longest estimate of a round trip. A slower connect has waited for something else.
+pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(500);
+
+/// The idle time from which a server's keep-alive timeout can explain that it closes a connection.
+pub const IDLE_TIMEOUT_MIN: Duration = Duration::from_millis(500);
 
 /// Cookies that are taken from one response.
 pub const COOKIES_OF_RESPONSE_MAX: usize = 1_024;

@@ -1,9 +1,12 @@
 //! Measures the request under way. A user's client and its connections share it.
 
 use std::cell::{Cell, RefCell};
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use crate::error::HttpError;
+use crate::limits::ROUND_TRIP_MAX;
+use crate::stream::Stream;
 
 /// Counts and times of one user's current exchange, and of the request that it is part of.
 ///
@@ -29,6 +32,12 @@ pub struct Meter {
     counts: Cell<bool>,
     ended: Cell<bool>,
     connect_error: RefCell<Option<HttpError>>,
+    idle: Cell<Duration>,
+    round_trip: Cell<Duration>,
+    /// The socket that the server closed without a response, until the retry is decided.
+    closed_socket: RefCell<Option<TcpStream>>,
+    /// When the server dropped the request; that is known only later.
+    dropped_at: Cell<Option<Instant>>,
 }
 
 /// An idle time below which a connection is used again without a probe: no more than one turn of the event loop.
@@ -56,6 +65,7 @@ impl Meter {
         self.first_byte.set(None);
         self.https.set(https);
         self.probe.set(idle > PROBE_AFTER);
+        self.idle.set(idle);
         self.opened.set(false);
         self.wrote.set(false);
         self.counts.set(false);
@@ -94,7 +104,7 @@ impl Meter {
         self.first_byte.get()
     }
 
-    /// When the peer was last heard, be it the end of the connection; before that, when the request began. Spares a look at
+    /// When a part of a response last came, be it its end; before that, when the request began. Spares a look at
     /// the clock to those who come right after.
     #[must_use]
     #[inline]
@@ -128,7 +138,44 @@ impl Meter {
         self.probe.take()
     }
 
+    /// How long the connection was unused before the exchange.
+    pub(super) fn idle(&self) -> Duration {
+        self.idle.get()
+    }
+
+    /// An upper estimate: the slowest connect of this client so far.
+    pub(super) fn round_trip(&self) -> Duration {
+        self.round_trip.get()
+    }
+
+    /// The exchange takes a connection that the user's clients share.
+    pub(super) fn on_shared_connection(&self, idle: Duration, round_trip: Duration) {
+        self.idle.set(idle);
+        self.round_trip.set(self.round_trip().max(round_trip));
+    }
+
+    /// Keeps the socket if the server has closed it without a response.
+    #[cold]
+    pub(super) fn keep_closed_socket(&self, stream: &Stream) {
+        if self.ended() && self.reused() && self.first_byte().is_none() {
+            self.closed_socket.replace(stream.duplicate_socket());
+        }
+    }
+
+    pub(super) fn take_closed_socket(&self) -> Option<TcpStream> {
+        self.closed_socket.take()
+    }
+
+    pub(super) fn on_dropped(&self, at: Instant) {
+        self.dropped_at.set(Some(at));
+    }
+
+    pub(super) fn take_dropped_at(&self) -> Option<Instant> {
+        self.dropped_at.take()
+    }
+
     pub(super) fn on_connected(&self, took: Duration) {
+        self.round_trip.set(self.round_trip().max(took).min(ROUND_TRIP_MAX));
         self.connect.set(Some(self.connect.get().unwrap_or_default() + took));
     }
 
@@ -177,7 +224,9 @@ impl Meter {
             return;
         }
         let now = Some(Instant::now());
-        self.latest.set(now);
+        if bytes > 0 || self.first_byte.get().is_some() {
+            self.latest.set(now);
+        }
         if bytes == 0 {
             self.ended.set(true);
         } else if self.first_byte.get().is_none() {

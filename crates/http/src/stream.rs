@@ -31,6 +31,11 @@ impl Stream {
         }
     }
 
+    /// Another handle to the socket, which keeps it open after this one is dropped.
+    pub(super) fn duplicate_socket(&self) -> Option<std::net::TcpStream> {
+        SockRef::from(self.tcp()).try_clone().ok().map(Into::into)
+    }
+
     /// Whether both sides agreed on HTTP/2 in the handshake.
     pub(super) fn is_http2(&self) -> bool {
         match self {

@@ -39,6 +39,8 @@ enum Reply {
     CancelBody,
     /// Ends the connection without a word.
     HangUp,
+    /// Ends it with a GOAWAY that includes the request.
+    Abort,
     /// Answers with this status at once, and neither reads the body nor resets the stream.
     Early(u16),
     /// Sends each piece of the body back as it comes.
@@ -49,7 +51,7 @@ enum Reply {
     Freeze,
 }
 
-use Reply::{CancelBody, Early, Echo, EchoAndGoAway, Freeze, HangUp, Mirror, Refuse, Silence};
+use Reply::{Abort, CancelBody, Early, Echo, EchoAndGoAway, Freeze, HangUp, Mirror, Refuse, Silence};
 
 /// A server whose `n`-th request gets the `n`-th reply.
 struct Server {
@@ -86,6 +88,7 @@ impl Server {
                         let reply = replies.borrow_mut().next().unwrap_or(Echo);
                         match reply {
                             HangUp => return,
+                            Abort => connection.abrupt_shutdown(Reason::INTERNAL_ERROR),
                             Freeze => std::future::pending().await,
                             reply => drop(actix_rt::spawn(answer(reply, line, body, respond))),
                         }
@@ -137,7 +140,7 @@ async fn answer(reply: Reply, line: String, mut body: RecvStream, mut respond: S
             tokio::time::sleep(Duration::from_millis(20)).await;
             stream.send_reset(Reason::CANCEL);
         }
-        HangUp | Freeze | Silence | Early(_) | Mirror => std::future::pending().await,
+        Abort | HangUp | Freeze | Silence | Early(_) | Mirror => std::future::pending().await,
     }
 }
 
@@ -364,13 +367,14 @@ async fn a_connection_that_is_closed_in_good_order_was_not_reset() {
 }
 
 #[actix_rt::test]
-async fn a_connection_that_is_cut_repeats_only_what_may_be() {
-    for (method, expected) in [
-        (Method::GET, ["200 GET /path 0 x1", "200 GET /path 0 x2", "200 GET /path 0 x1"]),
-        (Method::POST, ["200 POST /path 0 x1", "connection closed before the response x1", "200 POST /path 0 x1"]),
-    ] {
-        let (found, connections) = lines(vec![Echo, HangUp], method, 3).await;
-        assert_eq!((&found[..], connections), (&expected.map(str::to_owned)[..], 2));
+async fn a_request_that_the_server_read_and_dropped_fails() {
+    for reply in [HangUp, Abort] {
+        for method in [Method::GET, Method::POST] {
+            let echo = format!("200 {method} /path 0 x1");
+            let (found, connections) = lines(vec![Echo, reply], method, 3).await;
+            assert_eq!(found, [&echo, "connection closed before the response x1", &echo], "{reply:?}");
+            assert_eq!(connections, 2);
+        }
     }
 }
 

@@ -79,7 +79,8 @@ pub(super) async fn converse(
         }
         unwritten => poll_early(unwritten, &mut reader, stream, cx, scratch, meter),
     })
-    .await?;
+    .await
+    .inspect_err(|_| meter.keep_closed_socket(stream))?;
     let received = reader.finish()?;
     Ok(Received { reusable: received.reusable && reusable, ..received })
 }

@@ -50,13 +50,20 @@ async fn a_connection_that_the_server_closed_while_idle_costs_nothing() {
 }
 
 #[actix_rt::test]
-async fn a_request_is_sent_twice_only_if_it_may_be() {
+async fn a_request_that_crosses_the_close_of_its_connection_is_retried() {
     for transport in BOTH {
-        for (method, expected) in [
-            (Method::GET, vec!["200 ok 2B x1", "200 ok 2B x2"]),
-            (Method::PUT, vec!["200 ok 2B x1", "200 ok 2B x2"]),
-            (Method::POST, vec!["200 ok 2B x1", "connection closed before the response x1"]),
-        ] {
+        let scripts = vec![[answer(&[OK]), vec![Step::CloseUnread]].concat(), answer(&[OK])];
+        let (lines, connections) = play(transport, scripts, gets::<2>, false).await;
+        assert_eq!(lines, ["200 ok 2B x1", "200 ok 2B x2"], "{transport:?}");
+        assert_eq!(connections, [1, 1], "{transport:?}");
+    }
+}
+
+#[actix_rt::test]
+async fn a_request_that_the_server_read_and_dropped_fails() {
+    let expected = ["200 ok 2B x1", "connection closed before the response x1"];
+    for transport in BOTH {
+        for method in [Method::GET, Method::PUT, Method::POST] {
             // The second request is read and not answered.
             let scripts = vec![[answer(&[OK]), vec![Step::Request]].concat(), answer(&[OK])];
             let requests = |address| vec![request(address, method.clone()); 2];

@@ -21,6 +21,8 @@ pub(crate) enum Step {
     Send(Vec<u8>),
     /// Breaks the connection off with a reset.
     Reset,
+    /// Closes when the next request has arrived, without reading it.
+    CloseUnread,
     /// Waits for the client to close.
     Hold,
     /// Keeps the connection and reads nothing.
@@ -103,6 +105,10 @@ async fn follow(script: Vec<Step>, mut stream: TcpStream, mut on_request: impl F
                 }
             }
             Step::Reset => socket2::SockRef::from(&stream).set_linger(Some(Duration::ZERO)).unwrap(),
+            Step::CloseUnread => {
+                stream.peek(&mut [0]).await.unwrap();
+                return stream.shutdown().await.unwrap();
+            }
             Step::Hold => {
                 let _ = stream.read(&mut [0; 1_024]).await;
             }

@@ -69,7 +69,8 @@ impl LeanTransport {
                 poll_early(unwritten, &mut reader, stream, cx, scratch, meter).map_ok(|reusable| (true, reusable))
             }
         })
-        .await?;
+        .await
+        .inspect_err(|_| meter.keep_closed_socket(stream))?;
         if !reader.status().is_some_and(is_streamed) {
             let received = reader.finish()?;
             self.keep(connection, is_reusable && received.reusable);
