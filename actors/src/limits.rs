@@ -26,9 +26,6 @@ pub const ROW_LEASE_MIN: u64 = 64;
 /// How long the rows that a worker leases should last.
 pub const ROW_LEASE_SPAN: Duration = Duration::from_secs(10);
 
-/// How long a user waits for the other side to close a WebSocket.
-pub const WEBSOCKET_CLOSE_WAIT: Duration = Duration::from_secs(1);
-
 /// Time that requests in flight get to end once their user was told to stop without a stop time-out.
 pub const STOP_GRACE: Duration = Duration::from_secs(1);
 

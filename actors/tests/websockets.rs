@@ -7,6 +7,8 @@ use std::rc::Rc;
 use actix_http::ws::{CloseCode, OpCode, Parser, hash_key};
 use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
+use akrida_actors::user::actor::Stop;
+use akrida_actors::user::context::StopMode;
 use akrida_actors::user::functions;
 use akrida_http::HttpOptions;
 use akrida_model::stats::endpoint::EndpointKey;
@@ -31,6 +33,8 @@ enum Step {
     Close(CloseCode),
     /// Ends the connection.
     Hang,
+    /// Waits for 50 ms.
+    Pause,
 }
 
 use Step::{Close, Hang, Raw, Read, Send};
@@ -102,6 +106,7 @@ where
             Raw(bytes) => output.extend_from_slice(bytes),
             Close(code) => Parser::write_close(&mut output, Some(code.into()), false),
             Hang => return,
+            Step::Pause => tokio::time::sleep(std::time::Duration::from_millis(50)).await,
         }
         if stream.write_all(&output).await.is_err() || stream.flush().await.is_err() {
             return;
@@ -116,6 +121,7 @@ async fn read_frame<S: AsyncRead + Unpin>(stream: &mut S, input: &mut BytesMut, 
             let content = String::from_utf8_lossy(&content.unwrap_or_default()).into_owned();
             seen.borrow_mut().push(match code {
                 OpCode::Binary => format!("binary {content}"),
+                OpCode::Ping => "ping".to_owned(),
                 OpCode::Pong => format!("pong {content}"),
                 OpCode::Close => "close".to_owned(),
                 _ => content,
@@ -344,4 +350,45 @@ users:
     let measured = crate::support::run(scenario, &format!("http://{address}")).await;
     assert_eq!(failures(&measured), [("cannot extract id: $.id found nothing".to_owned(), 1)]);
     assert_eq!((counts(&measured), seen.borrow().len()), ((2, 1, 1), 2));
+}
+
+#[actix::test]
+async fn a_user_that_is_stopped_sends_a_close_frame() {
+    for (step, scheme) in [("wait: 1h", "http"), ("wait: 1h", "https"), ("expect: never", "http")] {
+        let (address, seen) = serve(None, Vec::new(), scheme == "https").await;
+        let tls = build(&TlsOptions { insecure: true, ..TlsOptions::default() }).unwrap();
+        let http = HttpOptions { tls: Some(tls), ..HttpOptions::default() };
+        let scenario = once(&format!("- {{ websocket: /x, steps: [ send: a, {step} ] }}"));
+        let users = Users::with(&scenario, &format!("{scheme}://{address}"), http, functions::register);
+        let user = users.start();
+        crate::support::until(|| seen.borrow().len() == 2).await;
+        user.do_send(Stop(StopMode::Now));
+        assert_eq!(failures(&users.end().await), []);
+        crate::support::until(|| seen.borrow().len() == 3).await;
+        assert_eq!(seen.borrow()[1..], ["a", "close"], "{step} over {scheme}");
+    }
+}
+
+#[actix::test]
+async fn pings_are_sent_while_a_user_waits_and_need_an_answer() {
+    let (address, seen) = serve(None, vec![Read, Read, say("a")], false).await;
+    let steps = "- { websocket: /x, ping_interval: 5ms, steps: [ expect: a ] }";
+    assert_eq!(counts(&converse(steps, &format!("http://{address}")).await), (2, 0, 1));
+    assert_eq!(seen.borrow()[1..3], ["ping", "ping"]);
+    let (found, _) = failure_of(None, Vec::new(), "  ping_interval: 50ms\n  timeout: 1s\n  steps: [ wait: 1h ]").await;
+    assert_eq!(found, [("no pong within 1s".to_owned(), 1)]);
+}
+
+#[actix::test]
+async fn outstanding_replies_are_measured_from_their_messages() {
+    for (keys, delay) in [
+        ("steps: [ send: a, send: b, expect: a, expect: b ]", Step::Pause),
+        ("pipelined: true, steps: [ send: a, send: b, wait: 50ms, send: c, expect: a, expect: b ]", Read),
+    ] {
+        let (address, _) = serve(None, vec![Read, Read, delay, say("a"), say("b")], false).await;
+        let measured = converse(&format!("- {{ websocket: /x, {keys} }}"), &format!("http://{address}")).await;
+        let replies = measured.endpoints.get(&EndpointKey::request("WS", "/x")).unwrap();
+        assert_eq!(counts(&measured), (3, 0, 1), "{keys}");
+        assert!(replies.latency.min_us() >= Some(50_000), "{keys}: {replies:?}");
+    }
 }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use akrida_http::error::HttpError;
 use akrida_http::observe::Event;
+use akrida_http::websocket::replies::PendingReplies;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_scenario::body::ParsedBody;
@@ -23,7 +24,6 @@ use super::recording::Exchanged;
 use super::runner::{Flow, Runner};
 use super::steps::LOOP_INDEX;
 use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
-use crate::limits;
 
 /// The close code of a connection that has served its purpose (RFC 6455, section 7.4.1).
 const NORMAL_CLOSURE: u16 = 1000;
@@ -35,8 +35,7 @@ struct Conversation {
     opening: EndpointId,
     /// How long to wait for a message unless its step says otherwise.
     timeout: Duration,
-    /// When something was last done that the next awaited message may answer.
-    asked: Option<Instant>,
+    pending: PendingReplies,
 }
 
 /// Why a conversation ended before its last step.
@@ -70,8 +69,12 @@ impl Runner {
         let opened = Exchanged { latency, ended, phases, failure: failure.as_deref(), content_bytes: 0 };
         let exchange = HttpExchange { request: &outgoing, last_hop: &outcome.last_hop, response: None };
         self.record_exchange(endpoint, &opened, Some(&exchange));
-        let Ok(socket) = outcome.result else { return program.after_failure() };
-        let mut conversation = Conversation { socket, opening: endpoint, timeout: outgoing.timeout, asked: None };
+        let Ok(mut socket) = outcome.result else { return program.after_failure() };
+        if let Some(interval) = program.ping_interval {
+            socket.ping_every(interval, outgoing.timeout);
+        }
+        let pending = PendingReplies::new(program.is_pipelined);
+        let mut conversation = Conversation { socket, opening: endpoint, timeout: outgoing.timeout, pending };
         let conversed = self.converse(&mut conversation, &program.steps).await;
         let flow = match conversed.and_then(|()| self.check_connection(&conversation)) {
             Ok(()) => Flow::Continue,
@@ -79,8 +82,7 @@ impl Runner {
             Err(Ended::By(flow)) => flow,
         };
         if flow != Flow::Cut {
-            // A server that does not say goodbye is left behind.
-            let _ = tokio::time::timeout(limits::WEBSOCKET_CLOSE_WAIT, conversation.socket.close()).await;
+            conversation.socket.close().await;
         }
         flow
     }
@@ -168,7 +170,7 @@ impl Runner {
     ) -> Result<(), Ended> {
         if matches!(action, Action::Request(_) | Action::Stream(_) | Action::Parallel(_)) {
             // What it brings about may be told here before it is answered itself.
-            conversation.asked.get_or_insert_with(Instant::now);
+            conversation.pending.on_request(Instant::now());
         }
         let socket = &mut conversation.socket;
         let reading = async {
@@ -213,7 +215,7 @@ impl Runner {
         self.permitted().await?;
         self.context.show(&Event::SendsMessage(&content));
         let (began, timeout) = (Instant::now(), conversation.timeout);
-        conversation.asked = Some(began);
+        conversation.pending.on_send(began).map_err(|error| self.exception(&error.to_string()))?;
         let sent = tokio::time::timeout(timeout, conversation.socket.send(kind, &content)).await;
         let Err(error) = sent.unwrap_or(Err(HttpError::TimedOut(timeout))) else { return Ok(()) };
         self.record_failed(conversation.opening, began, &error.to_string());
@@ -223,12 +225,13 @@ impl Runner {
     /// Waits for a message and takes what is asked of it.
     async fn expect(&mut self, conversation: &mut Conversation, expected: &ExpectProgram) -> Result<(), Ended> {
         let endpoint = self.endpoint_of(&expected.endpoint).map_err(|reason| self.exception(&reason))?;
-        let is_reply = conversation.asked.is_some();
-        let since = conversation.asked.take().unwrap_or_else(Instant::now);
+let began = Instant::now();
+        let asked = conversation.pending.latency_start(began);
+        let since = asked.unwrap_or(began);
         let timeout = expected.timeout.unwrap_or(conversation.timeout);
         let found = {
             let mut in_flight = InFlight::new(self, endpoint, Start::At(since));
-            if !is_reply || expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
+            if asked.is_none() || expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
                 in_flight.mark_waiting();
             }
             let matching = pin!(self.matching(&mut conversation.socket, expected, since));
@@ -247,6 +250,8 @@ impl Runner {
                 return Err(Ended::Failed);
             }
         };
+        let since = conversation.pending.latency_start(message.at).unwrap_or(began);
+        conversation.pending.on_reply();
         let latency = message.at.saturating_duration_since(since);
         let view = view_of(&message, latency);
         let failure = self.extract_all(&expected.extracts, &view, &ParsedBody::of(&view));

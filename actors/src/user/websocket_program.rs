@@ -19,6 +19,8 @@ use super::runner::Flow;
 pub(super) struct WebSocketProgram {
     pub(super) opening: RequestProgram,
     pub(super) steps: Box<[SocketAction]>,
+    pub(super) ping_interval: Option<Duration>,
+    pub(super) is_pipelined: bool,
     /// Whether later steps may need variables that it sets.
     sets_variables: bool,
 }
@@ -58,6 +60,8 @@ impl WebSocketProgram {
         Self {
             opening: RequestProgram::compile(compiler, &conversation.opening),
             steps: actions(compiler, &conversation.steps, false),
+            ping_interval: conversation.ping_interval,
+            is_pipelined: conversation.is_pipelined,
             sets_variables: conversation.sets_variables(),
         }
     }

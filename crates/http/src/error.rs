@@ -32,6 +32,12 @@ pub enum HttpError {
     /// The server ended a WebSocket, with this code if it said goodbye.
     #[error("WebSocket closed by the server{}", .0.map(|code| format!(" (code {code})")).unwrap_or_default())]
     WebSocketClosed(Option<u16>),
+    /// Nothing came over a WebSocket for so long after a ping.
+    #[error("no pong within {0:?}")]
+    NoPong(Duration),
+    /// A pipelined WebSocket is too far ahead of its replies.
+    #[error("more than {} pipelined messages await their `expect`", limits::WEBSOCKET_PENDING_REPLIES_MAX)]
+    TooManyPendingReplies,
     /// The server broke an exchange over HTTP/2 off.
     #[error("HTTP/2: {0}")]
     Http2(Box<str>),

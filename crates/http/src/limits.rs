@@ -5,6 +5,12 @@ use std::time::Duration;
 /// Messages of a WebSocket that are kept until they are asked for; beyond it nothing is read.
 pub const WEBSOCKET_MESSAGES_KEPT_MAX: usize = 1_024;
 
+/// Messages of a WebSocket whose time of sending is kept for their replies.
+pub const WEBSOCKET_PENDING_REPLIES_MAX: usize = 1_024;
+
+/// How long a user waits for the other side to close a WebSocket.
+pub const WEBSOCKET_CLOSE_WAIT: Duration = Duration::from_secs(1);
+
 /// Bytes of a response body kept for checks and extractions; the rest is read, counted and dropped.
 pub const BODY_KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
 

@@ -1,14 +1,22 @@
 //! A WebSocket (RFC 6455): its handshake and its messages. No type of the library behind it leaves this module.
 
+mod ping;
+pub mod replies;
+
 use std::collections::VecDeque;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use actix_http::ws::{CloseCode, OpCode, Parser, ProtocolError, hash_key};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::{Bytes, BytesMut};
+use futures_util::FutureExt as _;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::runtime::Handle;
+use tokio::time::{sleep_until, timeout, timeout_at};
 
+use self::ping::PingSchedule;
 use crate::connect::UserConnector;
 use crate::error::HttpError;
 use crate::lean::header_block::HeaderBlock;
@@ -19,7 +27,7 @@ use crate::response::ResponseHeaders;
 use crate::stream::Stream;
 use crate::transport::Exchange;
 
-/// An open WebSocket.
+/// An open WebSocket. Dropped, it sends a Close frame without waiting.
 pub struct WebSocket {
     stream: Stream,
     input: BytesMut,
@@ -31,6 +39,8 @@ pub struct WebSocket {
     inbox_bytes: usize,
     /// Why nothing more will come.
     ended: Option<HttpError>,
+    pings: Option<PingSchedule>,
+    is_closing: bool,
 }
 
 /// A message.
@@ -68,7 +78,7 @@ pub(super) async fn open(
     exchange: &Exchange<'_>,
 ) -> Result<(WebSocket, ResponseHeaders), HttpError> {
     let (meter, target, began) = (&connector.meter, exchange.target, Instant::now());
-    meter.begin_exchange(target.https(), std::time::Duration::ZERO);
+    meter.begin_exchange(target.https(), Duration::ZERO);
     let mut stream = connector.connect(target.authority().host(), target.port(), true).await?;
     let key = BASE64.encode(fastrand::u128(..).to_ne_bytes());
     let mut opening = Vec::new();
@@ -111,11 +121,26 @@ pub(super) async fn open(
         return Err(HttpError::InvalidWebSocket);
     }
     let (output, unfinished, inbox) = (BytesMut::new(), None, VecDeque::new());
-    let socket = WebSocket { stream, input, output, unfinished, inbox, inbox_bytes: 0, ended: None };
+    let socket = WebSocket {
+        stream,
+        input,
+        output,
+        unfinished,
+        inbox,
+        inbox_bytes: 0,
+        ended: None,
+        pings: None,
+        is_closing: false,
+    };
     Ok((socket, ResponseHeaders::of_block(answer, true)))
 }
 
 impl WebSocket {
+    /// Sends pings while it is read. Reading fails if nothing comes within `timeout` of one.
+    pub fn ping_every(&mut self, interval: Duration, timeout: Duration) {
+        self.pings = Some(PingSchedule::new(interval, timeout, Instant::now()));
+    }
+
     /// Sends a message. It is written when this returns.
     ///
     /// # Errors
@@ -153,7 +178,7 @@ impl WebSocket {
             let full = self.inbox.len() >= limits::WEBSOCKET_MESSAGES_KEPT_MAX
                 || self.inbox_bytes >= limits::BODY_KEPT_BYTES_MAX;
             if full {
-                std::future::pending::<()>().await;
+                return self.keep_pinging().await;
             }
             match self.read().await {
                 Ok(message) => {
@@ -180,8 +205,14 @@ impl WebSocket {
         self.ended.as_ref()
     }
 
-    /// Says goodbye and waits until the peer has done so, or has gone.
+    /// Sends a Close frame, and waits a moment for that of the peer.
     pub async fn close(mut self) {
+        let _ = timeout(limits::WEBSOCKET_CLOSE_WAIT, self.exchange_close_frames()).await;
+    }
+
+    async fn exchange_close_frames(&mut self) {
+        self.pings = None;
+        self.is_closing = true;
         Parser::write_close(&mut self.output, Some(CloseCode::Normal.into()), true);
         if self.flush().await.is_err() {
             return;
@@ -221,13 +252,44 @@ impl WebSocket {
                 }
                 continue;
             }
-            if !self.output.is_empty() {
-                self.flush().await?;
+            self.write_control_frames().await?;
+            self.await_input().await?;
+        }
+    }
+
+    /// Writes pongs, and a ping if one is due.
+    async fn write_control_frames(&mut self) -> Result<(), HttpError> {
+        if self.pings.as_mut().is_some_and(|pings| pings.take_due(Instant::now())) {
+            Parser::write_message(&mut self.output, b"", OpCode::Ping, true, true);
+        }
+        if self.output.is_empty() { Ok(()) } else { self.flush().await }
+    }
+
+    /// Reads more bytes, unless a ping is due first.
+    async fn await_input(&mut self) -> Result<(), HttpError> {
+        let reading = read_more(&mut self.stream, &mut self.input);
+        let read = match &mut self.pings {
+            None => reading.await,
+            Some(pings) => {
+                let Ok(read) = timeout_at(pings.wake_at().into(), reading).await else {
+                    return pings.check_deadline(Instant::now());
+                };
+                pings.on_input();
+                read
             }
-            if read_more(&mut self.stream, &mut self.input).await? == 0 {
-                return Err(HttpError::WebSocketClosed(None));
+        };
+        if read? == 0 { Err(HttpError::WebSocketClosed(None)) } else { Ok(()) }
+    }
+
+    /// Keeps the connection alive while nothing is read.
+    async fn keep_pinging(&mut self) -> HttpError {
+        while let Some(pings) = &self.pings {
+            sleep_until(pings.next_ping.into()).await;
+            if let Err(error) = self.write_control_frames().await {
+                return error;
             }
         }
+        std::future::pending().await
     }
 
     /// Takes a frame; a message that is complete with it.
@@ -258,6 +320,28 @@ impl WebSocket {
             OpCode::Text | OpCode::Binary | OpCode::Bad => return Err(HttpError::InvalidWebSocket),
         }
         Ok(None)
+    }
+}
+
+impl Drop for WebSocket {
+    fn drop(&mut self) {
+        if self.is_closing {
+            return;
+        }
+        Parser::write_close(&mut self.output, Some(CloseCode::Away.into()), true);
+        if let Some(Ok(())) = tokio::task::unconstrained(self.flush()).now_or_never()
+            && let Ok(runtime) = Handle::try_current()
+            && let Some(socket) = self.stream.duplicate_socket()
+        {
+            runtime.spawn(discard_input(socket));
+        }
+    }
+}
+
+/// Reads until the peer closes. Unread input would reset the connection, perhaps before the Close frame is read.
+async fn discard_input(socket: std::net::TcpStream) {
+    if let Ok(mut socket) = TcpStream::from_std(socket) {
+        let _ = timeout(limits::WEBSOCKET_CLOSE_WAIT, tokio::io::copy(&mut socket, &mut tokio::io::sink())).await;
     }
 }
 

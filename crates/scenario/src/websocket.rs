@@ -22,6 +22,10 @@ pub struct WebSocket {
     pub opening: Request,
     /// What is done while it is open, in order.
     pub steps: Vec<WebSocketStep>,
+    /// Time from one ping to the next; none are sent without it.
+    pub ping_interval: Option<Duration>,
+    /// Whether each message that is sent has one reply, in the same order.
+    pub is_pipelined: bool,
 }
 
 /// One step of a conversation.

@@ -55,7 +55,8 @@ tables! {
     /// The value of `request`.
     REQUEST_LINE = "request_line" ["method" "url"];
     /// A step that talks over a WebSocket.
-    WEBSOCKET_STEP = "websocket_step" ["websocket" "name" "headers" "query" "auth" "timeout" "steps"];
+    WEBSOCKET_STEP = "websocket_step"
+        ["websocket" "name" "headers" "query" "auth" "timeout" "steps" "ping_interval" "pipelined"];
     /// A step over a WebSocket that sends a text.
     WEBSOCKET_SEND = "websocket_send" ["send"];
     /// A step over a WebSocket that sends bytes.

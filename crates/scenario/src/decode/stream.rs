@@ -63,7 +63,7 @@ impl<'n> Decoder<'n> {
         let until = self.optional(&object, "until", |decoder, at| decoder.event_match(at, known_format));
         let fail_on = self.optional(&object, "fail_on", |decoder, at| decoder.event_match(at, known_format));
         let count = self.optional(&object, "count", |decoder, at| decoder.whole(at, 1, STREAM_EVENTS_MAX));
-        let duration = self.optional(&object, "for", Self::stream_duration);
+        let duration = self.optional(&object, "for", Self::positive_duration);
         let idle_timeout = self.optional(&object, "idle_timeout", Self::timeout);
         let Some(format) = format? else {
             self.problem(cursor, "expected the key `format`: one of sse, ndjson");
@@ -73,7 +73,7 @@ impl<'n> Decoder<'n> {
         Some(StreamRules { filter, until, fail_on: fail_on?, count, duration, idle_timeout, ..plain(format) })
     }
 
-    fn stream_duration(&mut self, cursor: &Cursor<'n>) -> Option<Duration> {
+    pub(super) fn positive_duration(&mut self, cursor: &Cursor<'n>) -> Option<Duration> {
         let duration = self.duration(cursor, "a duration such as `30s`", WAIT_MAX)?;
         if duration.is_zero() {
             self.problem(cursor, "expected a duration above 0, such as `30s`");

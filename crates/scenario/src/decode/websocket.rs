@@ -19,6 +19,8 @@ impl<'n> Decoder<'n> {
         let url = self.text(&url_at, "a path or a URL").and_then(|text| self.websocket_url(&url_at, text));
         let name = self.optional(&object, "name", Self::request_name);
         let opening = self.opening(&object);
+        let ping_interval = self.optional(&object, "ping_interval", Self::positive_duration);
+        let is_pipelined = self.optional(&object, "pipelined", Self::switch);
         let url = url?;
         let name = name?.unwrap_or_else(|| as_written(&url));
         let steps = match object.get("steps") {
@@ -31,7 +33,12 @@ impl<'n> Decoder<'n> {
             Template::Literal(_) => Template::Literal(opening_name.into()),
             Template::Dynamic(_) => self.compile(cursor, &opening_name)?,
         };
-        Some(WebSocket { opening: Request { url, name: opening_name, ..opening? }, steps: steps? })
+        Some(WebSocket {
+            opening: Request { url, name: opening_name, ..opening? },
+            steps: steps?,
+            ping_interval: ping_interval?,
+            is_pipelined: is_pipelined?.unwrap_or(false),
+        })
     }
 
     fn opening(&mut self, object: &Object<'n>) -> Option<Request> {
