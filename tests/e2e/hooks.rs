@@ -69,6 +69,19 @@ fn hooks_run_once_around_the_users_and_count_nowhere() {
 }
 
 #[test]
+fn a_forwarded_signal_counts_once() {
+    let target = Target::start(&[]);
+    let akrida = Akrida::with_scenario(&format!("setup: [ {SETUP} ]\nteardown: [ DELETE /fixtures ]\n{USERS}"));
+    let child = akrida.start(&["-H", target.url()]);
+    await_received(&target, "/account", 1);
+    // Of two kinds, which the kernel does not merge.
+    let both = format!("kill -INT {0} && kill -TERM {0}", child.id());
+    assert!(Command::new("sh").args(["-c", &both]).status().expect("sh").success());
+    let ended = akrida.wait(child);
+    assert_eq!(statuses(&ended.summary), json!(["succeeded", "succeeded"]), "{}", ended.stderr);
+}
+
+#[test]
 fn a_failed_setup_starts_no_user_and_is_torn_down() {
     for (step, reason) in [
         ("/status/503", "GET /status/503: status was 503"),

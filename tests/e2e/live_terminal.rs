@@ -104,8 +104,12 @@ fn a_signal_stops_the_run_and_the_third_ends_a_process_that_does_not_listen() {
     };
     terminal.signal(Signal::SIGTERM);
     terminal.wait_for("stopping; q again exits immediately");
+    // Earlier signals would count as duplicates.
+    let duplicate_window = std::time::Duration::from_millis(500);
+    std::thread::sleep(duplicate_window);
     terminal.signal(Signal::SIGINT);
     terminal.wait_for(SHOW_CURSOR);
+    std::thread::sleep(duplicate_window);
     terminal.signal(Signal::SIGINT);
     assert_eq!(terminal.ended().code(), Some(130));
     assert!(terminal.has_first_settings());

@@ -4,6 +4,7 @@
 
 pub mod durable_folder;
 pub mod file;
+mod interrupts;
 pub mod memory;
 pub mod preflight;
 pub mod shutdown;

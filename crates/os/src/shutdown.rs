@@ -1,13 +1,15 @@
 //! The signals that ask the program to end.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::watch;
 
+use crate::interrupts;
 use crate::transient_error::TransientError;
 
-/// SIGINT and SIGTERM.
+/// SIGINT and SIGTERM. Several in quick succession count as one.
 #[derive(Debug, Default)]
 pub struct Signals {
-    both: Option<Both>,
+    interrupts: Option<watch::Receiver<&'static str>>,
     /// That the terminal is gone, if it counts as one of them.
     hangup: Option<Signal>,
     /// Whether the next one has come already.
@@ -16,17 +18,10 @@ pub struct Signals {
     last: Option<&'static str>,
 }
 
-#[derive(Debug)]
-struct Both {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
 impl Signals {
     /// Listens from now on; the default action of the signals is off.
     pub fn listen() -> std::io::Result<Self> {
-        let (interrupt, terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-        Ok(Self { both: Some(Both { interrupt, terminate }), ..Self::default() })
+        Ok(Self { interrupts: Some(interrupts::subscribe()?), ..Self::default() })
     }
 
     /// Never reports a signal.
@@ -50,10 +45,9 @@ impl Signals {
         if std::mem::take(&mut self.has_come) {
             return;
         }
-        let Some(Both { interrupt, terminate }) = &mut self.both else { return std::future::pending().await };
+        let Some(interrupts) = &mut self.interrupts else { return std::future::pending().await };
         let name = tokio::select! {
-            _ = interrupt.recv() => "SIGINT",
-            _ = terminate.recv() => "SIGTERM",
+            Ok(()) = interrupts.changed() => *interrupts.borrow_and_update(),
             () = received(&mut self.hangup) => "SIGHUP",
         };
         self.last = Some(name);

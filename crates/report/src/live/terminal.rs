@@ -1,6 +1,5 @@
 //! The thread that has the view drawn and listens to the keyboard.
 
-use std::future::poll_fn;
 use std::io::{self, IsTerminal};
 use std::os::fd::AsFd;
 use std::panic::resume_unwind;
@@ -8,6 +7,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use akrida_os::shutdown::Signals;
 use akrida_state::view::RunView;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -112,7 +112,8 @@ struct View {
     views: watch::Receiver<Option<Arc<RunView>>>,
     actions: mpsc::Sender<KeyAction>,
     is_shaped: bool,
-    interrupts: [Signal; 3],
+    interrupts: Signals,
+    quit: Signal,
     hangup: Signal,
     /// The newest figures, and when they arrived.
     latest: Option<(Arc<RunView>, Instant)>,
@@ -131,12 +132,12 @@ impl View {
         actions: mpsc::Sender<KeyAction>,
         is_shaped: bool,
     ) -> io::Result<Self> {
-        let [interrupt, terminate, quit] = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::quit()];
         Ok(Self {
             views,
             actions,
             is_shaped,
-            interrupts: [signal(interrupt)?, signal(terminate)?, signal(quit)?],
+            interrupts: Signals::listen()?,
+            quit: signal(SignalKind::quit())?,
             hangup: signal(SignalKind::hangup())?,
             latest: None,
             ends: 0,
@@ -151,7 +152,8 @@ impl View {
         loop {
             tokio::select! {
                 _ = &mut ended => break,
-                () = any(&mut self.interrupts) => self.end().await,
+                () = self.interrupts.next() => self.end().await,
+                _ = self.quit.recv() => self.end().await,
                 _ = self.hangup.recv() => self.lose_terminal().await,
                 _ = look.tick(), if self.has_terminal => self.listen().await,
                 _ = redraw.tick(), if self.has_terminal => self.draw().await,
@@ -161,7 +163,8 @@ impl View {
         loop {
             tokio::select! {
                 _ = &mut restored => return,
-                () = any(&mut self.interrupts) => self.end().await,
+                () = self.interrupts.next() => self.end().await,
+                _ = self.quit.recv() => self.end().await,
             }
         }
     }
@@ -251,14 +254,6 @@ fn every(period: Duration) -> Interval {
     let mut interval = interval(period);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     interval
-}
-
-async fn any(signals: &mut [Signal]) {
-    poll_fn(|context| match signals.iter_mut().any(|signal| signal.poll_recv(context).is_ready()) {
-        true => std::task::Poll::Ready(()),
-        false => std::task::Poll::Pending,
-    })
-    .await;
 }
 
 /// What was typed since the last time; an error once the terminal is closed.
