@@ -20,12 +20,6 @@ pub const WORKER_MAILBOX: usize = 256;
 /// Messages that wait for the host of an arbiter's users.
 pub const HOST_MAILBOX: usize = 256;
 
-/// Rows that a worker leases at least at once, unless users draw only one.
-pub const ROW_LEASE_MIN: u64 = 64;
-
-/// How long the rows that a worker leases should last.
-pub const ROW_LEASE_SPAN: Duration = Duration::from_secs(10);
-
 /// Time that requests in flight get to end once their user was told to stop without a stop time-out.
 pub const STOP_GRACE: Duration = Duration::from_secs(1);
 

@@ -12,11 +12,12 @@ use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
 use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::user::exhausted::RunExhausted;
-use akrida_actors::user::feeders::source::{AskRows, RowsAsk};
 use akrida_actors::user::functions;
 use akrida_actors::user::permit::SendPermit;
+use akrida_actors::user::row_link::AskRows;
 use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::wire::Assignment;
+use akrida_cluster::worker::RunEvent;
 use akrida_http::HttpOptions;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::ids::{RunId, UserIndex};
@@ -391,7 +392,7 @@ async fn a_run_can_bring_its_scenario_and_rows_then_come_from_the_leader() {
     let Prepared { users, asked, .. } = &launched(compiling(), &assignment, true).await;
     users.start(first_user()).await;
     until(|| !asked.borrow().is_empty()).await;
-    assert!(matches!(asked.borrow()[0], AskRows { run: RunId(1), feeder: 0, ask: RowsAsk::Lease(_) }));
+    assert!(matches!(asked.borrow()[0], AskRows { run: RunId(1), event: RunEvent::RowsWanted { feeder: 0, .. } }));
     users.give_rows(0, &[RowRange { low: 4, high: 6 }]);
     server.has_read(2).await;
     until(|| asked.borrow().len() > 1).await;
@@ -399,7 +400,10 @@ async fn a_run_can_bring_its_scenario_and_rows_then_come_from_the_leader() {
     in_time(async { while live(users).await > 0 {} }).await;
     assert_eq!(server.lines(), ["GET /4", "GET /5"]);
     users.stop_all(StopMode::Now).await;
-    until(|| asked.borrow().last().is_some_and(|asked| asked.ask == RowsAsk::Close(Vec::new()))).await;
+    until(|| {
+        asked.borrow().last().is_some_and(|asked| asked.event == RunEvent::RowsClosed { feeder: 0, unused: Vec::new() })
+    })
+    .await;
 }
 
 #[actix_rt::test]

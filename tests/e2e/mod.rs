@@ -5,6 +5,7 @@ pub(crate) mod bad_peers;
 pub(crate) mod broken_outputs;
 mod cli;
 mod cluster;
+mod cluster_feeders;
 mod cluster_files;
 mod cluster_library;
 mod cluster_members;

@@ -10,6 +10,7 @@ use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::{IterationPool, IterationStock};
 use akrida_model::rows::ranges::RowRange;
+use akrida_state::rows::exchange::RowReply;
 use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 
@@ -128,6 +129,10 @@ impl UserPool for LoadPools {
 
     fn stop_all(&self, mode: StopMode) -> Taken {
         self.all.stop_all(mode)
+    }
+
+    fn receive_row_reply(&self, reply: RowReply) {
+        self.all.receive_row_reply(reply);
     }
 
     fn give_rows(&self, feeder: u32, rows: &[RowRange]) {

@@ -35,18 +35,17 @@ use std::time::Instant;
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
 use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
+use akrida_feeders::{RunFeeders, WorkerLink};
 use akrida_samples::capture::RunCapture;
-use akrida_scenario::data::Feeder;
 use futures_util::future::{LocalBoxFuture, join_all};
 use tokio::sync::oneshot;
 
 use crate::clock::PlanClock;
 use crate::user::context::ArbiterContext;
 use crate::user::exhausted::{ExhaustedNotice, RunExhausted};
-use crate::user::feeders::source::{AskRows, LeaderRows, LocalLeases, RowSource};
-use crate::user::feeders::{DrawPosition, RunFeeders};
 use crate::user::permit::SendPermit;
 use crate::user::remote::RemoteUsers;
+use crate::user::row_link::{AskRows, RowLink};
 use crate::user::seeds::UserSeeds;
 use crate::worker::{MasterSideLink, RunWarning};
 use hooks::RunHooks;
@@ -163,15 +162,12 @@ impl Engine {
 
 /// The feeders of a run, from which nothing was drawn.
 fn feeders(prepared: &Prepared, assignment: &Assignment, origin: RowOrigin, links: &RunLinks) -> RunFeeders {
-    let place = DrawPosition { position: assignment.position as u64, workers: assignment.workers as u64 };
-    let notice = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
-    let source_of = |at: usize, feeder: &Feeder| -> Box<dyn RowSource> {
-        match origin {
-            RowOrigin::Own => Box::new(LocalLeases::of(feeder)),
-            RowOrigin::Leader => Box::new(LeaderRows::new(assignment.run, at as u32, links.rows.clone())),
-        }
-    };
-    RunFeeders::new(&prepared.scenario.feeders, place, Some(&notice), source_of)
+    let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
+    let worker: Arc<dyn WorkerLink> = Arc::new(RowLink { rows: links.rows.clone(), exhausted });
+    match origin {
+        RowOrigin::Own => RunFeeders::local(&prepared.scenario.feeders, Some(&worker)),
+        RowOrigin::Leader => RunFeeders::on_cluster(&prepared.scenario, assignment, &worker),
+    }
 }
 
 impl Preparation {

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, MailboxError, Message};
 use akrida_cluster::worker::Sealed;
+use akrida_feeders::RunFeeders;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_state::rows::exchange::RowReply;
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::host::UserHost;
@@ -20,7 +22,6 @@ use super::stats_collector::{Drain, Drained, StatsCollector};
 use super::user_pool::{Taken, UserPool};
 use crate::clock::PlanClock;
 use crate::user::context::{StopMode, UserSpec};
-use crate::user::feeders::RunFeeders;
 
 /// The users of a run, over all arbiters.
 #[derive(Debug)]
@@ -98,8 +99,12 @@ impl UserPool for RunningUsers {
         })
     }
 
+    fn receive_row_reply(&self, reply: RowReply) {
+        self.feeders.receive(reply);
+    }
+
     fn give_rows(&self, feeder: u32, rows: &[RowRange]) {
-        self.feeders.give(feeder, rows);
+        self.feeders.receive_lease(feeder, rows);
     }
 
     fn drain(&self, _segment: u32) -> LocalBoxFuture<'static, Sealed> {

@@ -11,6 +11,7 @@ use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
+use akrida_state::rows::exchange::RowReply;
 use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};
@@ -60,6 +61,11 @@ pub trait UserPool: fmt::Debug {
 
     /// Gives users the rows of a `unique` feeder that they wait for; none when no row is left.
     fn give_rows(&self, feeder: u32, rows: &[RowRange]);
+
+    /// Passes a message of the leader on to its feeder, if the users have feeders.
+    fn receive_row_reply(&self, reply: RowReply) {
+        drop(reply);
+    }
 
     /// Resident memory of the processes that the worker has started for them, in bytes, as far as they have told it.
     fn memory_bytes(&self) -> u64 {

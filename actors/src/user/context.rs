@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_feeders::RunFeeders;
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::hooks::Hook;
@@ -13,12 +14,9 @@ use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Recorder;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::sampler::Sampler;
-use akrida_scenario::data::Feeder;
 use akrida_scenario::model::Scenario;
 
 use super::dispatcher::ArrivalDispatcher;
-use super::feeders::source::LocalLeases;
-use super::feeders::{DrawPosition, RunFeeders};
 use super::iterations::SharedIterations;
 use super::native::registry::NativeUsers;
 use super::permit::SendPermit;
@@ -74,8 +72,7 @@ impl ArbiterContext {
     #[must_use]
     pub fn new(scenario: Arc<Scenario>, http: HttpOptions, clock: PlanClock, seed: u64) -> Self {
         let live = scenario.classes.iter().map(|_| Cell::new(0)).collect();
-        let source_of = |_: usize, feeder: &Feeder| Box::new(LocalLeases::of(feeder)) as _;
-        let feeders = Arc::new(RunFeeders::new(&scenario.feeders, DrawPosition::ALONE, None, source_of));
+        let feeders = Arc::new(RunFeeders::local(&scenario.feeders, None));
         Self {
             scenario,
             natives: Arc::default(),

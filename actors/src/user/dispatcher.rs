@@ -102,6 +102,11 @@ impl ArrivalDispatcher {
         self.classes.iter().any(|line| !line.borrow().backlog.is_empty())
     }
 
+    /// Whether arrivals of a class wait.
+    pub(super) fn has_waiting_of(&self, class: usize) -> bool {
+        !self.classes[class].borrow().backlog.is_empty()
+    }
+
     /// Arrivals that wait or are being served, given how many users exist.
     #[must_use]
     pub fn unfinished(&self, users: u64) -> u64 {

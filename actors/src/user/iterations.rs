@@ -4,12 +4,13 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actix::Recipient;
+use akrida_cluster::worker::RunEvent;
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::loads::IterationCount;
 use akrida_model::rows::iterations::{IterationPool, IterationStock, Turn};
 use tokio::sync::Notify;
 
-use super::feeders::source::{AskRows, Demand, RowsAsk};
+use super::row_link::AskRows;
 
 /// A worker's stock of iterations, and the way to more.
 #[derive(Debug)]
@@ -33,8 +34,8 @@ impl SharedIterations {
         let changed = change(&mut stock);
         if let Some(want) = stock.demand() {
             // One request at a time waits for its answer, so a full mailbox is no reason to lose it.
-            let ask = RowsAsk::Lease(Demand { used: Vec::new(), want });
-            self.worker.do_send(AskRows { run: self.run, feeder: self.pool.feeder(), ask });
+            let event = RunEvent::RowsWanted { feeder: self.pool.feeder(), used: Vec::new(), want };
+            self.worker.do_send(AskRows { run: self.run, event });
         }
         changed
     }

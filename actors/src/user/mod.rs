@@ -10,7 +10,8 @@
 //! - [`dispatcher`]: where the arrivals of an open model meet the users that serve them
 //! - [`iterations`]: what users take turns from when their load counts iterations
 //! - [`permit`]: until when requests may be sent
-//! - [`feeders`]: the rows of data files that users draw; [`exhausted`]: the end of a run that has nothing left to do
+//! - `held_rows`: the rows of data files that a user has; [`row_link`]: how more are requested
+//! - [`exhausted`]: the end of a run that has nothing left to do
 //! - [`native`]: users that are code of the program; `recording` is what their requests share with those of steps
 //! - `exchanges`: requests as samples and the request log see them
 //! - [`remote`]: users of an open model whose code runs in another process
@@ -26,8 +27,8 @@ pub mod context;
 pub mod dispatcher;
 mod exchanges;
 pub mod exhausted;
-pub mod feeders;
 pub mod functions;
+mod held_rows;
 pub mod hook;
 mod in_flight;
 pub mod iterations;
@@ -41,6 +42,7 @@ pub mod remote;
 mod request;
 mod request_body;
 mod request_program;
+pub mod row_link;
 mod runner;
 pub mod seeds;
 mod session;

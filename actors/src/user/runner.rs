@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::context::{SharedContext, StopMode, UserSpec};
 use super::dispatcher::ArrivalDispatcher;
-use super::feeders::HeldRows;
+use super::held_rows::HeldRows;
 use super::native::registry::Living;
 use super::program::{ClassProgram, Program, SetProgram, TaskProgram};
 use super::session::Session;

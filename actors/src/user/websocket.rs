@@ -225,7 +225,7 @@ impl Runner {
     /// Waits for a message and takes what is asked of it.
     async fn expect(&mut self, conversation: &mut Conversation, expected: &ExpectProgram) -> Result<(), Ended> {
         let endpoint = self.endpoint_of(&expected.endpoint).map_err(|reason| self.exception(&reason))?;
-let began = Instant::now();
+        let began = Instant::now();
         let asked = conversation.pending.latency_start(began);
         let since = asked.unwrap_or(began);
         let timeout = expected.timeout.unwrap_or(conversation.timeout);

@@ -300,6 +300,7 @@ impl WorkerActor {
             }
             Output::Seal => self.seal(context),
             Output::GiveRows { feeder, rows } => load.give_rows(feeder, &rows),
+            Output::RowReply(reply) => load.receive_row_reply(reply),
             // What is no matter of users was carried out before.
             Output::Send(_)
             | Output::Heartbeat { .. }

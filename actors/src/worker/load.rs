@@ -10,6 +10,7 @@ use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::limits::{LOG_FLUSH_WAIT, LOG_GATHER};
+use akrida_state::rows::exchange::RowReply;
 use futures_util::future::LocalBoxFuture;
 
 use crate::clock::PlanClock;
@@ -137,5 +138,9 @@ impl Load {
 
     pub(super) fn give_rows(&self, feeder: u32, rows: &[akrida_model::rows::ranges::RowRange]) {
         self.users.give_rows(feeder, rows);
+    }
+
+    pub(super) fn receive_row_reply(&self, reply: RowReply) {
+        self.users.receive_row_reply(reply);
     }
 }

@@ -10,7 +10,7 @@ use super::actor::WorkerActor;
 use super::masters::LOCAL;
 use super::warnings::RunWarning;
 use crate::user::exhausted::RunExhausted;
-use crate::user::feeders::source::{AskRows, Demand, RowsAsk};
+use crate::user::row_link::AskRows;
 
 /// Connects the worker to a master in the same process, which leads until it says otherwise: the worker says hello.
 #[derive(Debug, Message)]
@@ -98,11 +98,7 @@ impl Handler<RunWarning> for WorkerActor {
 impl Handler<AskRows> for WorkerActor {
     type Result = ();
 
-    fn handle(&mut self, AskRows { run, feeder, ask }: AskRows, context: &mut Context<Self>) {
-        let event = match ask {
-            RowsAsk::Lease(Demand { used, want }) => RunEvent::RowsWanted { feeder, used, want },
-            RowsAsk::Close(unused) => RunEvent::RowsClosed { feeder, unused },
-        };
+    fn handle(&mut self, AskRows { run, event }: AskRows, context: &mut Context<Self>) {
         self.step(Input::OfRun { run, event }, context);
     }
 }

@@ -314,6 +314,7 @@ pub fn assignment() -> Assignment {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        shares_rows: false,
         has_hooks: false,
         max_names: None,
         seed: None,

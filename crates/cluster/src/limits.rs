@@ -66,6 +66,9 @@ pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
 /// How long a worker that is to launch asks for plan time until it takes whatever answer comes.
 pub const LAUNCH_WAIT: Duration = Duration::from_secs(3);
 
+/// How often a leader repeats a recall of rows, or its prompt to ask again.
+pub const ROW_PROMPT_EVERY: Duration = Duration::from_millis(500);
+
 /// How long a run that ends with its data goes on for the rows that workers have, while none is leased.
 pub const LAST_ROWS_WAIT: Duration = Duration::from_secs(30);
 

@@ -12,6 +12,7 @@ mod load_formats;
 mod metric_formats;
 mod queue_formats;
 mod resolution_formats;
+mod row_formats;
 mod sample_formats;
 mod search_formats;
 mod series_formats;

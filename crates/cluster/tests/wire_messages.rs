@@ -166,6 +166,7 @@ impl Draw {
             workers: 3,
             segment: 1,
             stop_timeout_ms: self.numbers[3],
+            shares_rows: false,
             has_hooks: false,
             max_names: None,
             seed: None,
@@ -240,7 +241,7 @@ impl Draw {
     }
 }
 
-/// Fails to compile when there is a message that the draws above do not have.
+/// Fails to compile when there is a message that the draws above and `row_formats` do not have.
 fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
     match to {
         ToWorker::Welcome { .. }
@@ -251,6 +252,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Acknowledge { .. }
         | ToWorker::HeartbeatHeard { .. }
         | ToWorker::Rows { .. }
+        | ToWorker::RowReply { .. }
         | ToWorker::Leave { .. }
         | ToWorker::Quit
         | ToWorker::Die
@@ -271,6 +273,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::StopRun { .. }
         | FromWorker::LeaseRows { .. }
         | FromWorker::CloseRows { .. }
+        | FromWorker::ExchangeRows { .. }
         | FromWorker::Log { .. }
         | FromWorker::Hook(_)
         | FromWorker::MasterSide { .. }
@@ -328,9 +331,9 @@ fn a_draw() -> Draw {
     Draw { numbers, small: 12, flag: true, text: "w1".to_owned(), bytes: vec![1, 2], latencies: vec![900, 1_500] }
 }
 
-/// What an earlier build packed is the same message for this one.
-fn understand<T: Debug + PartialEq + Serialize + DeserializeOwned>(file: &str, messages: &[T]) {
-    assert_complete(messages);
+/// What an earlier build packed is the same message for this one. The `later` ones have files of their own.
+fn understand<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned>(file: &str, messages: &[T], later: &[T]) {
+    assert_complete(&[messages, later].concat());
     let written: Vec<(String, Vec<u8>)> =
         messages.iter().map(|message| (name_of(message), pack(message).to_vec())).collect();
     for (name, bytes) in crate::golden::compare(file, &written) {
@@ -342,8 +345,8 @@ fn understand<T: Debug + PartialEq + Serialize + DeserializeOwned>(file: &str, m
 
 #[test]
 fn messages_of_an_earlier_build_are_understood() {
-    understand("to-worker", &a_draw().messages_to());
-    understand("from-worker", &a_draw().messages_of());
+    understand("to-worker", &a_draw().messages_to(), &[crate::row_formats::to_worker()]);
+    understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker()]);
 }
 
 #[test]
@@ -351,6 +354,13 @@ fn a_hosted_assignment_has_one_more_field_which_protocol_1_is_not_sent() {
     let begin = |is_hosted| ToWorker::Begin(Box::new(Assignment { is_hosted, ..a_draw().assignment() }));
     crate::golden::compare("to-worker-2", &[sample_of("Begin.hosted", &begin(true))]);
     assert_eq!([1, 2].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
+}
+
+#[test]
+fn a_worker_of_protocol_5_is_not_told_to_share_rows() {
+    let begin = |shares_rows| ToWorker::Begin(Box::new(Assignment { shares_rows, ..a_draw().assignment() }));
+    crate::golden::compare("row-assignment", &[sample_of("Begin.shares_rows", &begin(true))]);
+    assert_eq!([5, 6].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
 }
 
 #[test]

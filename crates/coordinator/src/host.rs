@@ -175,5 +175,8 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
 
 /// Whether workers propose a command again and again while a run goes on: nobody waits for a view of it.
 fn comes_all_the_time(command: &Command) -> bool {
-    matches!(command, Command::MergeDeltas(_) | Command::LeaseRows { .. } | Command::CloseRows { .. })
+    matches!(
+        command,
+        Command::MergeDeltas(_) | Command::LeaseRows { .. } | Command::CloseRows { .. } | Command::ExchangeRows { .. }
+    )
 }

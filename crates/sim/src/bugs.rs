@@ -33,6 +33,8 @@ pub enum Bug {
     NoKey,
     /// A worker that leaves gives back rows as unused that its users had.
     ReturnUsedRows,
+    /// A worker does not report the undrawn rows that it keeps.
+    HideRows,
     /// A worker goes on with the arrivals of slots that it has lost.
     KeepArrivals,
     /// A worker whose slots have changed serves no arrivals any more.
@@ -85,6 +87,7 @@ impl Bug {
         Self::OwnClock,
         Self::NoKey,
         Self::ReturnUsedRows,
+        Self::HideRows,
         Self::KeepArrivals,
         Self::LoseArrivals,
         Self::KeepLostVoter,
@@ -120,6 +123,7 @@ impl Bug {
             Self::OwnClock => "own-clock",
             Self::NoKey => "no-key",
             Self::ReturnUsedRows => "return-used-rows",
+            Self::HideRows => "hide-rows",
             Self::KeepArrivals => "keep-arrivals",
             Self::LoseArrivals => "lose-arrivals",
             Self::KeepLostVoter => "keep-lost-voter",
@@ -155,7 +159,7 @@ impl Bug {
             Self::DeafLeader => &[C],
             Self::OwnClock => &[E],
             Self::NoKey => &[H],
-            Self::ReturnUsedRows => &[I],
+            Self::ReturnUsedRows | Self::HideRows => &[I],
             Self::KeepArrivals | Self::LoseArrivals => &[G, J],
             Self::KeepLostVoter | Self::EarlyChangeAck => &[K],
             Self::LoneAutostart => &[L],

@@ -12,7 +12,6 @@ use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
 use crate::event::{Event, Node};
 use crate::invariants::Invariant;
-use crate::invariants::rows::RowWatch;
 use crate::master;
 use crate::worker::{Process, Worker};
 use crate::workload::{ActionId, OperatorRequest, spec};
@@ -326,7 +325,13 @@ impl World {
     /// Of every arrival and every row of that run it is known what became of it.
     fn account_for(&mut self, id: RunId) {
         let Some(run) = self.state().and_then(|state| state.open_run(id)) else { return };
-        let (arrivals, rows) = (self.oracle.arrivals.account(run), RowWatch::account(run));
+        let (arrivals, rows) = (self.oracle.arrivals.account(run), self.oracle.rows.account(run));
+        let stranded = self
+            .state()
+            .into_iter()
+            .flat_map(|state| state.runs())
+            .try_for_each(|run| self.oracle.rows.check_exhaustion(run));
+        self.oracle.check(stranded);
         self.oracle.check(arrivals);
         self.oracle.check(rows);
     }

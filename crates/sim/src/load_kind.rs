@@ -29,13 +29,15 @@ impl LoadKind {
         let late = if random.bool() { LatePolicy::Queue } else { LatePolicy::Drop };
         let late = (random.u32(..5) == 0).then_some(late);
         let rows = (random.u32(..4) == 0).then(|| random.u64(300..5_000));
+        // Half of the files are so small that most runs use them up.
+        let rows = rows.map(|rows| if rows.is_multiple_of(2) { rows / 50 } else { rows });
         let iterations = (random.u32(..4) == 0 && late.is_none()).then(|| random.u64(10..150));
         Self { late, rows, iterations }
     }
 
-    /// Whether users draw rows.
-    pub(crate) fn has_rows(self) -> bool {
-        self.rows.is_some()
+    /// How many rows there are, if users draw any.
+    pub(crate) fn rows(self) -> Option<u64> {
+        self.rows
     }
 
     /// Makes a run with a closed plan one of this kind.

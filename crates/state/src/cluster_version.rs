@@ -123,6 +123,7 @@ impl Command {
             | Self::Access { .. } => 0,
             Self::Hook { .. } => TEST_PLANS,
             Self::Webhook(_) => SHARED_CLUSTER,
+            Self::ExchangeRows { .. } => RELEASE_0_3,
             Self::ReadmitWorker { .. } => 1,
             Self::ClaimHost { .. }
             | Self::HostAct { .. }

@@ -19,6 +19,7 @@ use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
 use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
+use crate::rows::exchange::RowExchange;
 pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
 use crate::webhooks::WebhookChange;
 use crate::worker::{LossReason, WorkerProfile};
@@ -136,6 +137,17 @@ pub enum Command {
         used: Vec<RowRange>,
         /// How many more are wanted.
         want: u64,
+    },
+    /// Takes rows of a feeder back from a worker, and leases it others.
+    ExchangeRows {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+        /// Its incarnation.
+        incarnation: Incarnation,
+        /// Its request.
+        request: Box<RowExchange>,
     },
     /// Takes back what a worker did not use of a `unique` feeder.
     CloseRows {

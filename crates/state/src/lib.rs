@@ -76,6 +76,7 @@ use library::Library;
 use member::Member;
 use queue::DequeueReason;
 use request::{KnownRequests, Reply, RequestKey};
+use rows::exchange::RowReply;
 use run::Run;
 use runs::{RowRequest, Sharing};
 use worker::Worker;
@@ -191,6 +192,8 @@ pub enum Effect {
         /// Which rows.
         rows: Vec<RowRange>,
     },
+    /// Answer a [`Command::ExchangeRows`].
+    RowReply(RunId, RowReply),
     /// Have a worker forget a run.
     Leave {
         /// Which run.
@@ -289,6 +292,9 @@ impl ClusterState {
             Command::LeaseRows { run, worker, incarnation, feeder, request, used, want } => {
                 let (run, incarnation, feeder, request, want) = (*run, *incarnation, *feeder, *request, *want);
                 self.lease_rows(&RowRequest { run, worker, incarnation, feeder, request, used, want })
+            }
+            Command::ExchangeRows { run, worker, incarnation, request } => {
+                self.active_run(*run)?.exchange_rows(worker, *incarnation, request)
             }
             Command::CloseRows { run, worker, incarnation, feeder, unused } => {
                 self.close_rows(*run, worker, *incarnation, *feeder, unused)

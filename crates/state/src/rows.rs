@@ -1,5 +1,8 @@
 //! Rows of the `unique` feeders of a run, as workers lease them.
 
+pub mod exchange;
+pub(crate) mod sharing;
+
 use std::collections::BTreeMap;
 
 use akrida_model::ids::WorkerId;

@@ -23,6 +23,7 @@ use crate::master_side::MasterSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::participants::Participants;
 use crate::rows::FeederRows;
+use crate::rows::sharing::RowSharing;
 use crate::slots::Slots;
 use crate::warning::Warning;
 
@@ -93,10 +94,13 @@ pub(super) struct Extension {
     /// From version 5 on.
     #[serde(default)]
     pub(super) is_baseline: bool,
+    /// From version 6 on, in a run with feeders.
+    #[serde(default)]
+    pub(super) row_sharing: Option<RowSharing>,
 }
 
 serialize_by_position!(Extension { master_side, warnings } optional {
-    delivery, search, hooks, loads, archive_number, breakdown, is_baseline
+    delivery, search, hooks, loads, archive_number, breakdown, is_baseline, row_sharing
 });
 
 impl Extension {
@@ -389,14 +393,6 @@ impl Run {
     pub fn ends_with_last_row_of(&self, feeder: u32) -> bool {
         let feeder = self.spec.distribution.unique_rows.get(feeder as usize).and_then(Option::as_ref);
         feeder.is_some_and(|feeder| feeder.ends_with_last_row)
-    }
-
-    /// Whether a worker holds rows of data that ends the run with its last row, and of which another one got none any more.
-    #[must_use]
-    pub fn has_last_rows(&self, worker: &WorkerId, refused: &WorkerId) -> bool {
-        let feeders = self.spec.distribution.unique_rows.iter().flatten().zip(self.rows.iter().flatten());
-        let mut ending = feeders.filter(|(feeder, _)| feeder.ends_with_last_row);
-        ending.any(|(_, rows)| rows.has_refused(refused) && rows.leases().holds(worker))
     }
 
     /// Rows of `unique` feeders that went with lost workers: nobody knows whether they were used.

@@ -156,6 +156,7 @@ impl Run {
         self.stop_reason.get_or_insert(StopReason::RunTime);
         self.missing = missing.to_vec();
         self.burnt_rows = self.burnt_rows();
+        self.finish_row_sharing();
         self.rows = Vec::new();
         self.slots = Slots::default();
         // A teardown still needs the scenario.

@@ -11,10 +11,12 @@ use akrida_model::rows::iterations::IterationPool;
 use akrida_model::rows::ranges::RowRange;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_version::RELEASE_0_3;
 use crate::command::{Refusal, RunSpec, RunWords};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
 use crate::queue::Queue;
+use crate::rows::sharing::RowSharing;
 use crate::run::{Run, RunPhase};
 use crate::{ClusterState, Effect};
 
@@ -84,7 +86,11 @@ impl ClusterState {
         }
         self.note_started(id);
         let positions = (0..participants.len()).collect();
-        self.push_run(Run::new(id, spec, participants, self.clock_ms));
+        let mut run = Run::new(id, spec, participants, self.clock_ms);
+        if self.cluster_version >= RELEASE_0_3 && !run.rows.is_empty() {
+            run.extension.row_sharing = Some(RowSharing::default());
+        }
+        self.push_run(run);
         self.store_content(id);
         vec![Effect::BeginRun(id, positions)]
     }

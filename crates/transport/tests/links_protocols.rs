@@ -33,6 +33,7 @@ fn begin(is_hosted: bool) -> ToWorker {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        shares_rows: false,
         has_hooks: false,
         max_names: None,
         seed: None,

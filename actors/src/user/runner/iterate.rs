@@ -34,7 +34,7 @@ impl Drop for Iteration {
 
 impl Runner {
     /// Takes the next iteration, before any row is drawn for it. False if the user is to end.
-    pub(super) async fn reserve_iteration(&mut self) -> bool {
+    pub(in crate::user) async fn reserve_iteration(&mut self) -> bool {
         let Some(iterations) = self.context.iterations.clone() else { return false };
         let (context, stop, user) = (Rc::clone(&self.context), Rc::clone(&self.stop), self.spec.index);
         let is_granted = tokio::select! {
@@ -46,6 +46,11 @@ impl Runner {
             self.iteration = Some(Box::new(Iteration { iterations, context, stop, user, is_complete: None }));
         }
         is_granted
+    }
+
+    /// Leaves the reserved iteration to other users. False if there was none.
+    pub(in crate::user) fn return_iteration(&mut self) -> bool {
+        self.iteration.take().is_some()
     }
 
     /// Runs the reserved iteration and further ones, with a pause between each two.

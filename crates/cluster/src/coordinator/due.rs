@@ -48,6 +48,7 @@ impl Coordinator {
         outputs.extend(self.even_out(run, at));
         if sweeps {
             outputs.extend(self.remind(run, at));
+            outputs.extend(self.prompt_for_rows(run, at));
         }
         outputs.extend(self.control_overload(run, at));
         outputs.extend(self.propose_batch(run.id(), at));

@@ -29,6 +29,9 @@ impl Coordinator {
                 }
                 vec![to(&worker, ToWorker::Rows { run, feeder, request, rows })]
             }
+            Effect::RowReply(run, reply) => {
+                at.run(run).map(|run| self.answer_exchange(run, reply, at)).unwrap_or_default()
+            }
             Effect::Leave { run, worker } => {
                 if let Some(session) = self.sessions.get_mut(&worker) {
                     session.leave();

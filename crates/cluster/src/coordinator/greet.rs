@@ -193,6 +193,7 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         segment: run.stats().segment,
         stop_timeout_ms: spec.stop_timeout_ms,
         is_hosted: run.master_side().is_some(),
+        shares_rows: run.shares_rows(),
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },

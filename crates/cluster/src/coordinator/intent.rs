@@ -65,6 +65,10 @@ impl Intent {
             Command::ReleaseSlots { run, worker, incarnation, .. } => Self::Release(*run, worker.clone(), *incarnation),
             Command::LeaseRows { run, worker, feeder, .. } => Self::LeaseRows(*run, worker.clone(), *feeder),
             Command::CloseRows { run, worker, feeder, .. } => Self::CloseRows(*run, worker.clone(), *feeder),
+            Command::ExchangeRows { run, worker, request, .. } => match request.closing {
+                Some(_) => Self::CloseRows(*run, worker.clone(), request.id.feeder),
+                None => Self::LeaseRows(*run, worker.clone(), request.id.feeder),
+            },
             Command::SetMembers(_) | Command::ChangeMembers { .. } => Self::SetMembers,
             Command::EditRun { run, .. } => Self::Edit(*run),
             Command::ResetStatistics { run, .. } => Self::Reset(*run),

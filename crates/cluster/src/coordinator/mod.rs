@@ -19,6 +19,7 @@ mod overload;
 mod plan_clock;
 mod queue;
 mod receive;
+mod rows;
 mod run_control;
 mod session;
 mod throttle;

@@ -5,7 +5,7 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
-use akrida_state::run::RunPhase;
+use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::{LossReason, Vitals};
 
 use super::deltas::Receipt;
@@ -156,6 +156,9 @@ impl Coordinator {
             }
             (FromWorker::CloseRows { run, feeder, unused }, _) if at.run(run).is_some() => {
                 self.propose(Command::CloseRows { run, worker, incarnation, feeder, unused })
+            }
+            (FromWorker::ExchangeRows { run, request }, _) if at.run(run).is_some_and(Run::shares_rows) => {
+                self.propose(Command::ExchangeRows { run, worker, incarnation, request })
             }
             (FromWorker::Warning { run, text }, Some(active)) if run == active.id() => {
                 let text = one_line(&text);

@@ -1,6 +1,9 @@
 //! What a leader keeps of each open run beside the replicated state.
 
+use std::collections::BTreeMap;
+
 use akrida_model::ids::RunId;
+use akrida_state::rows::exchange::ExchangeId;
 use akrida_state::run::{Run, RunPhase};
 
 use super::deltas::Deltas;
@@ -22,6 +25,8 @@ pub(super) struct RunControl {
     pub(super) balanced_us: u64,
     /// When a worker last got rows of unique data, or found none left.
     pub(super) rows_moved_us: u64,
+    /// When recent prompts about rows were sent, by request and by whether they are recalls.
+    pub(super) row_prompts_us: BTreeMap<(ExchangeId, bool), u64>,
     pub(super) hook_timers: HookTimers,
     pub(super) host: HostWatch,
 }
@@ -36,6 +41,7 @@ impl RunControl {
             preparing_since_us: now.mono_us,
             balanced_us: now.mono_us,
             rows_moved_us: 0,
+            row_prompts_us: BTreeMap::new(),
             hook_timers: HookTimers::default(),
             host: HostWatch::new(led_us, now.mono_us),
         }

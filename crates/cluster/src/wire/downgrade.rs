@@ -8,6 +8,7 @@
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 //! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
 //! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas; the seed
+//!   and exchanges of rows
 
 use std::sync::Arc;
 
@@ -30,11 +31,12 @@ impl ToWorker {
     #[must_use]
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
-            Self::IntervalWidth { .. } if protocol < 5 => None,
-            Self::Begin(mut assignment) if protocol < 6 && assignment.seed.is_some() => {
-                assignment.seed = None;
+            Self::RowReply { .. } if protocol < 6 => None,
+            Self::Begin(mut assignment) if protocol < 6 && (assignment.shares_rows || assignment.seed.is_some()) => {
+                (assignment.shares_rows, assignment.seed) = (false, None);
                 Self::Begin(assignment).for_protocol(protocol)
             }
+            Self::IntervalWidth { .. } if protocol < 5 => None,
             // Such a worker keeps 500 names apart.
             Self::Begin(mut assignment)
                 if protocol < 5 && (assignment.max_names.is_some() || is_set(&assignment.capture)) =>
@@ -79,6 +81,7 @@ impl FromWorker {
             },
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
             Self::Hook(_) if protocol < 4 => None,
+            Self::ExchangeRows { .. } if protocol < 6 => None,
             Self::Delta(mut delta) => {
                 downgrade(&mut delta.interval, protocol);
                 Some(Self::Delta(delta))

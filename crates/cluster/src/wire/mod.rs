@@ -34,6 +34,7 @@ use akrida_model::samples::CaptureSettings;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
+use akrida_state::rows::exchange::{RowExchange, RowReply};
 use akrida_state::worker::{Vitals, WorkerProfile};
 use serde::{Deserialize, Serialize};
 
@@ -135,6 +136,13 @@ pub enum ToWorker {
         /// What was leased.
         rows: Vec<RowRange>,
     },
+    /// Follows a [`FromWorker::ExchangeRows`].
+    RowReply {
+        /// Which run.
+        run: RunId,
+        /// The reply.
+        reply: RowReply,
+    },
     /// The run is over for this worker, or was never its: stop all users and forget it.
     Leave {
         /// Which run.
@@ -219,6 +227,9 @@ pub struct Assignment {
     /// Its samples and trace context. From protocol 5 on.
     #[serde(default)]
     pub capture: CaptureSettings,
+    /// Whether rows are leased with [`FromWorker::ExchangeRows`]. From protocol 6 on.
+    #[serde(default)]
+    pub shares_rows: bool,
     /// The seed of its random values, if one was given. From protocol 6 on.
     #[serde(default)]
     pub seed: Option<u64>,
@@ -226,7 +237,7 @@ pub struct Assignment {
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks, max_names, capture, seed });
+} optional { is_hosted, has_hooks, max_names, capture, shares_rows, seed });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -302,6 +313,13 @@ pub enum FromWorker {
         feeder: u32,
         /// What it did not use.
         unused: Vec<RowRange>,
+    },
+    /// Leases and returns rows, in a run with [`Assignment::shares_rows`]. Repeated until it is answered.
+    ExchangeRows {
+        /// Which run.
+        run: RunId,
+        /// The request.
+        request: Box<RowExchange>,
     },
     /// The last lines of the worker's log, oldest first, to be shown by masters. Said again to a new leader.
     Log {

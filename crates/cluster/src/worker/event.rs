@@ -11,6 +11,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::command::StopReason;
+use akrida_state::rows::exchange::{RowExchange, RowReply};
 
 use super::LoadOrder;
 use super::hooks::HookAction;
@@ -75,6 +76,8 @@ pub enum RunEvent {
         /// How many more are wanted.
         want: u64,
     },
+    /// A feeder leases or returns rows.
+    ExchangeRows(Box<RowExchange>),
     /// Users are done with a `unique` feeder.
     RowsClosed {
         /// Which feeder.
@@ -168,6 +171,8 @@ pub enum Output {
     },
     /// Drain the collectors and give what they have as [`RunEvent::Sealed`].
     Seal,
+    /// Pass this on to its feeder.
+    RowReply(RowReply),
     /// These rows of a `unique` feeder were leased; none when no row is left.
     GiveRows {
         /// Which feeder.

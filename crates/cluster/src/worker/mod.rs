@@ -231,6 +231,7 @@ impl WorkerCore {
                 self.row_requests += 1;
                 vec![say(active.rows.ask(run, feeder, self.row_requests, used, want))]
             }
+            RunEvent::ExchangeRows(request) => active.rows.exchange(run, request).map(say).into_iter().collect(),
             RunEvent::RowsClosed { feeder, unused } => vec![say(active.rows.close(run, feeder, unused))],
         }
     }
@@ -284,6 +285,7 @@ impl WorkerCore {
             ToWorker::Slots { run, .. }
             | ToWorker::Update { run, .. }
             | ToWorker::Rows { run, .. }
+            | ToWorker::RowReply { run, .. }
             | ToWorker::IntervalWidth { run, .. } => match self.run.as_mut().filter(|active| active.id == run) {
                 Some(active) => active.hear(message, now_us),
                 None => Vec::new(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
 use akrida_model::rows::ranges::RowRange;
+use akrida_state::rows::exchange::{RowAction, RowExchange, RowReply};
 
 use crate::wire::FromWorker;
 
@@ -11,6 +12,8 @@ use crate::wire::FromWorker;
 #[derive(Debug, Default)]
 pub(super) struct RowRequests {
     feeders: BTreeMap<u32, FeederRequests>,
+    exchanges: BTreeMap<u32, Box<RowExchange>>,
+    position: usize,
 }
 
 #[derive(Debug, Default)]
@@ -29,6 +32,25 @@ struct PendingRequest {
 }
 
 impl RowRequests {
+    pub(super) fn new(position: usize) -> Self {
+        Self { position, ..Self::default() }
+    }
+
+    /// `None` for a request from when the worker was in this run before.
+    pub(super) fn exchange(&mut self, run: RunId, request: Box<RowExchange>) -> Option<FromWorker> {
+        (request.id.position == self.position).then(|| {
+            self.exchanges.insert(request.id.feeder, request.clone());
+            FromWorker::ExchangeRows { run, request }
+        })
+    }
+
+    /// Stops repeating the exchange that this answers.
+    pub(super) fn receive(&mut self, reply: &RowReply) {
+        if matches!(reply.action, RowAction::Grant(_) | RowAction::Wait) {
+            self.exchanges.retain(|_, request| request.id != reply.id);
+        }
+    }
+
     /// Users want more rows. The number of the request is higher than that of any before.
     pub(super) fn ask(&mut self, run: RunId, feeder: u32, request: u64, used: Vec<RowRange>, want: u64) -> FromWorker {
         let requests = self.feeders.entry(feeder).or_default();
@@ -62,6 +84,8 @@ impl RowRequests {
             }
             (None, None) => None,
         };
-        self.feeders.iter().filter_map(message).collect()
+        let exchanges =
+            self.exchanges.values().map(|request| FromWorker::ExchangeRows { run, request: request.clone() });
+        self.feeders.iter().filter_map(message).chain(exchanges).collect()
     }
 }

@@ -100,7 +100,7 @@ impl ActiveRun {
             release: Release::Nothing,
             sealing: Sealing::new(assignment.segment, assignment.plan.loads().len()),
             outbox: Outbox::default(),
-            rows: RowRequests::default(),
+            rows: RowRequests::new(assignment.position),
             drained_by_us: None,
             sealed_since_drained: 0,
             exhausted: None,
@@ -132,6 +132,10 @@ impl ActiveRun {
                 self.sealing.set_width(width);
                 self.outbox.set_leader_overloaded(width.width_s > 1);
                 Vec::new()
+            }
+            ToWorker::RowReply { reply, .. } if self.is_launched() => {
+                self.rows.receive(&reply);
+                vec![Output::RowReply(reply)]
             }
             ToWorker::Rows { feeder, request, rows, .. } => {
                 let is_awaited = self.rows.answered(feeder, request);

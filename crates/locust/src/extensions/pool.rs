@@ -7,12 +7,13 @@ use std::sync::Arc;
 use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{Taken, UserPool};
 use akrida_actors::user::context::{StopMode, UserSpec};
-use akrida_actors::user::feeders::RunFeeders;
 use akrida_cluster::worker::Sealed;
+use akrida_feeders::RunFeeders;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_state::rows::exchange::RowReply;
 use futures_util::future::{LocalBoxFuture, OptionFuture, join};
 
 use super::processes::Processes;
@@ -91,8 +92,12 @@ impl UserPool for ExtendedPool {
         })
     }
 
+    fn receive_row_reply(&self, reply: RowReply) {
+        self.feeders.receive(reply);
+    }
+
     fn give_rows(&self, feeder: u32, rows: &[RowRange]) {
-        self.feeders.give(feeder, rows);
+        self.feeders.receive_lease(feeder, rows);
     }
 
     fn memory_bytes(&self) -> u64 {

@@ -2,7 +2,7 @@
 //!
 //! [`RowLeases`] is part of the replicated state. A worker leases about ten seconds of its demand, says now and then which
 //! rows it is done with, and at its end gives back what it did not use. Of a lost worker nobody knows which rows it
-//! used, so all that it had are burnt: counted, and not handed out again. [`LeasedRows`] is a worker's side of it.
+//! used, so all that it had are burnt: counted, and not handed out again.
 
 use std::collections::BTreeMap;
 
@@ -66,6 +66,16 @@ impl RowLeases {
         Ok(())
     }
 
+    /// Settles the rows that a worker has used, and frees those that it returns.
+    ///
+    /// # Errors
+    /// When it does not hold them all.
+    pub fn take_back(&mut self, worker: &WorkerId, used: &[RowRange], returned: &[RowRange]) -> Result<(), NotLeased> {
+        self.settle(worker, &[used, returned].concat())?;
+        returned.iter().for_each(|range| self.free.insert(*range));
+        Ok(())
+    }
+
     /// A worker ends in good order: what it did not use is free again, the rest of its rows were used.
     ///
     /// # Errors
@@ -88,6 +98,18 @@ impl RowLeases {
     #[must_use]
     pub fn free(&self) -> u64 {
         self.free.count()
+    }
+
+    /// Whether used rows are leased again.
+    #[must_use]
+    pub fn recycles(&self) -> bool {
+        self.recycles
+    }
+
+    /// Rows that no worker holds, if used ones are leased again.
+    #[must_use]
+    pub fn recyclable(&self) -> u64 {
+        if self.recycles { self.rows - self.leased() } else { 0 }
     }
 
     /// Rows that a worker holds.
@@ -143,48 +165,6 @@ impl RowLeases {
         } else {
             self.leased.insert(worker.clone(), held);
         }
-    }
-}
-
-/// The rows that a worker holds, from which its users draw.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LeasedRows {
-    unused: RowSet,
-    done: RowSet,
-}
-
-impl LeasedRows {
-    /// Adds leased rows.
-    pub fn add(&mut self, leased: &[RowRange]) {
-        leased.iter().for_each(|range| self.unused.insert(*range));
-    }
-
-    /// Draws a row that nobody else has; `None` when more must be leased first.
-    pub fn draw(&mut self) -> Option<u64> {
-        self.unused.take_first()
-    }
-
-    /// A user no longer has a row that it drew.
-    pub fn done_with(&mut self, row: u64) {
-        self.done.insert(RowRange { low: row, high: row.saturating_add(1) });
-    }
-
-    /// Rows that can be drawn.
-    #[must_use]
-    pub fn left(&self) -> u64 {
-        self.unused.count()
-    }
-
-    /// The rows that users were done with since the last time, at most `limits::ROW_LEASE_RANGES_MAX` ranges, for
-    /// [`RowLeases::settle`].
-    pub fn take_done(&mut self) -> Vec<RowRange> {
-        self.done.take(u64::MAX, ROW_LEASE_RANGES_MAX)
-    }
-
-    /// The rows that were not drawn, for [`RowLeases::close`].
-    #[must_use]
-    pub fn into_unused(self) -> Vec<RowRange> {
-        self.unused.ranges().collect()
     }
 }
 

@@ -66,7 +66,7 @@ pub enum Invariant {
     G,
     /// An acknowledged action took effect exactly once.
     H,
-    /// No row of a `unique` feeder is given to two users.
+    /// No row of a `unique` feeder is given to two users, and no user goes without one while one is unused.
     I,
     /// No arrival is served twice; of those that were due, as many were started, dropped and missed as the run says.
     J,

@@ -84,6 +84,7 @@ impl World {
                     | Command::StartQueued { .. }
                     | Command::Dequeue { .. }
                     | Command::LeaseRows { .. }
+                    | Command::ExchangeRows { .. }
                     | Command::Hook { .. }
                     | Command::ClaimHost { .. }
                     | Command::HostAct { .. }

@@ -188,7 +188,7 @@ impl Load {
         };
         let mut due: Vec<RunEvent> = self.waits.extract_if(.., is_due).map(event).collect();
         if due.contains(&RunEvent::UsersStopped) {
-            due.extend(self.rows.as_mut().map(Rows::close));
+            due.extend(self.rows.as_mut().and_then(Rows::close));
         }
         due
     }

@@ -1,8 +1,11 @@
-//! The rows of a `unique` feeder: a worker leases them, and each is for one of its users.
+//! The rows of a `unique` feeder: a worker leases them with the program's own stock, and each is for one of its users.
 
+use std::collections::BTreeMap;
+
+use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::RunEvent;
-use akrida_model::rows::leases::LeasedRows;
-use akrida_model::rows::ranges::RowRange;
+use akrida_feeders::stock::{self, Per, RowStock, Source, StockKind, StockSpec};
+use akrida_model::rows::ranges::{RowRange, RowSet};
 
 use super::engine::Load;
 use crate::bugs::Bug;
@@ -10,74 +13,96 @@ use crate::event::WorkerEvent;
 use crate::invariants::rows::Draw;
 use crate::world::World;
 
-/// The only feeder of a simulated scenario.
-const FEEDER: u32 = 0;
-/// How many rows a worker leases, and how few are left when it asks for more.
-const WANT: u64 = 100;
-const LOW: u64 = 20;
-
 /// The rows that a worker has in a run.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Rows {
-    leased: LeasedRows,
-    is_asked: bool,
-    /// Whether asking is in vain: there were none, or the run is over.
-    is_over: bool,
-    /// With a known bug: every row that was ever leased, none of which counts as used.
-    returned: Option<Vec<RowRange>>,
+    stock: RowStock,
+    is_shared: bool,
+    /// The users that wait for a row, and since when.
+    waiting: BTreeMap<u64, u64>,
+    /// With a known bug: the rows that were drawn, none of which counts as used.
+    unsettled: RowSet,
 }
 
 impl Rows {
-    /// None yet.
-    pub(super) fn none(bug: Option<Bug>) -> Self {
-        Self { returned: (bug == Some(Bug::ReturnUsedRows)).then(Vec::new), ..Self::default() }
-    }
-
-    /// Draws a row, with which its user is done at once, and tells what to ask for when they run out.
-    fn draw(&mut self) -> (Option<u64>, Option<RunEvent>) {
-        let row = self.leased.draw();
-        row.into_iter().for_each(|row| self.leased.done_with(row));
-        (row, self.ask())
-    }
-
-    fn ask(&mut self) -> Option<RunEvent> {
-        if self.is_asked || self.is_over || self.leased.left() > LOW {
-            return None;
-        }
-        self.is_asked = true;
-        let used = if self.returned.is_some() { Vec::new() } else { self.leased.take_done() };
-        Some(RunEvent::RowsWanted { feeder: FEEDER, used, want: WANT })
-    }
-
-    pub(super) fn give(&mut self, rows: &[RowRange]) {
-        self.is_asked = false;
-        self.is_over |= rows.is_empty();
-        self.leased.add(rows);
-        self.returned.iter_mut().for_each(|returned| returned.extend(rows));
+    /// None yet, of the only feeder.
+    pub(super) fn none(assignment: &Assignment, pool_size: u64) -> Self {
+        let source = Source::of(assignment);
+        let stock =
+            RowStock::new(StockSpec { feeder: 0, pool_size, kind: StockKind::Unique, per: Per::Iteration, source });
+        Self { stock, is_shared: assignment.shares_rows, waiting: BTreeMap::new(), unsettled: RowSet::default() }
     }
 
     /// No user is left: what was not used goes back.
-    pub(super) fn close(&mut self) -> RunEvent {
-        self.is_over = true;
-        let unused = std::mem::take(&mut self.leased).into_unused();
-        RunEvent::RowsClosed { feeder: FEEDER, unused: self.returned.take().unwrap_or(unused) }
+    pub(super) fn close(&mut self) -> Option<RunEvent> {
+        self.waiting.clear();
+        let mut closed = self.stock.close();
+        match &mut closed {
+            Some(RunEvent::RowsClosed { unused, .. }) => unused.extend(self.unsettled.ranges()),
+            Some(RunEvent::ExchangeRows(request)) => request.returned.extend(self.unsettled.ranges()),
+            _ => {}
+        }
+        closed
+    }
+
+    /// Its user is done with a row at once.
+    fn release(&mut self, row: u64, bug: Option<Bug>) {
+        match bug {
+            Some(Bug::ReturnUsedRows) => self.unsettled.insert(RowRange { low: row, high: row + 1 }),
+            _ => self.stock.release(row),
+        }
     }
 }
 
 impl World {
-    /// A user begins a task, for which it draws a row if the run has any. It goes on without one if none is there.
+    /// A user begins a task, for which it wants a row if the run has any. Its requests go on while it waits.
     pub(super) fn draw_row(&mut self, at: usize, token: u64) {
         let now_us = self.schedule.now_us();
         let Some(process) = &mut self.workers[at].process else { return };
-        let of_user = |load: &mut Load| Some((load.run, load.index_of(token)?, load.rows.as_mut()?.draw()));
-        let Some((run, user, (row, wanted))) = process.loads.iter_mut().find_map(of_user) else { return };
-        if let Some(row) = row {
-            self.oracle.counts.rows += 1;
-            let drawn = self.oracle.rows.drawn(run, row, Draw { worker: at, user, at_us: now_us });
-            self.oracle.check(drawn);
+        let of_user = |load: &mut Load| {
+            let user = load.index_of(token)?;
+            load.rows.as_mut()?.waiting.entry(user).or_insert(now_us);
+            Some(load.preparation)
+        };
+        if let Some(preparation) = process.loads.iter_mut().find_map(of_user) {
+            self.serve_rows(at, preparation);
         }
-        if let Some(wanted) = wanted {
-            self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, wanted));
+    }
+
+    /// A message of the leader reaches the stock.
+    pub(super) fn receive_rows(&mut self, at: usize, receive: impl FnOnce(&mut RowStock, u64)) {
+        let now_us = self.schedule.now_us();
+        let Some(&mut Load { preparation, rows: Some(ref mut rows), .. }) = self.load_at(at) else { return };
+        receive(&mut rows.stock, now_us);
+        self.serve_rows(at, preparation);
+    }
+
+    /// Gives rows to the users that wait, and asks for more if it is time.
+    fn serve_rows(&mut self, at: usize, preparation: u64) {
+        let now_us = self.schedule.now_us();
+        let Some(process) = &mut self.workers[at].process else { return };
+        let load = process.loads.iter_mut().find(|load| load.preparation == preparation);
+        let Some(&mut Load { run, position, rows: Some(ref mut rows), .. }) = load else { return };
+        while let Some((&user, &since_us)) = rows.waiting.first_key_value() {
+            self.oracle.rows.note_wait(run, now_us - since_us);
+            match rows.stock.draw() {
+                stock::Draw::Row(row) => {
+                    rows.release(row, self.bug);
+                    self.oracle.counts.rows += 1;
+                    let drawn = self.oracle.rows.drawn(run, row, Draw { worker: at, position, user, at_us: now_us });
+                    self.oracle.check(drawn);
+                }
+                stock::Draw::Exhausted if rows.is_shared => self.oracle.rows.note_exhaustion(run, now_us),
+                stock::Draw::Exhausted => {}
+                stock::Draw::Pending | stock::Draw::InUse => break,
+            }
+            rows.waiting.remove(&user);
         }
+        rows.stock.waiting = rows.waiting.len() as u64;
+        let Some(mut event) = rows.stock.request(now_us) else { return };
+        if let (RunEvent::ExchangeRows(request), Some(Bug::HideRows)) = (&mut event, self.bug) {
+            request.kept = 0;
+        }
+        self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, event));
     }
 }

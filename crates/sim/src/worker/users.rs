@@ -42,10 +42,11 @@ impl World {
                 if let Some(pool) = IterationPool::of_feeder(feeder) {
                     let count = rows.iter().map(|range| range.count()).sum();
                     self.load_at(at).into_iter().for_each(|load| load.iterations.receive(pool.load, count));
-                } else if let Some(known) = self.load_at(at).and_then(|load| load.rows.as_mut()) {
-                    known.give(&rows);
+                } else {
+                    self.receive_rows(at, |stock, now_us| stock.receive_lease(&rows, now_us));
                 }
             }
+            Output::RowReply(reply) => self.receive_rows(at, |stock, now_us| stock.receive(reply, now_us)),
             Output::Start(starts) => starts.iter().for_each(|start| self.start_user(at, start.index)),
             Output::Stop(users) => {
                 let told: std::collections::BTreeSet<u64> = users.into_iter().collect();
@@ -126,7 +127,7 @@ impl World {
             None if load.arrivals.is_some() => 0..0,
             None => 0..u64::MAX,
         };
-        load.rows = self.load_kind.has_rows().then(|| Rows::none(self.bug));
+        load.rows = self.load_kind.rows().map(|rows| Rows::none(assignment, rows));
         process.loads.push(load);
         self.plan_at_worker(at, wait_us, WorkerEvent::Prepared(number));
     }
@@ -278,7 +279,7 @@ impl World {
     fn forget_abandoned(&mut self, at: usize) {
         let Some(process) = &mut self.workers[at].process else { return };
         let gone = process.loads.extract_if(.., |load| load.is_abandoned && load.len() == 0);
-        let closed: Vec<_> = gone.filter_map(|load| Some((load.run, load.rows?.close()))).collect();
+        let closed: Vec<_> = gone.filter_map(|load| Some((load.run, load.rows?.close()?))).collect();
         for (run, closed) in closed {
             self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, closed));
         }

@@ -135,6 +135,11 @@ fn a_worker_that_gives_back_rows_that_its_users_had_is_caught() {
 }
 
 #[test]
+fn a_worker_that_keeps_rows_while_others_have_none_is_caught() {
+    is_caught(Bug::HideRows);
+}
+
+#[test]
 fn a_worker_that_serves_arrivals_of_slots_that_it_has_lost_is_caught() {
     is_caught(Bug::KeepArrivals);
 }

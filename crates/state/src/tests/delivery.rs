@@ -4,10 +4,11 @@ use std::ops::Range;
 
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::classes::ClassShare;
+use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 
 use super::*;
-use crate::command::StopReason;
+use crate::command::{StopReason, UniqueFeeder};
 use crate::view::RunView;
 use crate::view::validity::Verdict;
 
@@ -233,5 +234,52 @@ fn users_that_ended_for_lack_of_rows_are_a_note() {
     log.report_both(0..1, &first);
     log.report_both(1..20, &load(10, 0));
     let note = "6 users ended because data feeder `ids` had no rows left";
-    assert_eq!(log.final_reasons(), [(Verdict::Valid, note.to_owned())]);
+    let doubt =
+        "users ran out of data while other workers may have had unused rows, which masters before 0.3.0 do not recall";
+    assert_eq!(log.final_reasons(), [note, doubt].map(|text| (Verdict::Valid, text.to_owned())));
+}
+
+#[test]
+fn arrivals_that_were_dropped_while_an_older_worker_kept_rows_count_as_lost() {
+    for (unused, verdict) in [(0, Verdict::Valid), (30, Verdict::Invalid)] {
+        let mut spec = poisson(1);
+        spec.distribution.unique_rows =
+            vec![Some(UniqueFeeder { rows: 60, recycles: false, ends_with_last_row: false })];
+        let (mut log, incarnation) = (Log::new(), Incarnation(1));
+        let register =
+            |name| Command::RegisterWorker { worker: worker(name), incarnation, profile: WorkerProfile::default() };
+        let lease = |name| Command::LeaseRows {
+            run: RUN,
+            worker: worker(name),
+            incarnation,
+            feeder: 0,
+            request: 1,
+            used: vec![],
+            want: 64,
+        };
+        let returned = vec![RowRange { low: 0, high: unused }];
+        let mut interval = Interval { to_us: SECOND, load: load(65_536, 0), ..Interval::default() };
+        interval.load.iter_mut().for_each(|report| _ = report.users_out_of_rows.0.insert("ids".into(), 20));
+        let arrivals = &mut interval.measurements.arrivals;
+        (arrivals.due, arrivals.started, arrivals.dropped) = (50, 30, 20);
+        let mut intervals = MergedIntervals::default();
+        intervals.add(&worker("b"), &interval);
+        for command in [
+            Command::RaiseVersion(6),
+            register("a"),
+            register("b"),
+            Command::StartRun { run: RUN, spec: Box::new(spec) },
+            Command::LaunchRun { run: RUN },
+            lease("a"),
+            lease("b"),
+            Command::CloseRows { run: RUN, worker: worker("a"), incarnation, feeder: 0, unused: returned },
+            Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts: vec![part("b", 1, 1)], intervals })),
+        ] {
+            log.apply(command).expect("valid");
+        }
+        let reasons = log.final_reasons();
+        let weight = |text| reasons.iter().find(|(_, reason)| reason.contains(text)).map(|(weight, _)| *weight);
+        assert_eq!(weight("20 were dropped"), Some(verdict), "{reasons:?}");
+        assert_eq!(weight("30 rows stayed unused"), (unused > 0).then_some(Verdict::Degraded));
+    }
 }

@@ -122,6 +122,7 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
         .with_reasons(master_side::reasons(run))
         .with_reasons(hooks.reasons())
         .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
+        .with_reasons(super::stranded_rows::reasons(run, &incidents.users_out_of_rows))
 }
 
 pub(super) fn info(run: &Run) -> RunInfo {

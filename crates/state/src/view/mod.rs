@@ -21,6 +21,7 @@ pub mod search;
 pub mod series_changes;
 pub mod shortfall;
 pub mod silence;
+mod stranded_rows;
 pub mod trend;
 pub mod validity;
 pub mod workers;

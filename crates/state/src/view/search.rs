@@ -112,6 +112,7 @@ impl SearchView {
         Validity { verdict: Verdict::Valid, reasons: Vec::new() }
             .with_reasons(reasons)
             .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
+            .with_reasons(super::stranded_rows::reasons(run, &incidents.users_out_of_rows))
             .without_figures_of(run.missing())
             .of_run_that_stopped(stop_reason, incidents)
             .after(incidents, run.plan().users_max(), accepted, None)

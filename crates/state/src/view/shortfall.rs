@@ -92,11 +92,14 @@ fn excuses_losses(run: &Run) -> bool {
     run.spec().validity.accepted.worker_losses && !run.losses().is_empty() && run.load_measured_since_us().is_some()
 }
 
-/// Lost arrivals that are no shortfall: one for each user that found no row, and those missed in accepted losses.
+/// Lost arrivals that are no shortfall: one for each user for which no row existed, and those missed in accepted losses.
 pub(super) fn excused_arrivals(run: &Run, out_of_rows: &UsersOutOfRows) -> u64 {
     let users = out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     let missed = if excuses_losses(run) { run.missed_arrivals() } else { 0 };
-    users.min(run.stats().total.arrivals.dropped).saturating_add(missed)
+    users
+        .min(run.stats().total.arrivals.dropped)
+        .saturating_sub(super::stranded_rows::count(run))
+        .saturating_add(missed)
 }
 
 /// A note for each feeder whose rows ran out.

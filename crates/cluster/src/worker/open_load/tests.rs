@@ -24,6 +24,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
         workers,
         segment: 0,
         stop_timeout_ms: 0,
+        shares_rows: false,
         has_hooks: false,
         max_names: None,
         seed: None,

@@ -44,6 +44,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         workers: 1,
         segment: 0,
         stop_timeout_ms: 0,
+        shares_rows: false,
         has_hooks: false,
         max_names: None,
         seed: None,
@@ -184,6 +185,7 @@ impl Rig {
             | Output::Hook(_)
             | Output::ChangeArrivals { .. }
             | Output::GiveRows { .. }
+            | Output::RowReply(_)
             | Output::Retired { .. }
             | Output::PutOff { .. }
             | Output::Die

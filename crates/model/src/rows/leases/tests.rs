@@ -65,16 +65,13 @@ fn recycling_begins_again_with_the_rows_that_nobody_holds() {
 }
 
 #[test]
-fn a_worker_draws_each_row_once_and_settles_what_its_users_are_done_with() {
-    let (mut leases, mut own) = (RowLeases::new(10, false), LeasedRows::default());
-    own.add(&leases.lease(&worker(1), 5));
-    let drawn: Vec<u64> = std::iter::from_fn(|| own.draw()).take(3).collect();
-    assert_eq!((drawn, own.left()), (vec![0, 1, 2], 2));
-    own.done_with(1);
-    leases.settle(&worker(1), &own.take_done()).expect("held");
-    assert_eq!((own.take_done(), leases.leased()), (Vec::new(), 4));
-    leases.close(&worker(1), &own.into_unused()).expect("held");
-    assert_eq!((leases.free(), leases.leased()), (7, 0));
+fn returned_rows_are_free_again_and_used_ones_are_not() {
+    let mut leases = RowLeases::new(5, false);
+    leases.lease(&worker(1), 5);
+    let (used, returned) = ([RowRange { low: 0, high: 2 }], [RowRange { low: 3, high: 5 }]);
+    assert!(leases.take_back(&worker(1), &used, &used).is_err());
+    leases.take_back(&worker(1), &used, &returned).expect("held");
+    assert_eq!((leases.leased(), leases.lease(&worker(2), 9)), (1, returned.to_vec()));
 }
 
 /// What can happen to the leases of a table.
@@ -101,7 +98,8 @@ fn event() -> impl Strategy<Value = Event> {
 /// Workers that draw from a table whose rows are not used again.
 struct Scene {
     leases: RowLeases,
-    workers: BTreeMap<u8, LeasedRows>,
+    /// The undrawn rows of each.
+    workers: BTreeMap<u8, RowSet>,
     /// Every row that a user had.
     drawn: BTreeSet<u64>,
     /// Rows that lost workers had not drawn.
@@ -112,28 +110,27 @@ impl Scene {
     fn happens(&mut self, event: &Event) {
         match *event {
             Event::Lease { worker: name, want } => {
-                self.workers.entry(name).or_default().add(&self.leases.lease(&worker(name), want));
+                let own = self.workers.entry(name).or_default();
+                self.leases.lease(&worker(name), want).into_iter().for_each(|range| own.insert(range));
             }
             Event::Draw { worker: name, rows } => {
                 let own = self.workers.entry(name).or_default();
-                for row in std::iter::from_fn(|| own.draw()).take(rows) {
+                for row in std::iter::from_fn(|| own.take_first()).take(rows) {
                     assert!(self.drawn.insert(row), "row {row} is drawn twice");
                 }
             }
             Event::Settle { worker: name } => {
                 let own = self.workers.entry(name).or_default();
-                let held = self.leases.leased.get(&worker(name)).cloned().unwrap_or_default();
-                let undrawn: BTreeSet<u64> = rows(&own.unused.ranges().collect::<Vec<_>>()).into_iter().collect();
-                let drawn = rows(&held.ranges().collect::<Vec<_>>()).into_iter().filter(|row| !undrawn.contains(row));
-                drawn.for_each(|row| own.done_with(row));
-                self.leases.settle(&worker(name), &own.take_done()).expect("held");
+                let mut drawn = self.leases.leased.get(&worker(name)).cloned().unwrap_or_default();
+                own.ranges().for_each(|range| drawn.remove(range));
+                self.leases.settle(&worker(name), &Vec::from_iter(drawn.ranges())).expect("held");
             }
             Event::Close { worker: name } => {
                 let own = self.workers.remove(&name).unwrap_or_default();
-                self.leases.close(&worker(name), &own.into_unused()).expect("held");
+                self.leases.close(&worker(name), &Vec::from_iter(own.ranges())).expect("held");
             }
             Event::Lost { worker: name } => {
-                self.lost_undrawn += self.workers.remove(&name).map_or(0, |own| own.left());
+                self.lost_undrawn += self.workers.remove(&name).map_or(0, |own| own.count());
                 self.leases.lost(&worker(name));
             }
         }

@@ -217,7 +217,9 @@ impl FakeWorker {
                 self.is_gone = true;
                 Vec::new()
             }
-            ToWorker::Rows { .. } | ToWorker::Hook(_) | ToWorker::IntervalWidth { .. } => Vec::new(),
+            ToWorker::Rows { .. } | ToWorker::RowReply { .. } | ToWorker::Hook(_) | ToWorker::IntervalWidth { .. } => {
+                Vec::new()
+            }
         }
     }
 

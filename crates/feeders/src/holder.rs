@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use akrida_scenario::data::row::Row;
 
-use super::{Draw, RunFeeders};
+use crate::RunFeeders;
+use crate::stock::Draw;
 
 /// The current row of each feeder that one user has asked. Dropping it gives them back.
 #[derive(Debug)]
@@ -42,18 +43,14 @@ impl RowHolder {
         let feeders = Arc::clone(&self.feeders);
         let at = feeders.feeders.iter().position(|one| *one.feeder.name == *name).ok_or(NoRow::UnknownFeeder)?;
         let (source, held) = (feeders.get(at), self.rows.get(&at).copied());
-        let drawn = match (held, source.unique()) {
-            (Some(_), _) if !source.draws_each_iteration() => Draw::InUse,
-            (_, Some(unique)) => unique.drawn(held.is_none()).await,
-            (_, None) => source.draw(&mut self.random),
-        };
+        let keeps_row = held.is_some() && !source.draws_each_iteration();
+        let mut drawn = if keeps_row { Draw::InUse } else { source.draw(&mut self.random) };
+        if drawn == Draw::Pending || (drawn == Draw::InUse && held.is_none()) {
+            drawn = source.wait_for_row(held.is_none(), || true).await.unwrap_or(drawn);
+        }
         match drawn {
-            Draw::Row(number) => {
-                if let Some((before, unique)) = self.rows.insert(at, number).zip(source.unique()) {
-                    unique.done_with(before);
-                }
-            }
-            Draw::Asked | Draw::InUse => {}
+            Draw::Row(number) => self.rows.insert(at, number).into_iter().for_each(|before| source.release(before)),
+            Draw::Pending | Draw::InUse => {}
             Draw::Exhausted => {
                 if !std::mem::replace(&mut self.has_run_out, true) {
                     source.count_user_out_of_rows();
@@ -68,7 +65,7 @@ impl RowHolder {
 impl Drop for RowHolder {
     fn drop(&mut self) {
         for (at, row) in &self.rows {
-            self.feeders.get(*at).unique().into_iter().for_each(|unique| unique.done_with(*row));
+            self.feeders.get(*at).release(*row);
         }
     }
 }
@@ -78,16 +75,13 @@ mod tests {
     use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, csv};
     use futures_util::FutureExt;
 
-    use super::super::DrawPosition;
-    use super::super::source::LocalLeases;
     use super::*;
 
     /// Two rows, and three users.
     fn users(on_exhausted: OnExhausted, per: Per) -> (Arc<RunFeeders>, [RowHolder; 3]) {
         let table = Arc::new(csv::parse("f", "id\na\nb\n", csv::CsvOptions::default()).expect("a table"));
         let feeder = Feeder { name: "ids".into(), file: "f".into(), table, pick: Pick::Unique(on_exhausted), per };
-        let source_of = |_: usize, feeder: &Feeder| Box::new(LocalLeases::of(feeder)) as _;
-        let feeders = Arc::new(RunFeeders::new(&[feeder], DrawPosition::ALONE, None, source_of));
+        let feeders = Arc::new(RunFeeders::local(&[feeder], None));
         (Arc::clone(&feeders), [(); 3].map(|()| RowHolder::new(Arc::clone(&feeders))))
     }
 

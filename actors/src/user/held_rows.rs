@@ -2,16 +2,17 @@
 
 use std::rc::Rc;
 
+use akrida_feeders::stock::Draw;
+use akrida_scenario::data::Pick;
 use akrida_scenario::data::row::Row;
 
-use super::super::context::SharedContext;
-use super::super::runner::{Flow, Runner};
-use super::super::stop::Phase;
-use super::Draw;
+use super::context::SharedContext;
+use super::runner::{Flow, Runner};
+use super::stop::Phase;
 
 /// A row of each feeder of a user's class, or of those that its code has asked for one. Dropping it gives them back, in
 /// whatever way the user ends.
-pub(in crate::user) struct HeldRows {
+pub(super) struct HeldRows {
     context: SharedContext,
     rows: Vec<Held>,
 }
@@ -24,11 +25,11 @@ struct Held {
 
 impl HeldRows {
     /// No rows yet.
-    pub(in crate::user) fn none(context: &SharedContext, class: usize) -> Self {
+    pub(super) fn none(context: &SharedContext, class: usize) -> Self {
         let feeders = &context.scenario.classes[class].feeders;
         let mut rows: Vec<Held> = feeders.iter().map(|feeder| Held { feeder: *feeder, row: None }).collect();
         // First those that may have no row left, so that a user that ends for want of one has drawn no others in vain.
-        rows.sort_by_key(|held| context.feeders.get(held.feeder).unique().is_none());
+        rows.sort_by_key(|held| !matches!(context.feeders.get(held.feeder).feeder.pick, Pick::Unique(_)));
         Self { rows, context: Rc::clone(context) }
     }
 
@@ -43,9 +44,8 @@ impl HeldRows {
     /// Takes note that the user has another row now, and gives the one before it back.
     fn replace(&mut self, at: usize, row: Option<u64>) {
         let held = &mut self.rows[at];
-        let before = std::mem::replace(&mut held.row, row);
-        if let (Some(before), Some(unique)) = (before, self.context.feeders.get(held.feeder).unique()) {
-            unique.done_with(before);
+        if let Some(before) = std::mem::replace(&mut held.row, row) {
+            self.context.feeders.get(held.feeder).release(before);
         }
     }
 }
@@ -60,8 +60,9 @@ impl Runner {
     /// Draws the rows that are due: the first of each feeder, and another where each task has its own. A user that finds
     /// none and has one keeps it while the others are in use.
     ///
-    /// `StopUser` means that no row is left for this user, `Cut` that it was stopped while it waited for one.
-    pub(in crate::user) async fn draw_rows(&mut self) -> Flow {
+    /// `StopUser` means that no row is left for this user, `Cut` that it was stopped while it waited for one, or
+    /// that it need not start.
+    pub(super) async fn draw_rows(&mut self) -> Flow {
         // Code of the program asks for its rows itself, and its class names no feeders.
         for at in 0..self.context.scenario.classes[self.spec.class].feeders.len() {
             let flow = self.draw_row(at, Phase::Finishing).await;
@@ -74,7 +75,7 @@ impl Runner {
 
     /// The next row of a feeder, for code of the program; of one that gives each user a row, always the same. Errors are
     /// those of `draw_rows`.
-    pub(in crate::user) async fn next_row_of(&mut self, feeder: usize) -> Result<Row, Flow> {
+    pub(super) async fn next_row_of(&mut self, feeder: usize) -> Result<Row, Flow> {
         let at = self.rows.place_of(feeder);
         match self.draw_row(at, self.pauses_until()).await {
             Flow::Continue => {}
@@ -92,27 +93,54 @@ impl Runner {
         if has_one && !source.draws_each_iteration() {
             return Flow::Continue;
         }
+        if self.would_waste_row() {
+            return Flow::Cut;
+        }
         match source.draw(self.session.random()) {
-            Draw::Asked => Box::pin(self.wait_for_row(at, !has_one, until)).await,
-            Draw::InUse if !has_one => Box::pin(self.wait_for_row(at, true, until)).await,
+            Draw::InUse if has_one => Flow::Continue,
+            Draw::Pending | Draw::InUse => Box::pin(self.wait_for_row(at, until)).await,
             drawn => self.take_row(at, drawn),
         }
     }
 
-    async fn wait_for_row(&mut self, at: usize, for_others: bool, until: Phase) -> Flow {
-        let context = Rc::clone(&self.context);
-        let Some(unique) = context.feeders.get(self.rows.rows[at].feeder).unique() else { return Flow::Continue };
+    /// Whether the user is about to draw the rows of its first task, and another one has served the arrival that it was
+    /// started for. It would sit idle on rows that other users lack.
+    fn would_waste_row(&self) -> bool {
+        let is_starting = self.rows.rows.first().is_some_and(|held| held.row.is_none());
+        let Some(dispatcher) = self.context.dispatcher.as_ref().filter(|_| is_starting) else { return false };
+        let named = &self.context.scenario.classes[self.spec.class].feeders;
+        let mut feeders = named.iter().map(|feeder| self.context.feeders.get(*feeder));
+        feeders.any(|one| one.draws_each_iteration() && one.feeder.pick != Pick::Random)
+            && !dispatcher.has_waiting_of(self.spec.class)
+    }
+
+    async fn wait_for_row(&mut self, at: usize, until: Phase) -> Flow {
+        let Held { feeder, row } = self.rows.rows[at];
+        match self.await_draw(feeder, false, until).await {
+            Some(Draw::InUse) if row.is_none() => {}
+            drawn => return drawn.map_or(Flow::Cut, |drawn| self.take_row(at, drawn)),
+        }
+        // Users keep their rows until the last iteration has run, so one that waits for them must not hold any.
+        let had_iteration = self.return_iteration();
+        let Some(drawn) = self.await_draw(feeder, true, until).await else { return Flow::Cut };
+        let flow = self.take_row(at, drawn);
+        if had_iteration && !self.reserve_iteration().await { Flow::Cut } else { flow }
+    }
+
+    /// `None` if the user is to end.
+    async fn await_draw(&self, feeder: usize, waits_for_users: bool, until: Phase) -> Option<Draw> {
+        let source = self.context.feeders.get(feeder);
         tokio::select! {
             biased;
-            () = self.is_to_end(until) => Flow::Cut,
-            drawn = unique.drawn(for_others) => self.take_row(at, drawn),
+            () = self.is_to_end(until) => None,
+            drawn = source.wait_for_row(waits_for_users, || !self.would_waste_row()) => drawn,
         }
     }
 
     fn take_row(&mut self, at: usize, drawn: Draw) -> Flow {
         let number = match drawn {
             Draw::Row(number) => number,
-            Draw::Asked | Draw::InUse => return Flow::Continue,
+            Draw::Pending | Draw::InUse => return Flow::Continue,
             Draw::Exhausted => {
                 self.context.feeders.get(self.rows.rows[at].feeder).count_user_out_of_rows();
                 return Flow::StopUser;
