@@ -8,6 +8,7 @@ use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
 use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_os::container::cpu::QuotaMeter;
 use akrida_os::memory;
 use akrida_samples::capture::RunCapture;
 use akrida_state::worker::{Vitals, WorkerProfile};
@@ -48,6 +49,7 @@ pub struct WorkerActor {
     /// How many runs that were given up are not gone yet, be it their users or what was got ready for them.
     leaving: watch::Sender<usize>,
     vitals: Vitals,
+    cpu_quota: QuotaMeter,
     measured: Arc<Measured>,
     memory_limit_bytes: Option<u64>,
     /// Why the leader did not want this worker, as it said last.
@@ -79,6 +81,7 @@ impl WorkerActor {
             hook: None,
             leaving: watch::Sender::new(0),
             vitals: Vitals::default(),
+            cpu_quota: QuotaMeter::start(),
             measured: Arc::default(),
             memory_limit_bytes: None,
             put_off: None,
@@ -336,7 +339,8 @@ impl WorkerActor {
     fn seal(&mut self, context: &mut Context<Self>) {
         let Some(load) = &self.load else { return };
         let run = load.run;
-        let told = move |sealed: Sealed, actor: &mut Self, context: &mut Context<Self>| {
+        let told = move |mut sealed: Sealed, actor: &mut Self, context: &mut Context<Self>| {
+            sealed.cpu_permille = sealed.cpu_permille.max(actor.cpu_quota.measure_permille(Instant::now()));
             Arc::make_mut(&mut actor.measured).add(&sealed.measurements);
             if actor.load.as_ref().is_some_and(|load| load.run == run) {
                 actor.vitals.users = sealed.users.iter().sum();
@@ -350,6 +354,7 @@ impl WorkerActor {
     fn prepare(&mut self, assignment: Assignment, context: &mut Context<Self>) {
         self.put_off = None;
         self.warnings = Warnings::default();
+        self.cpu_quota = QuotaMeter::start();
         let vitals = self.vitals();
         if vitals.is_short_of_memory() {
             let (used, limit) = (vitals.memory_bytes, vitals.memory_limit_bytes.unwrap_or(0));

@@ -8,10 +8,10 @@ use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{Propose, Submit};
 use akrida_coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Published, ViewReceiver};
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_os::container;
 use akrida_state::cluster_version;
 use akrida_state::command::Command;
 use akrida_state::request::Reply;
-use akrida_telemetry::monitoring::container;
 use akrida_transport::Attach;
 use anyhow::Context;
 

@@ -2,8 +2,8 @@
 
 use akrida_config::MasterConfig;
 use akrida_config::master::ResourceLimits;
+use akrida_os::container;
 use akrida_os::memory;
-use akrida_telemetry::monitoring::container;
 use akrida_telemetry::monitoring::resources::{CpuMeter, Limit, Use, Warned};
 use akrida_transport::connection_permits::ConnectionPermits;
 
@@ -24,10 +24,9 @@ pub(super) struct ResourceUsage {
 
 impl ResourceUsage {
     pub(super) fn new(config: &MasterConfig, places: ConnectionPermits) -> Self {
-        let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         Self {
             for_runs: ForRuns::new(config.resources, container::usable_memory_bytes()),
-            meter: CpuMeter::new(cores),
+            meter: CpuMeter::new(container::cpu::usable_cores()),
             places,
             warned: Warned::default(),
         }

@@ -10,11 +10,11 @@ use akrida_http::{HttpOptions, KeptMax};
 use akrida_locust::host::Host;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_os::container;
 use akrida_run::locustfile;
 use akrida_run::options::RunOptions;
 use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_state::worker::WorkerProfile;
-use akrida_telemetry::monitoring::container;
 
 use super::{compiled, external_runner};
 

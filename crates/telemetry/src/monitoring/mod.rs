@@ -6,10 +6,8 @@
 //! - `exposition`: figures as Prometheus reads them
 //! - `server`: the two ports
 //! - [`resources`]: what a process uses, held against what it may use
-//! - [`container`]: what its container lets it use
 //! - [`ServiceReports`]: what systemd hears
 
-pub mod container;
 mod exposition;
 pub mod metrics;
 pub mod resources;

@@ -69,7 +69,7 @@ impl Use {
 /// Share of the processors that this process uses, on average over some seconds.
 #[derive(Debug)]
 pub struct CpuMeter {
-    cores: u32,
+    cores: f64,
     seen: Mutex<Observation>,
 }
 
@@ -84,9 +84,9 @@ struct Observation {
 impl CpuMeter {
     /// Of a process that may use so many cores.
     #[must_use]
-    pub fn new(cores: usize) -> Self {
+    pub fn new(cores: f64) -> Self {
         let seen = Observation { since: Instant::now(), cpu: process_cpu(), percent: None };
-        Self { cores: u32::try_from(cores).unwrap_or(u32::MAX).max(1), seen: Mutex::new(seen) }
+        Self { cores, seen: Mutex::new(seen) }
     }
 
     /// In percent of all cores; `None` until it was measured for long enough. To be called every second or so.
@@ -116,8 +116,8 @@ impl Warned {
     }
 }
 
-fn percent_of(cpu: Duration, elapsed: Duration, cores: u32) -> f64 {
-    let could = elapsed.as_secs_f64() * f64::from(cores);
+fn percent_of(cpu: Duration, elapsed: Duration, cores: f64) -> f64 {
+    let could = elapsed.as_secs_f64() * cores;
     if could > 0.0 { cpu.as_secs_f64() / could * 100.0 } else { 0.0 }
 }
 
@@ -153,7 +153,7 @@ mod tests {
     #[test]
     fn a_share_is_of_all_cores() {
         let seconds = Duration::from_secs;
-        assert_eq!([percent_of(seconds(5), seconds(10), 2), percent_of(seconds(1), seconds(0), 2)], [25.0, 0.0]);
-        assert_eq!(CpuMeter::new(1).percent(), None, "not before it was measured for a while");
+        assert_eq!([percent_of(seconds(5), seconds(10), 2.0), percent_of(seconds(1), seconds(0), 2.0)], [25.0, 0.0]);
+        assert_eq!(CpuMeter::new(1.0).percent(), None, "not before it was measured for a while");
     }
 }

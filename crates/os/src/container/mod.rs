@@ -1,10 +1,15 @@
 //! The limits of this process's control group, which is what a container is.
 
+pub mod cpu;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Where control groups are found.
 const ROOT: &str = "/sys/fs/cgroup";
+
+/// The one hierarchy of cgroup v2 has no controller name, and no directory of its own.
+const UNIFIED: &str = "";
 
 /// The share of its memory that a process may use before it takes on no more: at the whole of it the kernel kills it.
 const USABLE_PERCENT: u64 = 90;
@@ -12,27 +17,29 @@ const USABLE_PERCENT: u64 = 90;
 /// Memory that this process may use before the kernel is near to killing it; `None` if it is not limited.
 #[must_use]
 pub fn usable_memory_bytes() -> Option<u64> {
-    let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
-    let limit = limit_files(Path::new(ROOT), &groups).iter().filter_map(|file| limit_in(file)).min()?;
+    let limit = limit_files(Path::new(ROOT), &read_own_groups()).iter().filter_map(|file| limit_in(file)).min()?;
     Some(limit / 100 * USABLE_PERCENT)
 }
 
 /// The files that limit the memory of a process in these groups: of its group and of all above it.
 fn limit_files(root: &Path, groups: &str) -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    for line in groups.lines() {
-        let mut parts = line.splitn(3, ':').skip(1);
-        let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { continue };
-        let (folder, name) = match controllers {
-            "" => (root.to_owned(), "memory.max"),
-            some if some.split(',').any(|one| one == "memory") => (root.join("memory"), "memory.limit_in_bytes"),
-            _ => continue,
-        };
-        let group = folder.join(path.trim_start_matches('/'));
-        let above = group.ancestors().take_while(|above| above.starts_with(&folder));
-        files.extend(above.map(|above| above.join(name)));
-    }
-    files
+    let files = |controller, name| {
+        group_and_ancestors(groups, controller).map(move |group| root.join(controller).join(group).join(name))
+    };
+    files(UNIFIED, "memory.max").chain(files("memory", "memory.limit_in_bytes")).collect()
+}
+
+fn read_own_groups() -> String {
+    fs::read_to_string("/proc/self/cgroup").unwrap_or_default()
+}
+
+/// Paths within a controller's hierarchy. The last is its root, where a container may find its own group mounted.
+fn group_and_ancestors<'a>(groups: &'a str, controller: &str) -> impl Iterator<Item = &'a Path> {
+    let own = groups.lines().find_map(|line| {
+        let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
+        controllers.split(',').any(|name| name == controller).then(|| Path::new(path.trim_start_matches('/')))
+    });
+    own.into_iter().flat_map(Path::ancestors)
 }
 
 /// The limit that a file says. Without one it says `max`, or a number that no machine has.
