@@ -145,6 +145,7 @@ mod tests {
     fn the_summary_has_them_as_its_schema_describes() {
         let summary = summary::summary(&view());
         assert_eq!(summary::tests::problems(&summary), [""; 0]);
+        assert_eq!(crate::live_run::live_run(&view())["metrics"], summary["metrics"]);
         let of = |at: usize, key: &str| summary["metrics"][at][key].as_f64();
         assert_eq!(
             [of(0, "value"), of(1, "p50"), of(2, "value"), of(3, "per_s")],

@@ -42,6 +42,7 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
     lines.extend(if roomy { latency_table(view) } else { vec![latency_line(&view.total)] });
     lines.extend(thresholds(view, roomy));
     lines.extend(doubt(view));
+    lines.extend(metrics(view, roomy, columns, above_help.saturating_sub(lines.len())));
     let left = above_help.saturating_sub(lines.len());
     lines.extend(details(view, roomy, columns, left));
     lines.truncate(above_help);
@@ -228,6 +229,16 @@ fn quantiles(latency: &akrida_model::stats::histogram::Histogram) -> [String; 4]
 
 fn label(name: &str) -> Line {
     Line::of(Style::Dim, &left_aligned(name, 10))
+}
+
+/// Custom metrics get what endpoints and errors leave of `rows` lines, at least a third.
+fn metrics(view: &RunView, roomy: bool, columns: usize, rows: usize) -> Vec<Line> {
+    if view.metrics.is_empty() {
+        return Vec::new();
+    }
+    let room = rows.saturating_sub(details(view, roomy, columns, rows).len()).max(rows / 3);
+    let lines = super::metrics::lines(&view.metrics, columns, room.saturating_sub(usize::from(roomy)));
+    (roomy && !lines.is_empty()).then(Line::default).into_iter().chain(lines).collect()
 }
 
 /// Endpoints and errors in at most `rows` lines. Errors get what the endpoints leave, at least a quarter.

@@ -11,6 +11,7 @@ pub mod keys;
 mod limits;
 pub mod line;
 mod log_lines;
+mod metrics;
 mod screen;
 mod terminal;
 
