@@ -112,8 +112,22 @@ async fn publish(
     Ok(())
 }
 
-/// Passes orders on, one after the other.
+/// Passes orders on. A stop overtakes the others, which are retried for as long as a new leader reaches no worker.
 async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Receiver<OperatorCommand>) {
+    let (stops, waiting_stops) = mpsc::channel(limits::CLIENT_ORDERS_WAITING_MAX);
+    let (others, waiting_others) = mpsc::channel(limits::CLIENT_ORDERS_WAITING_MAX);
+    let route = async move {
+        while let Some(order) = orders.recv().await {
+            let queue = if matches!(order, OperatorCommand::Stop) { &stops } else { &others };
+            if queue.try_send(order).is_err() {
+                tracing::warn!("a command was dropped: too many are waiting for the cluster");
+            }
+        }
+    };
+    tokio::join!(route, send_in_order(&client, run, waiting_stops), send_in_order(&client, run, waiting_others));
+}
+
+async fn send_in_order(client: &ClusterClient, run: RunId, mut orders: mpsc::Receiver<OperatorCommand>) {
     while let Some(order) = orders.recv().await {
         let done = match order {
             OperatorCommand::Stop => client.stop(run).await,

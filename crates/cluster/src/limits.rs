@@ -185,6 +185,16 @@ pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);
 /// How long a new leader waits for any participant to say where it is in plan time before it goes by the statistics.
 pub const PLAN_TIME_GUESS_AFTER: Duration = Duration::from_secs(10);
 
+/// How long an operator's command waits for a new leader to learn plan time. Well below the time that clients wait for a
+/// response.
+pub const COMMAND_HOLD: Duration = Duration::from_secs(3);
+
+/// Commands that wait so.
+pub const COMMANDS_HELD_MAX: usize = 256;
+
+/// The longest outage that a wall clock is trusted to measure.
+pub const ESTIMATED_OUTAGE_MAX: Duration = Duration::from_secs(3_600);
+
 /// How far a majority of the participants may be ahead in plan time before the leader adopts their time.
 pub const PLAN_TIME_BEHIND_MAX: Duration = Duration::from_millis(500);
 

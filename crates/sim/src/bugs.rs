@@ -61,6 +61,8 @@ pub enum Bug {
     RepeatHook,
     /// A worker reports the time without a lease as delivered load.
     HideOutage,
+    /// After an outage, a leader dates stops, edits and resets at the end of the statistics.
+    BackdateCommands,
     /// A worker runs iterations that it has given back.
     KeepReturnedIterations,
     /// A leader begins a run also on the workers of other runs.
@@ -101,6 +103,7 @@ impl Bug {
         Self::SecondSetup,
         Self::RepeatHook,
         Self::HideOutage,
+        Self::BackdateCommands,
         Self::KeepReturnedIterations,
         Self::BeginEverywhere,
         Self::SharedBatch,
@@ -137,6 +140,7 @@ impl Bug {
             Self::SecondSetup => "second-setup",
             Self::RepeatHook => "repeat-hook",
             Self::HideOutage => "hide-outage",
+            Self::BackdateCommands => "backdate-commands",
             Self::KeepReturnedIterations => "keep-returned-iterations",
             Self::BeginEverywhere => "begin-everywhere",
             Self::SharedBatch => "shared-batch",
@@ -167,7 +171,7 @@ impl Bug {
             Self::AssumeChunk | Self::SkipUpload => &[N],
             Self::RepeatHook => &[Invariant::Q],
             Self::StaleHost | Self::SecondSetup => &[O],
-            Self::HideOutage => &[P],
+            Self::HideOutage | Self::BackdateCommands => &[P],
             Self::KeepReturnedIterations => &[Invariant::R],
             Self::BeginEverywhere => &[Invariant::T],
             Self::SharedBatch => &[Invariant::U],

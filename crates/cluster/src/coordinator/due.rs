@@ -168,14 +168,14 @@ impl Coordinator {
     fn due_by_plan(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let Some(now_us) = self.plan_now_us(run.id(), at) else { return Vec::new() };
         let due = match run.phase() {
-            RunPhase::Active => due_while_active(run, now_us),
+            RunPhase::Active => end_of_plan(run, now_us).or_else(|| due_while_active(run, self.confirmed_us(run, at)?)),
             // Workers must have had the time to find a leader that has only just taken the lead.
             RunPhase::Stopping if !is_over(self.led_us, LAST_DELTAS_WAIT, at) => None,
             RunPhase::Stopping if self.is_any_on_its_way(run, at) => None,
             RunPhase::Stopping => due_while_stopping(run, now_us),
             RunPhase::Preparing | RunPhase::Ended => None,
         };
-        due.map(|command| self.propose(command)).unwrap_or_default()
+        self.correct_stop(run, at).or(due).map(|command| self.propose(command)).unwrap_or_default()
     }
 
     /// Whether deltas still come of a worker that has not ended: it is behind, but gets there.
@@ -275,10 +275,13 @@ pub(super) fn is_over(since_us: u64, wait: Duration, at: At<'_>) -> bool {
     at.now.mono_us.saturating_sub(since_us) >= wait.as_micros() as u64
 }
 
+/// A lower bound of plan time is enough: the stop is dated by the plan.
+fn end_of_plan(run: &Run, now_us: u64) -> Option<Command> {
+    let at_us = run.plan().ends_at_us().filter(|end_us| now_us >= *end_us)?;
+    Some(Command::StopRun { run: run.id(), at_us, reason: StopReason::RunTime })
+}
+
 fn due_while_active(run: &Run, now_us: u64) -> Option<Command> {
-    if let Some(at_us) = run.plan().ends_at_us().filter(|end| now_us >= *end) {
-        return Some(Command::StopRun { run: run.id(), at_us, reason: StopReason::RunTime });
-    }
     let soon_us = now_us.saturating_add(limits::BEGIN_LOAD_AHEAD.as_micros() as u64);
     if let Some((load, due_us)) = run.plan().next_load_due().filter(|(_, due_us)| *due_us <= soon_us) {
         let at_us = due_us.max(now_us.saturating_add(limits::EDIT_AHEAD.as_micros() as u64));

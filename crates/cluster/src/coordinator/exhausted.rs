@@ -29,10 +29,11 @@ impl Coordinator {
         }
         let ends_at_us = match reason {
             StopReason::Quit => self.idle_everywhere(run, at_us),
-            StopReason::DataExhausted => self.rows_used_up(worker, run, at).then(|| {
-                // Other users may have gone on until now.
-                self.plan_now_us(run.id(), at).map_or(at_us, |now_us| now_us.max(at_us))
-            }),
+            // A search would blame the target for the arrivals that this worker cannot serve.
+            StopReason::DataExhausted if run.search().is_some() => Some(at_us.max(self.lower_bound_us(run, at))),
+            StopReason::DataExhausted if !self.rows_used_up(worker, run, at) => None,
+            // Other users may have gone on until now.
+            StopReason::DataExhausted => self.instant_us(run, at).map(|now_us| now_us.max(at_us)),
             _ => Some(at_us),
         };
         match ends_at_us {

@@ -93,7 +93,7 @@ impl Coordinator {
         }
         match request {
             HostRequest::Claim { after_epoch } if side.grants(run, &host, after_epoch) => {
-                self.propose(Command::ClaimHost { run: id, host, after_epoch, at_us: self.instant_us(run, at) })
+                self.propose(Command::ClaimHost { run: id, host, after_epoch, at_us: self.lower_bound_us(run, at) })
             }
             HostRequest::Heartbeat | HostRequest::Claim { .. } => vec![self.status_for(host, run, side, at)],
             HostRequest::Act { epoch, seq, action } if is_owner && epoch == side.epoch => {
@@ -128,9 +128,13 @@ impl Coordinator {
         }
         let (at_us, action) = match action {
             HostAction::Edit { .. } => (self.edit_instant_us(run, at), action),
-            HostAction::Warn(text) => (0, HostAction::Warn(one_line(&text))),
-            action => (self.instant_us(run, at), action),
+            HostAction::Warn(text) => (Some(0), HostAction::Warn(one_line(&text))),
+            HostAction::Reset => (self.instant_us(run, at), action),
+            HostAction::Stop(_) | HostAction::Finish { .. } => (self.stop_instant_us(run, at), action),
+            HostAction::BeginSetup | HostAction::Launch { .. } => (Some(self.lower_bound_us(run, at)), action),
         };
+        // The host repeats the action with each heartbeat.
+        let Some(at_us) = at_us else { return Vec::new() };
         self.propose(Command::HostAct { run: id, epoch, seq, at_us, action })
     }
 
@@ -143,7 +147,8 @@ impl Coordinator {
         if !watch.is_overdue(id, side, at.now.mono_us) {
             Vec::new()
         } else if side.owner.is_some() {
-            self.propose(Command::LoseHost { run: id, epoch, at_us: self.edit_instant_us(run, at) })
+            let Some(at_us) = self.edit_instant_us(run, at) else { return Vec::new() };
+            self.propose(Command::LoseHost { run: id, epoch, at_us })
         } else if side.blocks_launch_without_host(run) || side.blocks_verdict_without_host(run) {
             self.propose(Command::TimeOutHostClaim { run: id, epoch })
         } else {
@@ -174,7 +179,7 @@ impl Coordinator {
 
     fn status_for(&self, host: HostId, run: &Run, side: &MasterSide, at: At<'_>) -> Output {
         let plan_us = self.plan_us(run.id(), at.now.mono_us);
-        let stage_us = self.instant_us(run, at).max(run.edited_at_us());
+        let stage_us = self.lower_bound_us(run, at).max(run.edited_at_us());
         let worker = |(position, participant): (usize, &Participant)| HostedWorker {
             position,
             name: participant.worker.clone(),

@@ -23,6 +23,7 @@ mod rows;
 mod run_control;
 mod session;
 mod throttle;
+mod timestamps;
 mod work;
 mod workers;
 
@@ -46,6 +47,7 @@ use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, ToWorker};
 use duplicates::DuplicateWorker;
 use intent::Intent;
+pub use operator_commands::Decision;
 use queue::QueueWatch;
 use run_control::RunControl;
 use session::Session;
@@ -115,7 +117,8 @@ impl Default for Settings {
 pub struct Now {
     /// Microseconds of a monotonic clock of this process.
     pub mono_us: u64,
-    /// Milliseconds since the Unix epoch. It decides only how long a run was queued before this master led.
+    /// Milliseconds since the Unix epoch. It decides only how long a run was queued before this master led, and when
+    /// a run was stopped whose workers are all unreachable.
     pub unix_ms: u64,
 }
 

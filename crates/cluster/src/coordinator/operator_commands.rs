@@ -6,16 +6,24 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::{ClusterState, cluster_version};
 
 use super::{At, Coordinator, Now, OperatorCommand};
-use crate::limits;
+
+/// What a leader does with an operator's command.
+#[derive(Debug)]
+pub enum Decision {
+    /// It proposes this.
+    Propose(Command),
+    /// It does not know plan time yet. The command, bound to its run, is to be submitted again.
+    Hold(OperatorCommand),
+}
 
 impl Coordinator {
     /// The command that an operator's order comes to.
     ///
     /// # Errors
     /// Why the order cannot be carried out now. Nothing is to be proposed then.
-    pub fn order(&self, order: OperatorCommand, now: Now, state: &ClusterState) -> Result<Command, Refusal> {
+    pub fn order(&self, order: OperatorCommand, now: Now, state: &ClusterState) -> Result<Decision, Refusal> {
         let at = At { now, state };
-        match order {
+        let command = match order {
             OperatorCommand::Start(run, mut spec) => {
                 may_start(&spec, at)?;
                 if state.cluster_version() < cluster_version::MASTER_SIDE {
@@ -34,7 +42,9 @@ impl Coordinator {
             OperatorCommand::Edit { .. }
             | OperatorCommand::Reset
             | OperatorCommand::Stop
-            | OperatorCommand::Interrupt => self.order_run(only_active_run(state)?, order, at),
+            | OperatorCommand::Interrupt => {
+                return self.order_run(only_active_run(state)?, order, at);
+            }
             OperatorCommand::Cancel(run) => {
                 state.find_queued(run).map(|_| Command::Dequeue { run, reason: DequeueReason::Cancelled })
             }
@@ -56,45 +66,33 @@ impl Coordinator {
             }
             OperatorCommand::To(run, order) => {
                 let active = state.open_run(run).filter(|run| !run.is_over());
-                self.order_run(active.ok_or(Refusal::NoSuchRun)?, *order, at)
+                return self.order_run(active.ok_or(Refusal::NoSuchRun)?, *order, at);
             }
-        }
+        };
+        command.map(Decision::Propose)
     }
 
     /// The same for an order to an active run.
-    fn order_run(&self, active: &Run, order: OperatorCommand, at: At<'_>) -> Result<Command, Refusal> {
+    fn order_run(&self, active: &Run, order: OperatorCommand, at: At<'_>) -> Result<Decision, Refusal> {
         let run = active.id();
-        match (order, active.phase()) {
+        let command = match (&order, active.phase()) {
             // It has ended if its teardown runs.
-            (_, RunPhase::Stopping | RunPhase::Ended) => Err(Refusal::RunIsStopping),
-            (OperatorCommand::Edit { users, rate }, _) => {
-                Ok(Command::EditRun { run, at_us: self.edit_instant_us(active, at), users, rate })
+            (_, RunPhase::Stopping | RunPhase::Ended) => return Err(Refusal::RunIsStopping),
+            (&OperatorCommand::Edit { users, rate }, _) => {
+                self.edit_instant_us(active, at).map(|at_us| Command::EditRun { run, at_us, users, rate })
             }
-            (OperatorCommand::Reset, RunPhase::Preparing) => Err(Refusal::RunIsPreparing),
+            (OperatorCommand::Reset, RunPhase::Preparing) => return Err(Refusal::RunIsPreparing),
             (OperatorCommand::Reset, _) => {
-                Ok(Command::ResetStatistics { run, at_us: self.instant_us(active, at), keep_series: false })
-            }
-            (OperatorCommand::Interrupt, _) if active.spec().gate.is_some() => {
-                Ok(Command::StopRun { run, at_us: self.instant_us(active, at), reason: StopReason::Interrupted })
+                self.instant_us(active, at).map(|at_us| Command::ResetStatistics { run, at_us, keep_series: false })
             }
             (OperatorCommand::Stop | OperatorCommand::Interrupt, _) => {
-                Ok(Command::StopRun { run, at_us: self.instant_us(active, at), reason: StopReason::Requested })
+                let is_own = matches!(order, OperatorCommand::Interrupt) && active.spec().gate.is_some();
+                let reason = if is_own { StopReason::Interrupted } else { StopReason::Requested };
+                self.stop_instant_us(active, at).map(|at_us| Command::StopRun { run, at_us, reason })
             }
-            (other, _) => self.order(other, at.now, at.state),
-        }
-    }
-
-    /// When a change of the plan takes effect that is proposed now.
-    pub(super) fn edit_instant_us(&self, run: &Run, at: At<'_>) -> u64 {
-        match run.phase() {
-            RunPhase::Preparing => 0,
-            _ => self.instant_us(run, at).saturating_add(limits::EDIT_AHEAD.as_micros() as u64),
-        }
-    }
-
-    /// The instant of plan time that it is, or the latest that is known of.
-    pub(super) fn instant_us(&self, run: &Run, at: At<'_>) -> u64 {
-        self.plan_now_us(run.id(), at).unwrap_or(run.stats().until_us)
+            _ => return self.order(order, at.now, at.state),
+        };
+        Ok(command.map_or_else(|| Decision::Hold(OperatorCommand::To(run, Box::new(order))), Decision::Propose))
     }
 }
 

@@ -28,6 +28,25 @@ struct Anchor {
     is_guess: bool,
 }
 
+/// Plan time as a leader knows it, in microseconds; negative before the first user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reading {
+    /// This leader launched the run, or workers have reported it.
+    Confirmed(i64),
+    /// A lower bound: it continues from the last statistics, so it leaves out the time without a leader.
+    Estimated(i64),
+    Unknown,
+}
+
+impl Reading {
+    pub(super) fn lower_bound_us(self) -> Option<i64> {
+        match self {
+            Self::Confirmed(plan_us) | Self::Estimated(plan_us) => Some(plan_us),
+            Self::Unknown => None,
+        }
+    }
+}
+
 /// What workers say about plan time, put together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Known {
@@ -53,10 +72,11 @@ impl PlanClock {
         self.run == Some(run)
     }
 
-    /// Plan time of a run; negative before its first user, `None` as long as it is not known.
-    pub(super) fn plan_us(&self, run: RunId, mono_us: u64) -> Option<i64> {
-        let anchor = self.anchor.filter(|_| self.is_of(run))?;
-        Some((mono_us as i64).saturating_sub(anchor.zero_us))
+    /// Plan time of a run.
+    pub(super) fn read(&self, run: RunId, mono_us: u64) -> Reading {
+        let Some(anchor) = self.anchor.filter(|_| self.is_of(run)) else { return Reading::Unknown };
+        let plan_us = (mono_us as i64).saturating_sub(anchor.zero_us);
+        if anchor.is_guess { Reading::Estimated(plan_us) } else { Reading::Confirmed(plan_us) }
     }
 
     /// A worker says where it is. Returns whether that may have completed a majority.

@@ -61,8 +61,8 @@ impl Coordinator {
         self.runs.entry(run).or_insert_with(|| RunControl::new(self.led_us, at.now))
     }
 
-    /// Plan time of a run; negative before its first user, `None` as long as it is not known.
+    /// Plan time of a run, or a lower bound of it; negative before its first user, `None` as long as it is not known.
     pub(super) fn plan_us(&self, run: RunId, mono_us: u64) -> Option<i64> {
-        self.runs.get(&run)?.clock.plan_us(run, mono_us)
+        self.runs.get(&run)?.clock.read(run, mono_us).lower_bound_us()
     }
 }

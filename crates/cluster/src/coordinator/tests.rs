@@ -132,8 +132,9 @@ impl Leader {
     }
 
     fn order(&mut self, order: OperatorCommand) -> Result<(), Refusal> {
-        let command = self.coordinator.order(order, self.now, &self.state)?;
-        self.proposals.push_back(command);
+        if let Decision::Propose(command) = self.coordinator.order(order, self.now, &self.state)? {
+            self.proposals.push_back(command);
+        }
         Ok(())
     }
 

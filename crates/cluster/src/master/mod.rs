@@ -3,9 +3,11 @@
 //! What the log, workers and people say comes in, with the time; what is to be done about it comes out as [`Action`]s. While
 //! this master leads, the [`Coordinator`] decides.
 //!
+//! - `orders`: commands of operators, which may wait for plan time
 //! - `proposals`, `reads`: what waits for the log
 //! - `unconfirmed`: what only a leader may say that proves that it leads
 
+mod orders;
 mod proposals;
 mod reads;
 #[cfg(test)]
@@ -22,10 +24,11 @@ use akrida_state::request::{Reply, RequestKey};
 use akrida_state::{Applied, ClusterState, Entry};
 use bytes::Bytes;
 
-use crate::coordinator::{Coordinator, Input, Now, OperatorCommand, Output, Settings};
+use crate::coordinator::{Coordinator, Input, Now, Output, Settings};
 use crate::limits;
 use crate::wire::master_side::{FromHost, ToHost};
 use crate::wire::{FromWorker, Leadership, ToWorker};
+use orders::Order;
 use proposals::{Proposals, Waiting};
 use reads::{Reader, Reads};
 use unconfirmed::PendingConfirmations;
@@ -55,6 +58,8 @@ pub struct Master<A> {
     state: ClusterState,
     role: Role,
     proposals: Proposals<A>,
+    /// Oldest first; at most `limits::COMMANDS_HELD_MAX`.
+    held: Vec<Order<A>>,
     reads: Reads<A>,
     unconfirmed: PendingConfirmations,
     /// [`Command::since`]; tests know of other versions.
@@ -117,6 +122,7 @@ impl<A> Master<A> {
             state: ClusterState::default(),
             role: Role::Follows { term: 0, leader: None },
             proposals: Proposals::new(seed),
+            held: Vec::new(),
             reads: Reads::default(),
             unconfirmed: PendingConfirmations::default(),
             since: Command::since,
@@ -230,6 +236,7 @@ impl<A> Master<A> {
         for waiting in self.proposals.take_all() {
             self.answer(waiting.asker, Err(CommandError::Unknown));
         }
+        self.reject_held();
         for reader in self.reads.take_all() {
             if let Reader::Asker(asker) = reader {
                 self.answer(Some(asker), Err(CommandError::NotLeading));
@@ -260,6 +267,7 @@ impl<A> Master<A> {
         let overdue = self.reads.take_overdue(now.mono_us);
         self.end_reads(overdue, &Err(CommandError::Unknown), now);
         self.step(Input::Tick, now);
+        self.retry_held(now);
         self.ask_for_proof(now);
     }
 
@@ -296,21 +304,6 @@ impl<A> Master<A> {
     #[must_use]
     pub fn has_answered(&self, request: &RequestKey) -> bool {
         self.state.outcome_of(request).is_some()
-    }
-
-    /// Somebody gives an order. He is answered when it is applied.
-    pub fn order(&mut self, order: OperatorCommand, request: Option<RequestKey>, asker: A, now: Now) {
-        let Role::Leads { core, .. } = &self.role else {
-            return self.answer(Some(asker), Err(CommandError::NotLeading));
-        };
-        // Before anything else: what has become of the run since is no reason to refuse a repeat.
-        if let Some(outcome) = request.as_ref().and_then(|request| self.state.outcome_of(request)) {
-            return self.answer(Some(asker), outcome.map_err(CommandError::Refused));
-        }
-        match core.order(order, now, &self.state) {
-            Ok(command) => self.propose(command, request, Some(asker), now),
-            Err(refusal) => self.answer(Some(asker), Err(refusal.into())),
-        }
     }
 
     /// Somebody wants a command as it is. He is answered when it is applied.

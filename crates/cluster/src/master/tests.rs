@@ -7,7 +7,9 @@ use akrida_state::command::RunSpec;
 use akrida_state::worker::{Vitals, WorkerProfile};
 
 use super::*;
-use crate::limits::{PROPOSAL_WAIT, READY_WAIT};
+use crate::coordinator::OperatorCommand;
+use crate::limits::{COMMAND_HOLD, PROPOSAL_WAIT, READY_WAIT};
+use crate::wire::Running;
 
 const SECOND_US: u64 = 1_000_000;
 
@@ -202,4 +204,58 @@ fn a_run_whose_entries_were_given_up_for_lost_and_are_applied_after_all_begins()
     group.say(FromWorker::Ready { run: RunId(9) });
     let actions = group.settle_late();
     assert!(told(&actions).0.iter().any(|message| matches!(message, ToWorker::Launch { .. })), "{actions:?}");
+}
+
+impl Group {
+    /// A new leader in mid-run, which has received a reset and a stop before any report of a worker.
+    fn holding() -> Self {
+        let mut group = Self::led();
+        group.greet();
+        let reads = told(&group.settle()).1;
+        group.master.readable(reads[0], LogIndex(0), group.now);
+        group.settle();
+        group.start("start");
+        group.settle();
+        group.say(FromWorker::Ready { run: RunId(9) });
+        group.settle();
+        group.master.lead(2, group.now);
+        group.master.order(OperatorCommand::Reset, None, "reset", group.now);
+        group.master.order(OperatorCommand::Stop, None, "stop", group.now);
+        assert_eq!(group.tick_and_answer(), []);
+        group
+    }
+
+    fn tick_and_answer(&mut self) -> Vec<(&'static str, Outcome)> {
+        self.master.tick(self.now);
+        let answer = |action| match action {
+            Action::Answer(asker, outcome) => Some((asker, outcome)),
+            _ => None,
+        };
+        self.settle().into_iter().filter_map(answer).collect()
+    }
+}
+
+#[test]
+fn held_commands_take_effect_in_order_at_the_time_that_a_worker_reports() {
+    let mut group = Group::holding();
+    let running = Some(Running { run: RunId(9), plan_us: Some(40 * SECOND_US) });
+    group.say(FromWorker::Heartbeat { sent_us: 0, running, vitals: Vitals::default() });
+    assert_eq!(group.tick_and_answer(), [("reset", Ok(Reply::Done)), ("stop", Ok(Reply::Done))]);
+    let run = group.master.state().run().expect("a run");
+    assert_eq!((run.stats().since_us, run.plan().ends_at_us()), (40 * SECOND_US, Some(40 * SECOND_US)));
+}
+
+#[test]
+fn without_workers_a_held_reset_times_out_and_a_held_stop_succeeds() {
+    let mut group = Group::holding();
+    group.now.mono_us += COMMAND_HOLD.as_micros() as u64;
+    assert_eq!(group.tick_and_answer(), [("reset", Err(CommandError::Unknown)), ("stop", Ok(Reply::Done))]);
+}
+
+#[test]
+fn held_commands_do_not_outlive_the_term() {
+    let mut group = Group::holding();
+    group.master.follow(3, None);
+    group.master.lead(4, group.now);
+    assert_eq!(group.tick_and_answer(), ["reset", "stop"].map(|asker| (asker, Err(CommandError::NotLeading))));
 }

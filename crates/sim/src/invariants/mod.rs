@@ -17,6 +17,7 @@ pub(crate) mod series;
 pub(crate) mod sharing;
 pub(crate) mod slots;
 pub(crate) mod terms;
+pub(crate) mod timestamps;
 pub(crate) mod verdicts;
 
 use std::collections::BTreeMap;
@@ -80,7 +81,8 @@ pub enum Invariant {
     N,
     /// One host at a time acts on a run, each action once; its setup begins once, and precedes the launch.
     O,
-    /// A run reports the planned load that was not delivered, and a large shortfall makes it INVALID.
+    /// A run reports the planned load that was not delivered, and a large shortfall makes it INVALID. No command is
+    /// dated back into an outage.
     P,
     /// A setup and a teardown run once unless a worker is lost, never twice, and users run only between them.
     Q,
@@ -268,6 +270,7 @@ pub(crate) struct Oracle {
     pub(crate) hooks: HookWatch,
     pub(crate) hosts: HostWatch,
     pub(crate) load: LoadWatch,
+    pub(crate) timestamps: timestamps::TimestampWatch,
     pub(crate) iterations: IterationWatch,
     pub(crate) sharing: SharingWatch,
 }

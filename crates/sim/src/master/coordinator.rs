@@ -16,6 +16,7 @@ use super::host::{Asker, Effect, SimulatedHost};
 use super::raft::Inbox;
 use crate::bugs::Bug;
 use crate::invariants::series::misattribute;
+use crate::invariants::timestamps::backdate;
 use crate::links::{ConnectionId, Up};
 use crate::world::World;
 
@@ -46,6 +47,7 @@ impl World {
                 if let Some(Asker::Client(action)) = process.wiring.master().asker_of(proposal) {
                     self.oracle.actions.proposed(proposal, *action);
                 }
+                let record = self.check_timestamp(at, record);
                 let record = self.plant_in_proposal(record);
                 let times = if self.is_repeated(&record) { 2 } else { 1 };
                 (0..times).for_each(|_| self.tell_raft(at, Inbox::Propose(proposal, record.clone())));
@@ -59,6 +61,19 @@ impl World {
             Effect::SendToHost(to, message) => self.send_to_host(&to, message),
             Effect::Answer(asker, outcome) => self.deliver_answer(at, asker, outcome),
         }
+    }
+
+    /// Shows the oracle a proposal, and returns it as the planted bug leaves it.
+    fn check_timestamp(&mut self, at: usize, mut bytes: Bytes) -> Bytes {
+        let Some(process) = &self.masters[at].process else { return bytes };
+        let state = process.wiring.master().state();
+        let mut record = Record::from_bytes(&bytes).expect("written a moment ago");
+        if self.bug == Some(Bug::BackdateCommands) {
+            backdate(&mut record.command, state);
+            bytes = record.to_bytes().into();
+        }
+        self.oracle.check(self.oracle.timestamps.check(record, state, process.first_led_us.unwrap_or(0)));
+        bytes
     }
 
     fn deliver_answer(&mut self, at: usize, asker: Asker, outcome: Outcome) {
@@ -98,6 +113,9 @@ impl World {
         let Some(event) = process.log.pop_front() else { return };
         if let LogEvent::Leads { .. } | LogEvent::Follows { .. } = event {
             self.oracle.terms.told(at, matches!(event, LogEvent::Leads { .. }));
+        }
+        if let LogEvent::Leads { .. } = event {
+            process.first_led_us.get_or_insert(self.schedule.now_us());
         }
         let leads = process.leads().is_some();
         self.with_wiring(at, |wiring, host| match (host.bug, event) {

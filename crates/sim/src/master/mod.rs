@@ -71,6 +71,8 @@ pub(crate) struct Process {
     pub(crate) changes: BTreeMap<u64, changes::Task>,
     pub(crate) autostart: Option<Autostart>,
     transfers: Transfers,
+    /// When it first became leader, in true time.
+    first_led_us: Option<u64>,
     /// The runs that it has evaluated.
     evaluated: BTreeSet<RunId>,
     mono: Monotonic,
@@ -163,6 +165,7 @@ impl World {
             changes: BTreeMap::new(),
             autostart: self.features.autostart.map(|options| Autostart::new(master, options)),
             transfers: Transfers::default(),
+            first_led_us: None,
             evaluated: BTreeSet::new(),
             mono: Monotonic::started(master.clock, now_us),
             ticks: TickClock::new(RAFT_TICK_US, ELECTION_TICKS, 0),

@@ -111,6 +111,8 @@ impl World {
         if let Some(anchor_us) = load.anchor_us.filter(|_| since_us < mono_us) {
             let plan_us = |mono_us: u64| mono_us.saturating_add_signed(-anchor_us);
             self.oracle.load.record((load.run, load.position), plan_us(since_us), plan_us(mono_us), load.level());
+            let origin_us = self.schedule.now_us().saturating_sub(plan_us(mono_us));
+            self.oracle.timestamps.record_origin(load.run, load.position, origin_us);
         }
     }
 

@@ -110,6 +110,11 @@ fn users_that_go_on_after_a_pause_without_a_lease_are_caught() {
 }
 
 #[test]
+fn commands_that_are_dated_back_into_an_outage_are_caught() {
+    is_caught(Bug::BackdateCommands);
+}
+
+#[test]
 fn a_disk_that_lies_is_caught() {
     is_caught(Bug::ForgetFsync);
 }

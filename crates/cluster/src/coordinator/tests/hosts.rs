@@ -235,3 +235,17 @@ fn a_warning_of_a_worker_that_prepares_is_noted_once() {
     assert!(leader.proposals.is_empty());
     assert_eq!(leader.verdict(), (Verdict::Valid, "worker w0: its file differs".to_owned()));
 }
+
+#[test]
+fn a_new_leader_dates_the_actions_of_a_host_by_its_workers() {
+    let edit = HostAction::Edit { users: 9, rate: SpawnRate::ONE_PER_SECOND };
+    for action in [edit, HostAction::Reset, HostAction::Stop(StopReason::Quit)] {
+        let mut leader = Leader::hosted();
+        leader.fail_over();
+        leader.act("a", 1, 3, action.clone());
+        assert_eq!(leader.proposals, []);
+        ["w0", "w1"].iter().for_each(|name| leader.hello(name, 1, in_run(Some(40_000_000))));
+        leader.act("a", 1, 3, action);
+        assert!(matches!(leader.proposals[0], Command::HostAct { at_us: 40_000_000.., .. }), "{:?}", leader.proposals);
+    }
+}

@@ -1,6 +1,7 @@
 use super::*;
 use crate::coordinator::plan_clock::Known;
 use crate::coordinator::plan_clock::PlanClock;
+use crate::coordinator::plan_clock::Reading::{Confirmed, Estimated, Unknown};
 
 fn now(mono_us: u64) -> Now {
     Now { mono_us, unix_ms: 0 }
@@ -13,9 +14,9 @@ fn known(live: usize, until_us: u64) -> Known {
 #[test]
 fn a_clock_begins_a_little_before_0_at_the_launch() {
     let clock = PlanClock::launched(RUN, now(1_000_000));
-    assert_eq!(clock.plan_us(RUN, 1_000_000), Some(-200_000));
-    assert_eq!(clock.plan_us(RUN, 2_200_000), Some(1_000_000));
-    assert_eq!(clock.plan_us(RunId(9), 2_200_000), None);
+    assert_eq!(clock.read(RUN, 1_000_000), Confirmed(-200_000));
+    assert_eq!(clock.read(RUN, 2_200_000), Confirmed(1_000_000));
+    assert_eq!(clock.read(RunId(9), 2_200_000), Unknown);
 }
 
 #[test]
@@ -23,14 +24,14 @@ fn a_majority_decides_by_its_median() {
     let mut clock = PlanClock::unknown(RUN, now(0));
     clock.report(&worker("a"), RUN, Some(5_000_000), now(100_000));
     clock.settle(known(3, 0), now(100_000));
-    assert_eq!(clock.plan_us(RUN, 100_000), None, "one of three is too few");
+    assert_eq!(clock.read(RUN, 100_000), Unknown, "one of three is too few");
     clock.report(&worker("b"), RUN, Some(90_000_000), now(100_000));
     clock.report(&worker("c"), RUN, Some(5_200_000), now(200_000));
     clock.settle(known(3, 0), now(200_000));
-    assert_eq!(clock.plan_us(RUN, 200_000), Some(5_200_000));
+    assert_eq!(clock.read(RUN, 200_000), Confirmed(5_200_000));
     clock.report(&worker("a"), RUN, Some(1), now(300_000));
     clock.settle(known(3, 0), now(300_000));
-    assert_eq!(clock.plan_us(RUN, 300_000), Some(5_300_000), "it stays");
+    assert_eq!(clock.read(RUN, 300_000), Confirmed(5_300_000), "it stays");
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn a_majority_that_is_ahead_corrects_a_clock_made_of_delayed_reports() {
     let mut report = |name, plan_s: u64, mono_s: u64| {
         clock.report(&worker(name), RUN, Some(plan_s * 1_000_000), now(mono_s * 1_000_000));
         clock.settle(known(3, 0), now(mono_s * 1_000_000));
-        clock.plan_us(RUN, mono_s * 1_000_000).map(|plan_us| plan_us / 1_000_000)
+        clock.read(RUN, mono_s * 1_000_000).lower_bound_us().map(|plan_us| plan_us / 1_000_000)
     };
     report("a", 10, 0);
     assert_eq!(report("b", 10, 0), Some(10));
@@ -65,22 +66,22 @@ fn after_a_second_one_report_is_enough() {
     let mut clock = PlanClock::unknown(RUN, now(0));
     clock.report(&worker("a"), RUN, Some(5_000_000), now(0));
     clock.settle(known(9, 0), now(999_999));
-    assert_eq!(clock.plan_us(RUN, 999_999), None);
+    assert_eq!(clock.read(RUN, 999_999), Unknown);
     clock.settle(known(9, 0), now(1_000_000));
-    assert_eq!(clock.plan_us(RUN, 1_000_000), Some(6_000_000));
+    assert_eq!(clock.read(RUN, 1_000_000), Confirmed(6_000_000));
 }
 
 #[test]
 fn without_any_report_time_goes_on_from_the_statistics_until_there_is_one() {
     let mut clock = PlanClock::unknown(RUN, now(0));
     clock.settle(known(2, 7_000_000), now(9_000_000));
-    assert_eq!(clock.plan_us(RUN, 9_000_000), None);
+    assert_eq!(clock.read(RUN, 9_000_000), Unknown);
     clock.settle(known(2, 7_000_000), now(10_000_000));
     clock.settle(known(2, 7_000_000), now(11_000_000));
-    assert_eq!(clock.plan_us(RUN, 12_000_000), Some(9_000_000));
+    assert_eq!(clock.read(RUN, 12_000_000), Estimated(9_000_000));
     clock.report(&worker("a"), RUN, Some(20_000_000), now(13_000_000));
     clock.settle(known(2, 7_000_000), now(13_000_000));
-    assert_eq!(clock.plan_us(RUN, 13_000_000), Some(20_000_000));
+    assert_eq!(clock.read(RUN, 13_000_000), Confirmed(20_000_000));
 }
 
 #[test]
@@ -89,19 +90,52 @@ fn when_all_wait_for_the_launch_it_is_now() {
     clock.report(&worker("a"), RUN, None, now(50_000));
     clock.report(&worker("b"), RUN, None, now(50_000));
     clock.settle(known(3, 0), now(50_000));
-    assert_eq!(clock.plan_us(RUN, 50_000), Some(-200_000));
+    assert_eq!(clock.read(RUN, 50_000), Confirmed(-200_000));
 }
 
-#[test]
-fn an_order_before_plan_time_is_known_goes_by_the_statistics() {
+/// A new leader with statistics of 3 s, whose wall clock puts plan time at `wall_s`.
+fn after_outage(wall_s: i64) -> Leader {
     let mut leader = Leader::running(&["a"], endless());
     for seq in 1..=3 {
         leader.say("a", delta("a", seq, false));
     }
     leader.commit_all();
+    leader.now.unix_ms = leader.now.unix_ms.saturating_add_signed(wall_s * 1_000);
     leader.fail_over();
-    leader.order(OperatorCommand::Stop).expect("active");
-    assert!(matches!(leader.proposals[0], Command::StopRun { at_us: 3_000_000, .. }), "{:?}", leader.proposals);
+    leader
+}
+
+#[test]
+fn an_edit_after_an_outage_waits_for_plan_time_and_keeps_its_ramp() {
+    let mut leader = after_outage(0);
+    let edit = OperatorCommand::Edit { users: 20, rate: SpawnRate::ONE_PER_SECOND };
+    for wait in [Duration::ZERO, limits::PLAN_TIME_GUESS_AFTER] {
+        leader.advance(wait);
+        for order in [edit.clone(), OperatorCommand::Reset] {
+            let decision = leader.coordinator.order(order, leader.now, &leader.state);
+            assert!(matches!(decision, Ok(Decision::Hold(OperatorCommand::To(RUN, _)))), "{decision:?}");
+        }
+    }
+    leader.hello("a", 1, in_run(Some(40_000_000)));
+    leader.order(edit).expect("active");
+    leader.commit_all();
+    assert_eq!([40, 45, 60].map(|second| leader.run().plan().users_at(second * 1_000_000)), [1, 6, 20]);
+}
+
+#[test]
+fn a_stop_without_workers_goes_by_the_wall_clock_and_never_prolongs_the_load() {
+    for (wall_s, estimated_s, corrected_s) in [(37, 40, 40), (-500, 3, 3), (97, 100, 45), (9_999_999, 3_603, 45)] {
+        let mut leader = after_outage(wall_s);
+        leader.advance(limits::COMMAND_HOLD);
+        leader.order(OperatorCommand::Stop).expect("active");
+        leader.commit_all();
+        assert_eq!(leader.run().plan().ends_at_us(), Some(estimated_s * 1_000_000));
+        leader.fail_over();
+        leader.hello("a", 1, in_run(Some(45_000_000)));
+        leader.advance(Duration::ZERO);
+        leader.commit_all();
+        assert_eq!(leader.run().plan().ends_at_us(), Some(corrected_s * 1_000_000));
+    }
 }
 
 #[test]

@@ -276,12 +276,13 @@ impl Cluster {
         let mut spec = spec(plan);
         spec.distribution.on_loss = on_loss;
         let order = OperatorCommand::Start(RUN, spec);
-        let command = self.coordinator.order(order, self.now(), &self.state).expect("workers are there");
+        let decision = self.coordinator.order(order, self.now(), &self.state);
+        let Ok(Decision::Propose(command)) = decision else { panic!("{decision:?}") };
         self.proposals.push_back(command);
     }
 
     fn stop(&mut self) {
-        if let Ok(command) = self.coordinator.order(OperatorCommand::Stop, self.now(), &self.state) {
+        if let Ok(Decision::Propose(command)) = self.coordinator.order(OperatorCommand::Stop, self.now(), &self.state) {
             self.proposals.push_back(command);
         }
     }
