@@ -53,6 +53,7 @@ fn a_search_whose_data_runs_out_stops_without_blaming_the_target() {
         ended.stderr
     );
     assert!(ended.stderr.contains("data feeder `ids` had no rows left"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("the test data is the limit"), "{}", ended.stderr);
 }
 
 #[test]

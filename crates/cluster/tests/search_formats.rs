@@ -3,8 +3,8 @@
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
 use akrida_model::search::spec::SearchSpec;
-use akrida_model::search::step::{Disturbance, GeneratorLimit, StepVerdict, TargetLimit};
-use akrida_model::search::{Activity, Criteria, Ending, Progress, Search};
+use akrida_model::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
+use akrida_model::search::{Activity, Criteria, Ending, Progress, Rules, Search};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::run::MergedIntervals;
@@ -16,10 +16,10 @@ use crate::golden::compare;
 use crate::golden::variants::sample_of;
 
 /// After one step, in the middle of the second, with a second that not all workers have reported.
-fn search(spec: &SearchSpec) -> Search {
+fn search(spec: &SearchSpec, rules: Rules) -> Search {
     let mut plan = spec.first_plan(Distribution::Uniform, 10, LatePolicy::Queue).unwrap();
     let thresholds = [parse("p95 < 1s", Options::default()).unwrap()];
-    let criteria = Criteria { spec, thresholds: &thresholds, validity: ValidityLimits::default() };
+    let criteria = Criteria { spec, thresholds: &thresholds, validity: ValidityLimits::default(), rules };
     let mut search = Search::new(spec);
     for second in 0..8 {
         let mut interval = Interval { from_us: second * 1_000_000, ..Interval::default() };
@@ -37,8 +37,9 @@ fn search(spec: &SearchSpec) -> Search {
 #[test]
 fn a_search_keeps_its_bytes() {
     let [lowest, next, highest] = [10.0, 20.0, 100.0].map(|per_s| ArrivalRate::per_second(per_s).unwrap());
-    let spec = SearchSpec { lowest, highest, step_s: 2, settle_s: 1, precision_ppm: 50_000, recovery_s: 9 };
-    let search = search(&spec);
+    let spec =
+        SearchSpec { lowest, highest, step_s: 2, settle_s: 1, precision_ppm: 50_000, recovery_s: 9, is_strict: false };
+    let search = search(&spec, Rules::Legacy);
     assert_eq!(search.activity(), Ok(Activity::Step(next)));
     let target = [
         TargetLimit::Thresholds,
@@ -59,4 +60,14 @@ fn a_search_keeps_its_bytes() {
     let endings = [Ending::Complete, Ending::NotRecovered, Ending::Disturbed, Ending::Stopped];
     let variants = (verdicts, endings, StopReason::SearchEnded, Refusal::RunIsSearching);
     compare("search", &[sample_of("spec", &spec), sample_of("state", &search), sample_of("variants", &variants)]);
+}
+
+#[test]
+fn a_search_of_version_6_keeps_its_bytes() {
+    let [lowest, highest] = [10.0, 100.0].map(|per_s| ArrivalRate::per_second(per_s).unwrap());
+    let spec =
+        SearchSpec { lowest, highest, step_s: 2, settle_s: 1, precision_ppm: 50_000, recovery_s: 9, is_strict: true };
+    let search = search(&spec, Rules::Current);
+    let step = Step { silent_endpoint: Some(EndpointKey::request("GET", "/")), ..search.steps()[0].clone() };
+    compare("strict_search", &[sample_of("spec", &spec), sample_of("state", &search), sample_of("step", &step)]);
 }

@@ -139,6 +139,7 @@ mod tests {
             service_mean_us: 0,
             thresholds: view.thresholds.clone(),
             verdict,
+            silent_endpoint: None,
         };
         let steps = vec![
             step(100.0, None, StepVerdict::Disturbed(Disturbance::WorkerLost)),
@@ -146,8 +147,16 @@ mod tests {
             step(104.0, Some([20_000, 30_000, 40_000]), StepVerdict::Failed(TargetLimit::Thresholds)),
         ];
         let (lowest, highest) = (rate(100.0), rate(104.0));
-        let spec = SearchSpec { lowest, highest, step_s: 10, settle_s: 1, precision_ppm: 50_000, recovery_s: 60 };
-        RunView { search: Some(SearchView { spec, steps, outcome: Outcome::Found }), ..view }
+        let spec = SearchSpec {
+            lowest,
+            highest,
+            step_s: 10,
+            settle_s: 1,
+            precision_ppm: 50_000,
+            recovery_s: 60,
+            is_strict: false,
+        };
+        RunView { search: Some(SearchView { spec, steps, outcome: Outcome::Found, is_out_of_data: false }), ..view }
     }
 
     #[test]

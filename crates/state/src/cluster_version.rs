@@ -59,6 +59,7 @@ impl Command {
     #[must_use]
     pub fn since(&self) -> u32 {
         match self {
+            Self::StartRun { spec, .. } if spec.search.is_some_and(|search| search.is_strict) => RELEASE_0_3,
             Self::StartRun { spec, .. } if spec.gate.is_some() || spec.seed.is_some() => RELEASE_0_3,
             Self::StopRun { reason: StopReason::Interrupted, .. } => RELEASE_0_3,
             Self::MergeDeltas(batch)

@@ -22,8 +22,9 @@ impl ClusterState {
         self.prepare_breakdown(batch);
         let safe = batch.parts.iter().map(|part| (part.worker.clone(), part.last)).collect();
         let mut effects = vec![Effect::Acknowledge { run: batch.run, safe }];
+        let version = self.cluster_version;
         let run = self.active_run(batch.run)?;
-        effects.extend(run.merge(&batch.intervals));
+        effects.extend(run.merge(&batch.intervals, version));
         for (position, part) in positions.into_iter().zip(&batch.parts) {
             run.participants[position].exchanges = part.exchanges_so_far;
             if part.finished {

@@ -99,7 +99,7 @@ impl Run {
     }
 
     /// Merges intervals and judges the thresholds behind the watermark. Gives what follows if one of them stops the run.
-    pub(super) fn merge(&mut self, intervals: &MergedIntervals) -> Vec<Effect> {
+    pub(super) fn merge(&mut self, intervals: &MergedIntervals, version: u32) -> Vec<Effect> {
         self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
         self.add_load(intervals);
         self.add_iterations(intervals);
@@ -110,7 +110,7 @@ impl Run {
         self.compare_load(complete_s);
         self.judge(complete_s);
         if self.search().is_some() {
-            return self.advance_search(intervals, complete_s);
+            return self.advance_search(intervals, complete_s, version);
         }
         if self.phase() != RunPhase::Active {
             return Vec::new();

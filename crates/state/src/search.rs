@@ -2,12 +2,13 @@
 
 use akrida_model::plan::Plan;
 use akrida_model::search::bracket::Bracket;
-use akrida_model::search::{Criteria, Progress, Search};
+use akrida_model::search::{Criteria, Progress, Rules, Search};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::threshold::Threshold;
 use akrida_model::threshold::result::{ThresholdResult, Verdict};
 
 use crate::Effect;
+use crate::cluster_version::RELEASE_0_3;
 use crate::command::{Refusal, StopReason};
 use crate::run::{Run, RunPhase};
 
@@ -24,7 +25,7 @@ impl Run {
     }
 
     /// Passes merged intervals to the search, and follows it: with another plan, or by stopping the run.
-    pub(super) fn advance_search(&mut self, intervals: &MergedIntervals, complete_s: u64) -> Vec<Effect> {
+    pub(super) fn advance_search(&mut self, intervals: &MergedIntervals, complete_s: u64, version: u32) -> Vec<Effect> {
         let ends_at_us = self.spec.plan.ends_at_us();
         let progress = Progress {
             complete_s,
@@ -44,7 +45,8 @@ impl Run {
             // Arrivals that find no row are dropped, which says nothing about the target.
             return self.stop(self.stats.until_us, StopReason::DataExhausted, 0);
         }
-        let criteria = Criteria { spec, thresholds: &self.spec.thresholds, validity: self.spec.validity };
+        let rules = if version >= RELEASE_0_3 { Rules::Current } else { Rules::Legacy };
+        let criteria = Criteria { spec, thresholds: &self.spec.thresholds, validity: self.spec.validity, rules };
         let mut arrivals = before.clone();
         search.advance(intervals, progress, criteria, &mut arrivals);
         if search.activity().is_err() {

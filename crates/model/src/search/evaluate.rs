@@ -2,11 +2,13 @@
 
 use super::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
 use super::trial::{LatencySum, Trial};
-use super::{Criteria, SECOND_US};
+use super::{Criteria, Rules, SECOND_US, gaps};
 use crate::plan::arrivals::ArrivalPlan;
+use crate::stats::endpoint::EndpointKind;
 use crate::stats::histogram::Histogram;
 use crate::stats::load_report::scale;
 use crate::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
+use crate::stats::metrics::{Fixed, MetricValues, StreamMetric};
 use crate::stats::run::RunStats;
 use crate::threshold::evaluate::{Observations, ThresholdWatch};
 use crate::threshold::quantity::Unit;
@@ -28,6 +30,9 @@ impl Trial {
         // `abort` has ended the step, not the run.
         let aborted = thresholds.iter_mut().filter(|result| result.verdict == Verdict::Aborted);
         aborted.for_each(|result| result.verdict = Verdict::Failed);
+        if criteria.spec.is_strict {
+            gaps::fail_untested(&mut thresholds, &self.stats.total, criteria);
+        }
         let total = self.stats.total.total();
         let (latency, service) = (total.latency(), total.service_latency());
         let window = self.window;
@@ -55,6 +60,7 @@ impl Trial {
             service_mean_us: service.sum_us().checked_div(service.count()).unwrap_or(0),
             thresholds,
             verdict,
+            silent_endpoint: self.silence.find_silent().cloned(),
         }
     }
 
@@ -89,6 +95,9 @@ impl Evidence<'_> {
         if forbids_missed || self.trial.has_missed_arrivals(self.plan, self.criteria) {
             let disturbed = StepVerdict::Disturbed(Disturbance::MissedArrivals);
             return if self.is_short_of_cpu() { StepVerdict::Limited(GeneratorLimit::Cpu) } else { disturbed };
+        }
+        if self.trial.silence.find_silent().is_some() {
+            return StepVerdict::Failed(TargetLimit::UnfinishedTasks);
         }
         match self.target_limit() {
             None => StepVerdict::Passed,
@@ -144,8 +153,8 @@ impl Evidence<'_> {
 
     /// A generator can make a step slow, but it does not make the target answer wrongly.
     fn generator_limit(&self) -> Option<GeneratorLimit> {
-        let is_latency = |result: &ThresholdResult| result.observed.is_some_and(|seen| seen.unit == Unit::Microseconds);
-        let is_only_slow = self.failed_thresholds().all(|(_, result)| is_latency(result))
+        let is_only_slow = self.failed_thresholds().all(|(threshold, result)| self.is_of_speed(threshold, result))
+            && !self.has_hanging_tasks()
             && unallowed_errors(self.measured(), self.criteria).is_none();
         let limits = [
             self.is_short_of_cpu().then_some(GeneratorLimit::Cpu),
@@ -153,6 +162,30 @@ impl Evidence<'_> {
             self.is_lagging().then_some(GeneratorLimit::ScheduleLag),
         ];
         limits.into_iter().flatten().next().filter(|_| is_only_slow)
+    }
+
+    /// Whether a slow generator can fail the threshold: it raises latencies, and lowers whatever adds up.
+    fn is_of_speed(&self, threshold: &Threshold, result: &ThresholdResult) -> bool {
+        let Some(observed) = result.observed else { return false };
+        let adds_up = observed.unit == Unit::MillionthsPerSecond
+            || matches!(threshold.metric, Metric::Requests | Metric::Count | Metric::Sum);
+        let is_too_low = match threshold.operator {
+            Operator::Greater | Operator::GreaterOrEqual => true,
+            Operator::Equal => observed.signed() < threshold.limit.signed(),
+            Operator::Less | Operator::LessOrEqual => false,
+        };
+        observed.unit == Unit::Microseconds || (self.criteria.rules == Rules::Current && adds_up && is_too_low)
+    }
+
+    /// Whether tasks are left although requests have ceased to end. They occupy users without raising any latency, whereas
+    /// a backlog of the generator keeps draining.
+    fn has_hanging_tasks(&self) -> bool {
+        let stats = &self.trial.stats;
+        let last = stats.series.points().map(|(_, point)| point).rfind(|point| point.requests > 0);
+        let quiet_us = stats.until_us.saturating_sub(last.map_or(stats.since_us, |point| point.to_us));
+        self.criteria.rules == Rules::Current
+            && self.trial.unfinished > 0
+            && quiet_us > self.service.max_us().unwrap_or(0)
     }
 
     fn is_short_of_cpu(&self) -> bool {
@@ -179,15 +212,37 @@ impl Evidence<'_> {
         // Its last second was idle.
         let users_us = self.plan.users_max.saturating_mul(observed_us.saturating_sub(SECOND_US));
         let mut as_sent = self.measured().clone();
+        if self.criteria.rules == Rules::Current {
+            remove_wait_from_first_events(&mut as_sent);
+        }
         as_sent.endpoints.values_mut().for_each(|measured| measured.corrected = measured.service_latency());
         slowdown_us < users_us / 2 && !violates_limit(&as_sent, self.criteria)
+    }
+}
+
+/// The time to a stream's first event includes the wait for a user. Without the wait only its mean is known, which then
+/// stands for all values.
+fn remove_wait_from_first_events(measured: &mut Measurements) {
+    for (name, values) in &mut measured.metrics.0 {
+        let Some((StreamMetric::FirstEvent, request)) = StreamMetric::split(name) else { continue };
+        let wait_us = (measured.endpoints.iter())
+            .filter(|(key, _)| key.kind == EndpointKind::Request && *key.name == *request)
+            .map(|(_, endpoint)| endpoint.latency().sum_us().saturating_sub(endpoint.service_latency().sum_us()))
+            .fold(0, u64::saturating_add);
+        if wait_us > 0 && values.count() > 0 {
+            let sum_us = values.sum().0.saturating_sub(wait_us.into()).max(0);
+            let mean = Fixed::quotient(sum_us, values.count().into());
+            *values = MetricValues::new(values.kind());
+            values.record(mean, 0);
+        }
     }
 }
 
 /// Errors that would fail any run: exceptions, and failed requests unless a threshold says how many there may be.
 fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<TargetLimit> {
     let allows_failures = criteria.thresholds.iter().any(|threshold| threshold.metric.is_of_failures());
-    if !allows_failures && measured.total().failures() > 0 {
+    let has_uncovered = criteria.spec.is_strict && gaps::has_uncovered_failures(measured, criteria.thresholds);
+    if has_uncovered || (!allows_failures && measured.total().failures() > 0) {
         return Some(TargetLimit::Failures);
     }
     (!measured.exceptions.is_empty()).then_some(TargetLimit::Exceptions)

@@ -9,6 +9,8 @@
 
 pub mod bracket;
 mod evaluate;
+mod gaps;
+mod silence;
 pub mod spec;
 pub mod step;
 #[cfg(test)]
@@ -46,6 +48,17 @@ pub struct Criteria<'a> {
     pub thresholds: &'a [Threshold],
     /// How late the generator may be, and how many arrivals it may lose.
     pub validity: ValidityLimits,
+    /// Which release's rules apply.
+    pub rules: Rules,
+}
+
+/// The verdicts of steps are replicated state, so a log must be replayed by the rules that it was written under.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rules {
+    /// Those of 0.2.0, up to cluster version 5.
+    Legacy,
+    /// From cluster version 6 on.
+    Current,
 }
 
 /// Where the run stands, in seconds of plan time.

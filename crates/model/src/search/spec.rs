@@ -1,13 +1,13 @@
 //! The specification of a capacity search.
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::SECOND_US;
 use crate::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use crate::threshold::{Judged, Threshold};
 
 /// What `load.search` of a scenario asks for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct SearchSpec {
     /// The first rate, above 0.
     pub lowest: ArrivalRate,
@@ -21,7 +21,14 @@ pub struct SearchSpec {
     pub precision_ppm: u64,
     /// How long after a step the target may take to recover.
     pub recovery_s: u64,
+    /// Whether a step also fails on a gap in its thresholds. From cluster version 6 on.
+    #[serde(default)]
+    pub is_strict: bool,
 }
+
+crate::serialize_by_position!(SearchSpec {
+    lowest, highest, step_s, settle_s, precision_ppm, recovery_s
+} optional { is_strict });
 
 impl SearchSpec {
     /// The arrivals with which the run starts: the first step, and then none.

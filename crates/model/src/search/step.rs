@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::plan::arrivals::ArrivalRate;
+use crate::stats::endpoint::EndpointKey;
 use crate::threshold::result::ThresholdResult;
 
 /// A step that is over. Its figures leave out the settling time, and include the requests that ended after its load.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Step {
     /// The planned rate.
     pub rate: ArrivalRate,
@@ -30,7 +31,15 @@ pub struct Step {
     pub thresholds: Vec<ThresholdResult>,
     /// What it shows.
     pub verdict: StepVerdict,
+    /// An endpoint that stopped answering. From cluster version 6 on.
+    #[serde(default)]
+    pub silent_endpoint: Option<EndpointKey>,
 }
+
+crate::serialize_by_position!(Step {
+    rate, from_s, measured_s, ended_early, finished_tasks, requests, failures, percentiles_us, service_mean_us,
+    thresholds, verdict
+} optional { silent_endpoint });
 
 /// What a step shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +63,7 @@ pub enum TargetLimit {
     Failures,
     /// Users raised exceptions.
     Exceptions,
-    /// Tasks were still running when the time for recovery was over.
+    /// Tasks were still running when the time for recovery was over, or an endpoint stopped answering.
     UnfinishedTasks,
     /// Arrivals were dropped because every user was waiting for the target.
     DroppedArrivals,

@@ -1,5 +1,7 @@
 //! The search against a simulated generator and a queueing model of the target.
 
+mod verdicts;
+
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
@@ -12,6 +14,7 @@ use crate::plan::arrivals::{Distribution, LatePolicy};
 use crate::stats::delta::Interval;
 use crate::stats::endpoint::EndpointKey;
 use crate::stats::histogram::Histogram;
+use crate::stats::metrics::{Fixed, MetricKind, MetricValues};
 use crate::threshold::parse::{Options, parse};
 
 /// One worker, and a target with one queue.
@@ -34,6 +37,9 @@ struct World {
     paused: std::ops::Range<u64>,
     lost_at_s: u64,
     end_s: u64,
+    rules: Rules,
+    /// Changes what the worker reports for a second.
+    amend: fn(u64, &mut Measurements),
 }
 
 #[derive(Default)]
@@ -58,6 +64,7 @@ fn world(capacity_per_s: u64, thresholds: &[&str]) -> World {
             settle_s: 2,
             precision_ppm: 50_000,
             recovery_s: 60,
+            is_strict: false,
         },
         thresholds: thresholds.iter().map(|text| parse(text, Options::default()).unwrap()).collect(),
         capacity_per_s,
@@ -70,6 +77,8 @@ fn world(capacity_per_s: u64, thresholds: &[&str]) -> World {
         paused: 0..0,
         lost_at_s: u64::MAX,
         end_s: 2_000,
+        rules: Rules::Current,
+        amend: |_, _| {},
     }
 }
 
@@ -83,8 +92,12 @@ impl World {
             let losses = usize::from(now_s >= self.lost_at_s);
             let progress =
                 Progress { complete_s: now_s + 1, newest_s: now_s + 1, end_s: self.end_s, workers: 1, losses };
-            let criteria =
-                Criteria { spec: &self.spec, thresholds: &self.thresholds, validity: ValidityLimits::default() };
+            let criteria = Criteria {
+                spec: &self.spec,
+                thresholds: &self.thresholds,
+                validity: ValidityLimits::default(),
+                rules: self.rules,
+            };
             search.advance(&intervals, progress, criteria, &mut plan);
             assert_eq!(plan.rate_at(u64::MAX), ArrivalRate::ZERO, "every load ends by itself");
             if search.activity().is_err() {
@@ -120,8 +133,12 @@ impl World {
             let service = if has_failed { &mut endpoint.failed_latency } else { &mut endpoint.ok_latency };
             service.record(end_us - sent_us);
             endpoint.corrected.record(end_us - due_us);
+            let first_event = measurements.metrics.0.entry("first_event /".into());
+            let first_event = first_event.or_insert_with(|| MetricValues::new(MetricKind::Time));
+            first_event.record(Fixed((sent_us.midpoint(end_us) - due_us).into()), end_us);
         }
         (measurements.schedule_lag, measurements.unfinished_tasks) = (Some(lag), queues.running.len() as u64);
+        (self.amend)(now_s, &mut measurements);
         Interval { from_us, to_us, cpu_permille, measurements, ..Interval::default() }
     }
 

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::silence::SilenceWatch;
 use super::spec::SearchSpec;
-use super::{Criteria, SECOND_US, Second, evaluate};
+use super::{Criteria, Rules, SECOND_US, Second, evaluate};
 use crate::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution};
 use crate::stats::load_report::scale;
 use crate::stats::measurements::Measurements;
@@ -28,7 +29,7 @@ pub(super) enum Purpose {
 }
 
 /// All times are seconds of plan time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub(super) struct Trial {
     pub(super) purpose: Purpose,
     pub(super) rate: ArrivalRate,
@@ -49,7 +50,15 @@ pub(super) struct Trial {
     /// Consecutive seconds that each violated a limit.
     violated_s: u64,
     is_hopeless: bool,
+    /// From cluster version 6 on.
+    #[serde(default)]
+    pub(super) silence: SilenceWatch,
 }
+
+crate::serialize_by_position!(Trial {
+    purpose, rate, start_s, from_s, end_s, ended_early, has_lost_worker, due, stats, watch, window, unfinished,
+    violated_s, is_hopeless
+} optional { silence });
 
 /// What was measured from `from_s` to `end_s`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +106,7 @@ impl Trial {
             unfinished: 0,
             violated_s: 0,
             is_hopeless: false,
+            silence: SilenceWatch::default(),
         }
     }
 
@@ -128,6 +138,9 @@ impl Trial {
         let interval = MergedInterval { from_us, to_us, measurements, ..MergedInterval::default() };
         let intervals = MergedIntervals { seconds: [((0, now_s), interval)].into() };
         self.stats.merge(&intervals);
+        if criteria.rules == Rules::Current {
+            self.silence.add(&intervals.seconds[&(0, now_s)].measurements, to_us, &self.stats.total);
+        }
         self.watch.hear(criteria.thresholds, &self.stats, &intervals);
         self.watch.advance(criteria.thresholds, &self.stats, now_s + 1, self.end_s);
         let is_long_enough = self.violated_s >= HOPELESS_MIN_S.max(criteria.spec.step_s / 3);
@@ -184,6 +197,8 @@ impl Trial {
 
     /// Whether a probe was answered within all limits.
     pub(super) fn shows_recovery(&self, criteria: Criteria<'_>) -> bool {
-        self.stats.total.requests() > 0 && !evaluate::violates_limit(&self.stats.total, criteria)
+        self.stats.total.requests() > 0
+            && self.silence.find_silent().is_none()
+            && !evaluate::violates_limit(&self.stats.total, criteria)
     }
 }

@@ -6,7 +6,7 @@
 
 pub mod custom;
 pub mod evaluate;
-mod measure;
+pub(crate) mod measure;
 pub mod parse;
 pub mod quantity;
 pub mod result;

@@ -65,6 +65,7 @@ impl<'n> Decoder<'n> {
             settle_s: settle_s?.unwrap_or((step_s / 6).max(1)),
             precision_ppm: precision_ppm?.unwrap_or(PRECISION_DEFAULT_PPM),
             recovery_s: recovery_s?.unwrap_or(RECOVERY_DEFAULT_S),
+            is_strict: false,
         })
     }
 

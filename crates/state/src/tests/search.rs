@@ -15,7 +15,15 @@ const SECOND: u64 = 1_000_000;
 
 fn searching() -> RunSpec {
     let [lowest, highest] = [10.0, 100.0].map(|per_s| ArrivalRate::per_second(per_s).expect("valid"));
-    let search = SearchSpec { lowest, highest, step_s: 2, settle_s: 1, precision_ppm: 100_000, recovery_s: 10 };
+    let search = SearchSpec {
+        lowest,
+        highest,
+        step_s: 2,
+        settle_s: 1,
+        precision_ppm: 100_000,
+        recovery_s: 10,
+        is_strict: false,
+    };
     let arrivals = search.first_plan(Distribution::Uniform, 10, LatePolicy::Queue).expect("valid");
     let thresholds = vec![parse("p95 < 100ms", Options { abort: true, after_s: Some(0) }).expect("valid")];
     RunSpec { search: Some(search), thresholds, ..RunSpec::of_one_class("test", "A", Plan::open(arrivals, None)) }
@@ -85,4 +93,7 @@ fn a_search_can_be_stopped_but_neither_edited_nor_reset() {
 #[test]
 fn a_search_waits_for_the_cluster_version_that_knows_it() {
     assert_eq!(Command::StartRun { run: RUN, spec: Box::new(searching()) }.since(), cluster_version::TEST_PLANS);
+    let search = searching().search.map(|search| SearchSpec { is_strict: true, ..search });
+    let spec = Box::new(RunSpec { search, ..searching() });
+    assert_eq!(Command::StartRun { run: RUN, spec }.since(), cluster_version::RELEASE_0_3);
 }

@@ -21,6 +21,9 @@ pub struct SearchView {
     pub steps: Vec<Step>,
     /// Where it stands.
     pub outcome: Outcome,
+    /// Whether the run stopped because a data feeder had no rows left.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_out_of_data: bool,
 }
 
 /// Where a search stands.
@@ -60,7 +63,8 @@ impl SearchView {
             (Err(Ending::Complete), Some(_)) if held.is_none() => Outcome::BelowRange,
             (Err(Ending::Complete), Some(_)) => Outcome::Found,
         };
-        Some(Self { spec, steps: search.steps().to_vec(), outcome })
+        let is_out_of_data = run.stop_reason() == Some(StopReason::DataExhausted);
+        Some(Self { spec, steps: search.steps().to_vec(), outcome, is_out_of_data })
     }
 
     /// The steps between which the capacity lies.
@@ -77,6 +81,7 @@ impl SearchView {
         let at_least = rate.as_ref().map_or_else(|| "no rate passed".to_owned(), |rate| format!("at least {rate}"));
         let at_limit = limit.map(|step| format!("at {}: {}", step.rate, cause(step).unwrap_or_default()));
         let at_limit = at_limit.unwrap_or_default();
+        let is_limited = limit.is_some_and(|step| matches!(step.verdict, StepVerdict::Limited(_)));
         match self.outcome {
             Outcome::Running(activity) => {
                 let so_far = rate.map(|rate| format!("; {rate} has passed")).unwrap_or_default();
@@ -89,10 +94,22 @@ impl SearchView {
             Outcome::AboveRange => format!("{at_least}; that is the top of the range"),
             Outcome::BelowRange => format!("{at_least}; the target fails {at_limit}"),
             Outcome::GeneratorLimited => format!("{at_least}; the generator is the limit {at_limit}"),
+            Outcome::NotRecovered if is_limited => format!(
+                "{at_least}; incomplete: no recovery within {}s; the generator is the limit {at_limit}",
+                self.spec.recovery_s
+            ),
             Outcome::NotRecovered => {
                 format!("{at_least}; incomplete: the target did not recover within {}s", self.spec.recovery_s)
             }
             Outcome::Disturbed => format!("{at_least}; incomplete: {ATTEMPTS_MAX} attempts at a step were disturbed"),
+            Outcome::Stopped if self.is_out_of_data => {
+                format!("{at_least}; incomplete: the test data is the limit: a feeder ran out of rows")
+            }
+            Outcome::Stopped if is_limited => {
+                format!(
+                    "{at_least}; incomplete: the run ended before the search; the generator is the limit {at_limit}"
+                )
+            }
             Outcome::Stopped => format!("{at_least}; incomplete: the run ended before the search"),
         }
     }
@@ -122,6 +139,9 @@ impl SearchView {
 /// Why a step did not pass.
 #[must_use]
 pub fn cause(step: &Step) -> Option<String> {
+    if let (StepVerdict::Failed(_), Some(endpoint)) = (step.verdict, &step.silent_endpoint) {
+        return Some(format!("{} {} stopped answering", endpoint.method, endpoint.name));
+    }
     let text = match step.verdict {
         StepVerdict::Passed => return None,
         StepVerdict::Failed(TargetLimit::Thresholds) => return Some(failed_thresholds(step)),
