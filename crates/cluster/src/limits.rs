@@ -66,6 +66,9 @@ pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
 /// How long a worker that is to launch asks for plan time until it takes whatever answer comes.
 pub const LAUNCH_WAIT: Duration = Duration::from_secs(3);
 
+/// Proposed leases of one worker and feeder: a request, and a repeat of the previous one that crossed its answer.
+pub const LEASES_IN_FLIGHT_MAX: usize = 2;
+
 /// How often a leader repeats a recall of rows, or its prompt to ask again.
 pub const ROW_PROMPT_EVERY: Duration = Duration::from_millis(500);
 

@@ -21,7 +21,7 @@ pub(super) enum Intent {
     Rebalance(RunId),
     Admit(RunId, WorkerId, Incarnation),
     Release(RunId, WorkerId, Incarnation),
-    LeaseRows(RunId, WorkerId, u32),
+    LeaseRows(RunId, WorkerId, u32, u64),
     CloseRows(RunId, WorkerId, u32),
     SetMembers,
     Edit(RunId),
@@ -63,11 +63,13 @@ impl Intent {
             Command::Rebalance { run } => Self::Rebalance(*run),
             Command::AdmitWorker { run, worker, incarnation } => Self::Admit(*run, worker.clone(), *incarnation),
             Command::ReleaseSlots { run, worker, incarnation, .. } => Self::Release(*run, worker.clone(), *incarnation),
-            Command::LeaseRows { run, worker, feeder, .. } => Self::LeaseRows(*run, worker.clone(), *feeder),
+            Command::LeaseRows { run, worker, feeder, request, .. } => {
+                Self::LeaseRows(*run, worker.clone(), *feeder, *request)
+            }
             Command::CloseRows { run, worker, feeder, .. } => Self::CloseRows(*run, worker.clone(), *feeder),
             Command::ExchangeRows { run, worker, request, .. } => match request.closing {
                 Some(_) => Self::CloseRows(*run, worker.clone(), request.id.feeder),
-                None => Self::LeaseRows(*run, worker.clone(), request.id.feeder),
+                None => Self::LeaseRows(*run, worker.clone(), request.id.feeder, request.id.number),
             },
             Command::SetMembers(_) | Command::ChangeMembers { .. } => Self::SetMembers,
             Command::EditRun { run, .. } => Self::Edit(*run),

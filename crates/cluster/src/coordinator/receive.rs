@@ -152,13 +152,13 @@ impl Coordinator {
                 self.hear_of_exhaustion((active, &worker), at_us, reason, at)
             }
             (FromWorker::LeaseRows { run, feeder, request, used, want }, Some(active)) if run == active.id() => {
-                self.propose(Command::LeaseRows { run, worker, incarnation, feeder, request, used, want })
+                self.propose_lease(Command::LeaseRows { run, worker, incarnation, feeder, request, used, want })
             }
             (FromWorker::CloseRows { run, feeder, unused }, _) if at.run(run).is_some() => {
                 self.propose(Command::CloseRows { run, worker, incarnation, feeder, unused })
             }
             (FromWorker::ExchangeRows { run, request }, _) if at.run(run).is_some_and(Run::shares_rows) => {
-                self.propose(Command::ExchangeRows { run, worker, incarnation, request })
+                self.propose_lease(Command::ExchangeRows { run, worker, incarnation, request })
             }
             (FromWorker::Warning { run, text }, Some(active)) if run == active.id() => {
                 let text = one_line(&text);

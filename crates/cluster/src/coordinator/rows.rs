@@ -1,14 +1,26 @@
 //! Sends the replies about rows. Recalls and retries are derived from the state, and repeated while they are due.
 
+use akrida_state::command::Command;
 use akrida_state::rows::exchange::{RowAction, RowReply};
 use akrida_state::run::Run;
 
 use super::due::is_over;
-use super::{At, Coordinator, Output, to};
-use crate::limits::ROW_PROMPT_EVERY;
+use super::{At, Coordinator, Intent, Output, to};
+use crate::limits::{LEASES_IN_FLIGHT_MAX, ROW_PROMPT_EVERY};
 use crate::wire::ToWorker;
 
 impl Coordinator {
+    /// Proposes a request for rows or iterations, unless too many of its worker and feeder are under way.
+    pub(super) fn propose_lease(&mut self, command: Command) -> Vec<Output> {
+        if let Intent::LeaseRows(run, worker, feeder, _) = Intent::of(&command) {
+            let numbered = |request| Intent::LeaseRows(run, worker.clone(), feeder, request);
+            if self.under_way.range(numbered(0)..=numbered(u64::MAX)).count() >= LEASES_IN_FLIGHT_MAX {
+                return Vec::new();
+            }
+        }
+        self.propose(command)
+    }
+
     pub(super) fn answer_exchange(&mut self, run: &Run, reply: RowReply, at: At<'_>) -> Vec<Output> {
         let has_rows = matches!(&reply.action, RowAction::Grant(rows) if !rows.is_empty());
         if has_rows && run.ends_with_last_row_of(reply.id.feeder) {

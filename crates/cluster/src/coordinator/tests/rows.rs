@@ -56,6 +56,17 @@ fn rows_are_leased_once_however_often_they_are_asked_for() {
 }
 
 #[test]
+fn a_repeat_that_crossed_its_answer_does_not_hold_up_the_next_request() {
+    let mut leader = with_unique_rows();
+    leader.say("a", wish(1));
+    leader.commit_all();
+    (1..=3).for_each(|request| leader.say("a", wish(request)));
+    leader.commit_all();
+    let told = leader.told("a");
+    assert!(matches!(told.last(), Some(ToWorker::Rows { request: 2, .. })), "{told:?}");
+}
+
+#[test]
 fn what_was_not_used_goes_to_others() {
     let mut leader = with_unique_rows();
     leader.say("a", wish(1));
