@@ -389,6 +389,6 @@ async fn outstanding_replies_are_measured_from_their_messages() {
         let measured = converse(&format!("- {{ websocket: /x, {keys} }}"), &format!("http://{address}")).await;
         let replies = measured.endpoints.get(&EndpointKey::request("WS", "/x")).unwrap();
         assert_eq!(counts(&measured), (3, 0, 1), "{keys}");
-        assert!(replies.latency.min_us() >= Some(50_000), "{keys}: {replies:?}");
+        assert!(replies.ok_latency.min_us() >= Some(50_000), "{keys}: {replies:?}");
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use akrida_cluster::coordinator::{Coordinator, Input, Now, OperatorCommand, Output, Settings};
+use akrida_cluster::coordinator::{Coordinator, Decision, Input, Now, OperatorCommand, Output, Settings};
 use akrida_cluster::wire::FromWorker;
 use akrida_cluster::wire::body::unpack;
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
@@ -61,7 +61,9 @@ impl Leader {
         leader.commit_all();
         let plan = Plan::new(10, SpawnRate::ONE_PER_SECOND, None);
         let order = OperatorCommand::Start(RUN, Box::new(RunSpec::of_one_class("f", "A", plan)));
-        let start = leader.core.order(order, leader.now, &leader.state).expect("it starts");
+        let Ok(Decision::Propose(start)) = leader.core.order(order, leader.now, &leader.state) else {
+            panic!("it starts")
+        };
         leader.proposals.push_back(start);
         leader.commit_all();
         leader.hear(FromWorker::Ready { run: RUN });

@@ -118,7 +118,8 @@ async fn give_orders(client: Rc<ClusterClient>, run: RunId, mut orders: mpsc::Re
     let (others, waiting_others) = mpsc::channel(limits::CLIENT_ORDERS_WAITING_MAX);
     let route = async move {
         while let Some(order) = orders.recv().await {
-            let queue = if matches!(order, OperatorCommand::Stop) { &stops } else { &others };
+            let queue =
+                if matches!(order, OperatorCommand::Stop | OperatorCommand::Interrupt) { &stops } else { &others };
             if queue.try_send(order).is_err() {
                 tracing::warn!("a command was dropped: too many are waiting for the cluster");
             }

@@ -6,7 +6,7 @@
 //! other tree when a query needs that.
 
 mod html;
-mod limits;
+pub mod limits;
 mod matches;
 mod xml;
 mod xpath;

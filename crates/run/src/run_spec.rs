@@ -10,6 +10,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::search::spec::SearchSpec;
 use akrida_model::threshold::Threshold;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
@@ -67,6 +68,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let plan = scenario.plan(&load, params.users, rate, params.run_time);
     ensure!(plan.users_max() <= limits::USERS_MAX, "all loads together have more than {} users", limits::USERS_MAX);
     let has_arrivals = plan.distribution().is_some();
+    let gate = gate(scenario, params);
     Ok(RunSpec {
         run_time_ms: plan.ends_at_us().map(|end_us| end_us / 1_000),
         plan,
@@ -85,13 +87,13 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
             ..WorkerPolicy::default()
         },
         validity: scenario.validity,
-        search: scenario.load.search,
+        search: scenario.load.search.map(|search| SearchSpec { is_strict: gate.is_strict, ..search }),
         metrics: scenario.metrics.clone(),
         hooks: scenario.hooks.plan,
         max_names: params.max_names,
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
-        gate: Some(gate(scenario, params)),
+        gate: Some(gate),
         seed: params.seed,
     })
 }

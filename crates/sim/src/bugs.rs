@@ -77,7 +77,7 @@ pub enum Bug {
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 29] = [
+    pub const ALL: [Self; 31] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,

@@ -10,6 +10,7 @@ use crate::stats::load_report::scale;
 use crate::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
 use crate::stats::metrics::{Fixed, MetricValues, StreamMetric};
 use crate::stats::run::RunStats;
+use crate::threshold::coverage::find_uncovered;
 use crate::threshold::evaluate::{Observations, ThresholdWatch};
 use crate::threshold::quantity::Unit;
 use crate::threshold::result::{ThresholdResult, Verdict};
@@ -241,7 +242,7 @@ fn remove_wait_from_first_events(measured: &mut Measurements) {
 /// Errors that would fail any run: exceptions, and failed requests unless a threshold says how many there may be.
 fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<TargetLimit> {
     let allows_failures = criteria.thresholds.iter().any(|threshold| threshold.metric.is_of_failures());
-    let has_uncovered = criteria.spec.is_strict && gaps::has_uncovered_failures(measured, criteria.thresholds);
+    let has_uncovered = criteria.spec.is_strict && find_uncovered(measured, criteria.thresholds).next().is_some();
     if has_uncovered || (!allows_failures && measured.total().failures() > 0) {
         return Some(TargetLimit::Failures);
     }

@@ -268,7 +268,7 @@ impl Sample {
 }
 
 /// Whether a target names an endpoint: its name, or its method and its name.
-pub(crate) fn names(key: &EndpointKey, target: &str) -> bool {
+fn names(key: &EndpointKey, target: &str) -> bool {
     let with_method = || target.strip_prefix(&*key.method).and_then(|rest| rest.strip_prefix(' '));
     *key.name == *target || with_method() == Some(&key.name)
 }

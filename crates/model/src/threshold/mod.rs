@@ -4,9 +4,10 @@
 //! once a second behind the watermark and finally at the end of the run ([`evaluate`]), so that every master comes to
 //! the same verdict. Limits are whole numbers of small units and comparisons are exact: nothing here is a float.
 
+pub mod coverage;
 pub mod custom;
 pub mod evaluate;
-pub(crate) mod measure;
+mod measure;
 pub mod parse;
 pub mod quantity;
 pub mod result;

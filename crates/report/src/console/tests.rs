@@ -32,6 +32,7 @@ Error report
 
 HTTP exchanges     9
 Interrupted        0
+Verdict            PENDING
 Validity           VALID: the results describe the target
 ";
 
@@ -93,7 +94,7 @@ fn the_closing_block_tells_what_the_figures_are_worth() {
     assert!(transactions.lines().nth(2).unwrap().starts_with("GROUP    checkout "), "{text}");
     assert!(text.contains("3                  undefined value in {{ basket.id }}\n"));
     let end = "Schedule lag       p50 9.98 ms, p99 20 ms, max 20 ms\nHTTP exchanges     16204\nInterrupted        7\n\
-               Generator errors   5 (out of file descriptors 5)\nValidity           DEGRADED: the run was disturbed: compare the results with care\n                   DEGRADED: the generator could not send 5 requests";
+               Generator errors   5 (out of file descriptors 5)\nVerdict            PENDING\nValidity           DEGRADED: the run was disturbed: compare the results with care\n                   DEGRADED: the generator could not send 5 requests";
     assert!(text.contains(end), "{text}");
     assert_eq!(sample_view::busy().validity.verdict, Verdict::Degraded);
 }
@@ -117,7 +118,7 @@ fn an_open_model_has_both_latencies_and_tells_what_became_of_its_arrivals() {
 fn a_locustfile_has_the_shares_of_its_paths_and_the_most_frequent_reasons() {
     let mut view = sample_view::locustfile();
     let block = "\nLocust client      fast 5 (62.5 %), transport 1 (12.5 %), stock 2 (25.0 %)\n                   \
-                 stock 2: stream=True\n                   transport 1: redirect\nValidity";
+                 stock 2: stream=True\n                   transport 1: redirect\nVerdict";
     let text = summary(&view, Layout::Pipe);
     assert!(text.contains(block), "{text}");
     (3..8).for_each(|requests| view.client_paths.add(ClientPath::Stock, &format!("reason {requests}"), requests));

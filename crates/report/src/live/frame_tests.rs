@@ -68,6 +68,7 @@ pub(in crate::live) fn view() -> RunView {
         search: None,
         metrics: akrida_model::stats::metrics::Metrics::default(),
         samples: Default::default(),
+        ..RunView::before_the_first()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Gaps in a gate: what a run leaves unchecked. Each is a warning, and fails a strict run.
 
-use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::unanswered::RequestState;
+use akrida_model::threshold::coverage::find_uncovered;
 use akrida_model::threshold::{Judged, Threshold};
 
 use super::{Gate, flaws, list};
@@ -47,13 +47,9 @@ fn cut_short(view: &RunView, gate: &Gate) -> Option<String> {
 
 /// Any threshold on failures excuses all of them, also those of names that it does not look at.
 fn uncovered_failures(run: &Run) -> Option<String> {
-    let limits = run.spec().thresholds.iter().filter(|threshold| threshold.metric.is_of_failures());
-    limits.clone().next()?;
-    let uncovered = run.stats().total.endpoints.iter().filter(|(key, measured)| {
-        key.kind == EndpointKind::Request
-            && measured.failures() > 0
-            && !limits.clone().any(|limit| limit.applies_to(key))
-    });
+    let thresholds = &run.spec().thresholds;
+    thresholds.iter().find(|threshold| threshold.metric.is_of_failures())?;
+    let uncovered = find_uncovered(&run.stats().total, thresholds);
     let names =
         list(uncovered.map(|(key, measured)| format!("{key} ({} of {})", measured.failures(), measured.requests())))?;
     Some(format!("no threshold covers the failures of {names}"))
