@@ -186,8 +186,8 @@ NAME      STATE    USERS  CPU   MEMORY  LOST  VERSION  TAGS
 worker-a  running  250    42 %  93 MB   1     0.1.0    eu,big
 
 Run
-ID                SCENARIO  STATUS   STARTED               LASTED  REQUESTS  FAILED  MISSED  VALIDITY  PROFILE  OWNER
-00000000000000ff  shop.yml  running  2026-11-24T21:57:56Z  -       12345     6       0       VALID
+ID                SCENARIO  STATUS   STARTED               LASTED  REQUESTS  FAILED  MISSED  VALIDITY  VERDICT  PROFILE  OWNER
+00000000000000ff  shop.yml  running  2026-11-24T21:57:56Z  -       12345     6       0       VALID     -
 
 Warning: master3 does not answer
 "

@@ -149,6 +149,7 @@ impl Process {
             "client/shortcut",
             "client/sockets",
             "client/tally",
+            "client/unanswered",
             "controller",
             "debug",
             "debug_exchanges",
