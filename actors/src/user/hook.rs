@@ -69,6 +69,7 @@ impl HookRunner {
             observer,
             first_failure: RefCell::default(),
             failures: Cell::new(0),
+            has_recorded: Cell::new(false),
             is_native: self.natives.has_hook(hook),
         });
         let clock = PlanClock::anchored_at(Instant::now());
@@ -96,7 +97,8 @@ impl HookRunner {
             },
             () = tokio::time::sleep(timeout) => Err(Halt::Failed(format!("it exceeded its timeout of {timeout:?}"))),
         };
-        self.outcome(hook, watcher.failure(&context).map_or(ended, |failure| Err(Halt::Failed(failure))))
+        let outcome = self.outcome(hook, watcher.failure(&context).map_or(ended, |failure| Err(Halt::Failed(failure))));
+        HookOutcome { has_recorded: watcher.has_recorded.get(), ..outcome }
     }
 
     fn outcome(&self, hook: Hook, ended: Result<(), Halt>) -> HookOutcome {
@@ -115,7 +117,7 @@ impl HookRunner {
                 HookEnd::Failed(one_line(&self.values.mask(&reason)))
             }
         };
-        HookOutcome { end, values }
+        HookOutcome { end, values, has_recorded: false }
     }
 }
 
@@ -157,6 +159,7 @@ struct Watcher {
     /// Its text, and whether it is that of a request.
     first_failure: RefCell<Option<(String, bool)>>,
     failures: Cell<u64>,
+    has_recorded: Cell<bool>,
     /// Code may handle a failed request, so only its result counts.
     is_native: bool,
 }
@@ -196,6 +199,7 @@ impl Observer for Watcher {
             Event::Extracts { variable, value: Ok(value) } => self.export(variable, value),
             Event::Variables(variables) => variables.iter().for_each(|(name, value)| self.export(name, value)),
             Event::Samples { failure: Some(text), .. } => self.note_failure(text, true),
+            Event::Records { .. } => self.has_recorded.set(true),
             Event::Raises(text) => self.note_failure(text, false),
             Event::Limited(fault) => self.note_failure(&format!("this machine is at its limit: {fault}"), false),
             Event::Logs(text) if self.observer.is_none() => {

@@ -1,6 +1,8 @@
 //! The inputs of a verdict keep their bytes, and builds that do not know them get none.
 
 use akrida_cluster::wire::FromWorker;
+use akrida_cluster::wire::hooks::{HookReport, JobId};
+use akrida_model::hooks::{HookEnd, HookOutcome};
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -25,6 +27,13 @@ fn delta(measurements: Measurements) -> FromWorker {
     FromWorker::Delta(Box::new(first_delta(first_second(measurements))))
 }
 
+fn hook_ended(has_recorded: bool) -> FromWorker {
+    FromWorker::Hook(HookReport::Ended(
+        JobId { run: RunId(7), seq: 1 },
+        HookOutcome { has_recorded, ..HookEnd::Succeeded.into() },
+    ))
+}
+
 fn measurements() -> Measurements {
     let (mut measured, key) = (
         Measurements { interrupted: 3, sent_before_reset: 2, ..Measurements::default() },
@@ -40,12 +49,20 @@ fn measurements() -> Measurements {
 
 #[test]
 fn they_keep_their_bytes() {
-    compare("verdicts", &[sample_of("start", &start()), sample_of("delta", &delta(measurements()))]);
+    compare(
+        "verdicts",
+        &[
+            sample_of("start", &start()),
+            sample_of("delta", &delta(measurements())),
+            sample_of("hook", &hook_ended(true)),
+        ],
+    );
 }
 
 #[test]
 fn earlier_builds_get_only_the_count_of_unanswered_requests() {
     assert_eq!(start().since(), RELEASE_0_3);
+    assert_eq!(hook_ended(true).for_protocol(5), Some(hook_ended(false)));
     let expected = [Measurements { interrupted: 3, ..Measurements::default() }, measurements()].map(delta).map(Some);
     assert_eq!([5, 6].map(|protocol| delta(measurements()).for_protocol(protocol)), expected);
 }

@@ -104,10 +104,13 @@ pub struct HookOutcome {
     pub end: HookEnd,
     /// The values at that moment; after a failure, those that were set until then.
     pub values: HookValues,
+    /// Whether it recorded a custom metric, which is in no statistics. From cluster version and protocol 6 on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_recorded: bool,
 }
 
 impl From<HookEnd> for HookOutcome {
     fn from(end: HookEnd) -> Self {
-        Self { end, values: HookValues::default() }
+        Self { end, values: HookValues::default(), has_recorded: false }
     }
 }

@@ -10,6 +10,7 @@ use akrida_model::positional::is_set;
 use crate::ClusterState;
 use crate::access::{AccessChange, Role};
 use crate::command::{Command, StopReason};
+use crate::hooks::HookChange;
 
 /// The highest version that this build knows. What changes before the first release is part of that.
 ///
@@ -61,6 +62,7 @@ impl Command {
         match self {
             Self::StartRun { spec, .. } if spec.search.is_some_and(|search| search.is_strict) => RELEASE_0_3,
             Self::StartRun { spec, .. } if spec.gate.is_some() || spec.seed.is_some() => RELEASE_0_3,
+            Self::Hook { change: HookChange::Finish { outcome, .. }, .. } if outcome.has_recorded => RELEASE_0_3,
             Self::StopRun { reason: StopReason::Interrupted, .. } => RELEASE_0_3,
             Self::MergeDeltas(batch)
                 if batch.intervals.seconds.values().any(|second| second.measurements.needs_version_6()) =>

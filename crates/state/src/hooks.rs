@@ -111,9 +111,13 @@ impl Run {
         next.filter(|hook| self.spec.hooks.timeout(*hook).is_some())
     }
 
-    fn finish_job(&mut self, HookOutcome { end, values }: HookOutcome) {
+    fn finish_job(&mut self, HookOutcome { end, values, has_recorded }: HookOutcome) {
         let Some(hooks) = &mut self.extension.hooks else { return };
         let Some(HookJob { seq, hook, worker, at_us, .. }) = hooks.job.take() else { return };
+        // The steps of a scenario file were found before the run; code in Rust shows only now.
+        if let Some(gate) = self.spec.gate.as_mut().filter(|gate| has_recorded && gate.scenario_gaps.is_empty()) {
+            gate.scenario_gaps.push(format!("no threshold sees what the {} has recorded", hook.as_str()).into());
+        }
         let every_us = self.spec.hooks.refresh_every_ms.unwrap_or(0).saturating_mul(1_000);
         if hook == Hook::Setup || (hook == Hook::Refresh && end == HookEnd::Succeeded) {
             (hooks.values, hooks.version, hooks.refresh_due_us) = (values, seq, at_us.saturating_add(every_us));

@@ -8,7 +8,7 @@
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 //! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
 //! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas; the seed
-//!   and exchanges of rows
+//!   of a run; exchanges of rows; whether a hook has recorded
 
 use std::sync::Arc;
 
@@ -20,6 +20,7 @@ use akrida_model::stats::delta::Interval;
 use akrida_model::stats::resolution::Resolution;
 
 use super::frame::FrameKind;
+use super::hooks::HookReport;
 use super::packed_delta::PackedDelta;
 use super::{FromWorker, ToWorker};
 
@@ -82,6 +83,10 @@ impl FromWorker {
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
             Self::Hook(_) if protocol < 4 => None,
             Self::ExchangeRows { .. } if protocol < 6 => None,
+            Self::Hook(HookReport::Ended(job, mut outcome)) if protocol < 6 => {
+                outcome.has_recorded = false;
+                Some(Self::Hook(HookReport::Ended(job, outcome)))
+            }
             Self::Delta(mut delta) => {
                 downgrade(&mut delta.interval, protocol);
                 Some(Self::Delta(delta))

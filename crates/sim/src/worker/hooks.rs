@@ -63,6 +63,9 @@ impl World {
         if completed == Some(Hook::Setup) && end == HookEnd::Succeeded {
             self.oracle.hooks.setup_succeeded(job.run);
         }
-        self.step_worker(at, Input::HookEnded(job, HookOutcome { end, values: values_of(job.run) }));
+        self.step_worker(
+            at,
+            Input::HookEnded(job, HookOutcome { end, values: values_of(job.run), has_recorded: false }),
+        );
     }
 }

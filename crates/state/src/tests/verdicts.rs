@@ -1,11 +1,13 @@
 //! Verdicts from the statistics of a run of 60 s, in which `/` is answered every second.
 
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting};
 use akrida_model::threshold::parse::{Options, parse};
 
 use super::*;
 use crate::command::StopReason;
+use crate::hooks::{HookChange, HookJob};
 use crate::master_side::{HostAction, HostId, HostKind};
 use crate::verdict::{Gate, Verdict, gaps};
 use crate::view::RunView;
@@ -165,4 +167,18 @@ fn the_verdict_waits_for_the_locustfile_or_for_the_timeout_of_its_host() {
         }
         assert_eq!(RunView::of(log.run()).verdict.exit_code, Some(exit_code));
     }
+}
+
+#[test]
+fn what_code_records_in_a_teardown_is_a_gap() {
+    let mut spec = gated(&[]);
+    spec.hooks.teardown_timeout_ms = Some(1_000);
+    let mut log = Log::running(&["a"], spec);
+    finish(&mut log, 60, |_, _| {});
+    let job = HookJob { seq: 1, hook: Hook::Teardown, worker: worker("a"), incarnation: Incarnation(1), at_us: 0 };
+    let outcome = HookOutcome { has_recorded: true, ..HookEnd::Succeeded.into() };
+    for change in [HookChange::Assign(job), HookChange::Finish { seq: 1, outcome }] {
+        log.apply(Command::Hook { run: RUN, change }).expect("applies");
+    }
+    assert_eq!(RunView::of(log.run()).verdict.warnings, ["no threshold sees what the teardown has recorded"]);
 }
