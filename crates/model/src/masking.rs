@@ -52,7 +52,7 @@ impl Secrets {
     pub fn mask_measurements(&self, measurements: &mut Measurements) {
         for (key, count) in std::mem::take(&mut measurements.errors) {
             let key = ErrorKey { text: self.mask(&key.text).into(), ..key };
-            measurements.merge(&Measurements { errors: [(key, count)].into(), ..Measurements::default() });
+            measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
         }
         for (key, count) in std::mem::take(&mut measurements.exceptions) {
             let key = ExceptionKey { message: self.mask(&key.message).into(), ..key };
