@@ -121,7 +121,7 @@ users: { A: { wait_time: 20ms, tasks: { t: / } } }",
     let ended = akrida.run(&["-H", target.url(), "--html", "out.html", "--junit", "out.xml"]);
     assert_eq!((ended.code, received(&target, "/fixtures")), (Some(1), 1), "{}", ended.stderr);
     let failure = "the teardown failed: GET /status/500: status was 500 (and 1 more)";
-    assert!(ended.stderr.contains(&format!("thresholds missed: 1 of 1; {failure}")), "{}", ended.stderr);
+    assert!(ended.stderr.contains(&format!("thresholds missed: 1 of 1 (requests < 2); {failure}")), "{}", ended.stderr);
     assert_eq!(ended.summary["hooks"]["teardown"]["failure"], failure);
     for report in ["out.html", "out.xml"] {
         assert!(

@@ -5,6 +5,7 @@ use std::time::Duration;
 use akrida::api::MasterUrl;
 use akrida::cli::run_options::{Log, ProjectOptions};
 use akrida::cli::{ClusterCommand, ClusterRun, Exit, ExportTo, Invocation, RunOptions, RunsCommand, StartMode};
+use akrida_api::RunParams;
 use akrida_state::command::LossPolicy;
 
 use super::surroundings::Surroundings;
@@ -22,6 +23,7 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
         let log = Log { is_for_one_machine: false, ..options.log.clone() };
         Box::new(RunOptions {
             mode: StartMode::Headless,
+            params: RunParams { may_be_stopped: false, ..options.params.clone() },
             notices: Vec::new(),
             log,
             project: ProjectOptions::default(),

@@ -16,7 +16,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "user-classes" => "[Visitor, Buyer]",
         "host" => "http://127.0.0.1:8000",
         "users" => "12",
-        "max-names" => "2000",
+        "max-names" | "seed" => "2000",
         "spawn-rate" => "0.5",
         "arrival-rate" => "200/s",
         "run-time" => "1h30m",

@@ -97,7 +97,7 @@ fn an_interrupt_stops_the_run_on_the_cluster() {
     place.leader.wait_for("Start");
     // Whether the program knows already that the run has started or not, it stops the run.
     kill(Pid::from_raw(child.id() as i32), Signal::SIGINT).unwrap();
-    place.leader.wait_for("Stop");
+    place.leader.wait_for("Interrupt");
     place.leader.fake.end_run();
     let (code, _, stderr) = text_of(&child.wait_with_output().unwrap());
     assert_eq!(code, Some(0), "{stderr}");

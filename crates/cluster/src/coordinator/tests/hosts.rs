@@ -156,6 +156,7 @@ fn actions_apply_exactly_once_over_changes_of_leader() {
         leader.proposals.truncate(committed);
         leader.commit_all();
         leader.fail_over();
+        ["w0", "w1"].iter().for_each(|name| leader.hello(name, 1, in_run(Some(1_000_000))));
     }
     assert_eq!((leader.side().applied, leader.run().stats().segment, leader.refused), (5, 3, 0));
     leader.act("a", 1, 7, HostAction::Reset);

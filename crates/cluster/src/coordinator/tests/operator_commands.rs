@@ -224,7 +224,7 @@ fn a_view_travels_as_messagepack_and_json() {
     leader.step(Input::Unlinked { worker: worker("b"), incarnation: Incarnation(1), died: true });
     leader.commit_all();
     let view = RunView::of(leader.run());
-    let packed = rmp_serde::to_vec(&view).expect("serializes");
+    let packed = rmp_serde::to_vec_named(&view).expect("serializes");
     let unpacked: RunView = rmp_serde::from_slice(&packed).expect("its own bytes");
     assert_eq!(unpacked.total, view.total);
     assert_eq!(unpacked.incidents, view.incidents);

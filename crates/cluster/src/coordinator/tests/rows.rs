@@ -85,6 +85,7 @@ fn a_run_ends_with_the_last_row_and_not_when_the_first_worker_finds_none() {
     leader.say("a", exhausted(3_000_000));
     assert!(leader.proposals.is_empty(), "the other one has rows left");
     leader.fail_over();
+    ["a", "b"].iter().for_each(|name| leader.hello(name, 1, in_run(Some(5_000_000))));
     want_most(&mut leader, "b", 2);
     leader.say("b", exhausted(5_000_000));
     assert!(leader.proposals.is_empty(), "a new leader has heard of one only");
