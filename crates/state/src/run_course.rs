@@ -104,6 +104,10 @@ impl Run {
         self.add_load(intervals);
         self.add_iterations(intervals);
         self.stats.merge(intervals);
+        if self.spec.gate.is_some() && self.stats.segment == 0 {
+            // Workers that launch late have missed the first arrivals, and have reset nothing.
+            self.stats.since_us = 0;
+        }
         self.add_to_breakdown(intervals);
         self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));

@@ -182,3 +182,12 @@ fn what_code_records_in_a_teardown_is_a_gap() {
     }
     assert_eq!(RunView::of(log.run()).verdict.warnings, ["no threshold sees what the teardown has recorded"]);
 }
+
+#[test]
+fn a_late_launch_is_no_reset() {
+    let mut log = Log::running(&["a"], gated(&[]));
+    let Command::MergeDeltas(mut late) = batch(vec![part("a", 1, 2)]) else { panic!("statistics are merged") };
+    late.intervals.seconds.pop_first();
+    log.apply(Command::MergeDeltas(late)).expect("merges");
+    assert_eq!(RunView::of(log.run()).elapsed_s, 2.0);
+}
