@@ -11,7 +11,7 @@ use akrida_run::locustfile::client;
 use akrida_run::locustfile::loading::{self, Purpose};
 use akrida_run::runnable::Origin;
 
-use crate::cli::{self, CliError, Environment, Exit, Invocation};
+use crate::cli::{self, CliError, Environment, Exit, Invocation, RunsCommand};
 use crate::{commands, stale_reports};
 
 /// Runs the program: parses its arguments, does what they ask for, and says how it ended.
@@ -75,6 +75,9 @@ fn clear_reports(invocation: &Invocation) {
     let outputs = match invocation {
         Invocation::Run(options) | Invocation::RunOnCluster { options, .. } => &options.outputs,
         Invocation::Master(role) => &role.options.outputs,
+        Invocation::Runs { command: RunsCommand::Export { to, .. }, .. } => {
+            return stale_reports::clear(to.junit.iter().chain(&to.summary_json));
+        }
         _ => return,
     };
     stale_reports::clear(outputs.junit.iter().chain(&outputs.summary_json));

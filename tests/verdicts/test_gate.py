@@ -129,3 +129,24 @@ def test_a_refused_run_leaves_no_earlier_verdict(process, tmp_path):
         assert not (tmp_path / "junit.xml").exists() and not (tmp_path / "summary.json").exists()
     assert finish(start(tmp_path, "--no-such", "--junit", "scenario.yml"))[0] == 2
     assert (tmp_path / "scenario.yml").exists()
+
+
+def test_a_slow_answer_from_the_warm_up_shows_that_the_target_is_alive(process, tmp_path):
+    def answer_late(reply):
+        time.sleep(5)
+        answer(reply)
+
+    with Target(lambda *_: answer_late) as target:
+        summary = process.run(tmp_path, target, scenario("get: /", "load: { warm_up: 3s }"), "-t", "8s")
+    assert summary["verdict"]["passed"] and summary["totals"]["interrupted"] == 1, summary["verdict"]
+
+
+def test_a_load_that_never_began_is_a_gap(process, tmp_path):
+    text = f"""{LENIENT}
+users:
+  Early: {{ load: {{ users: 1 }}, wait_time: 50ms, tasks: {{ a: /a }} }}
+  Late: {{ load: {{ users: 1, start_after: 1m }}, tasks: {{ b: /b }} }}
+"""
+    with Target() as target:
+        verdict = process.run(tmp_path, target, text, "--strict", "-t", "1s")["verdict"]
+    assert verdict["reasons"] == ["strict: the run ended before the load of Late began"]

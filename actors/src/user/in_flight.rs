@@ -18,7 +18,8 @@ pub(super) struct InFlight {
     stop: Rc<StopSignal>,
     endpoint: EndpointId,
     start: Start,
-    is_waiting: bool,
+    /// Its state while the target is silent.
+    silent_state: RequestState,
     last_message: Option<Instant>,
     landed: bool,
 }
@@ -34,13 +35,18 @@ impl InFlight {
     pub(super) fn new(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
         runner.stop.set_under_way(true);
         let (context, stop) = (Rc::clone(&runner.context), Rc::clone(&runner.stop));
-        Self { context, stop, endpoint, start, is_waiting: false, last_message: None, landed: false }
+        Self { context, stop, endpoint, start, silent_state: RequestState::Pending, last_message: None, landed: false }
     }
 
     /// It is meant to wait.
     pub(super) fn mark_waiting(&mut self) {
-        self.is_waiting = true;
+        self.silent_state = RequestState::Waiting;
         self.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
+    }
+
+    /// It has a timeout of its own.
+    pub(super) fn mark_within_timeout(&mut self) {
+        self.silent_state = RequestState::WithinTimeout;
     }
 
     /// A message of its stream was sent or received.
@@ -61,17 +67,23 @@ impl InFlight {
             Start::At(began) => (*began, 0),
         };
         (0..exchanges).for_each(|_| recorder.count_exchange());
-        let state = classify(self.is_waiting, began, self.last_message);
+        let state = classify(self.silent_state, began, self.last_message);
         recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
     }
 }
 
 /// The state of a request now. A stream that has been silent for most of its time is owed an answer.
-pub(super) fn classify(is_waiting: bool, began: Instant, last_message: Option<Instant>) -> RequestState {
+pub(super) fn classify(silent_state: RequestState, began: Instant, last_message: Option<Instant>) -> RequestState {
     match last_message {
-        _ if is_waiting => RequestState::Waiting,
-        Some(last) if last.elapsed() < last - began => RequestState::Streaming,
-        _ => RequestState::Pending,
+        _ if silent_state == RequestState::Waiting => silent_state,
+        Some(last) if last.elapsed() < last - began => {
+            if silent_state.may_wait() {
+                RequestState::Waiting
+            } else {
+                RequestState::Streaming
+            }
+        }
+        _ => silent_state,
     }
 }
 

@@ -9,6 +9,7 @@ use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_model::stats::metrics::{Fixed, MetricId};
 use akrida_model::stats::recorder::{EndpointId, Phases};
+use akrida_model::stats::unanswered::RequestState;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
 use akrida_scenario::stream::StreamFormat;
 use serde::de::IgnoredAny;
@@ -110,9 +111,14 @@ impl<'u> OpenStream<'u> {
         self.reader.is_some() && !self.is_recorded
     }
 
-    /// Whether the scenario has said how long it may last or be silent.
-    fn is_meant_to_wait(&self) -> bool {
-        self.duration.is_some() || self.idle_timeout.is_some() || self.timeout > REQUEST_TIMEOUT
+    /// Keep-alives that a filter skips are no progress.
+    fn state(&self) -> RequestState {
+        let silent_state = match self.duration {
+            Some(_) => RequestState::Waiting,
+            None if self.idle_timeout.is_some() || self.timeout > REQUEST_TIMEOUT => RequestState::WithinTimeout,
+            None => RequestState::Pending,
+        };
+        classify(silent_state, self.began, self.counted.map(|(_, _, last)| last))
     }
 
     pub(super) fn elapsed(&self) -> Duration {
@@ -219,7 +225,7 @@ impl Drop for OpenStream<'_> {
             return;
         }
         if !self.is_recorded && self.user.stop.phase() >= self.user.pauses_until() {
-            let (state, age) = (classify(self.is_meant_to_wait(), self.began, self.heard), self.elapsed());
+            let (state, age) = (self.state(), self.elapsed());
             return self.user.context.recorder.borrow_mut().record_unanswered(
                 self.endpoint,
                 state,

@@ -231,8 +231,10 @@ impl Runner {
         let timeout = expected.timeout.unwrap_or(conversation.timeout);
         let found = {
             let mut in_flight = InFlight::new(self, endpoint, Start::At(since));
-            if asked.is_none() || expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
+            if asked.is_none() {
                 in_flight.mark_waiting();
+            } else if expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
+                in_flight.mark_within_timeout();
             }
             let matching = pin!(self.matching(&mut conversation.socket, expected, since));
             let found = tokio::time::timeout(timeout, matching).await;

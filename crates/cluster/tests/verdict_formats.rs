@@ -39,7 +39,7 @@ fn measurements() -> Measurements {
         Measurements { interrupted: 3, sent_before_reset: 2, ..Measurements::default() },
         EndpointKey::request("GET", "/"),
     );
-    for state in [RequestState::Pending, RequestState::Streaming, RequestState::Waiting] {
+    for state in [RequestState::Pending, RequestState::Streaming, RequestState::Waiting, RequestState::WithinTimeout] {
         measured.unanswered.row_mut(&key).ages_mut(state).record(1_500_000);
     }
     measured.sources.endpoints.insert(key, 0b10);

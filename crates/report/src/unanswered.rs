@@ -21,13 +21,13 @@ pub(crate) struct UnansweredRow<'a> {
 /// A row for each name, the oldest first.
 pub(crate) fn rows(view: &RunView) -> Vec<UnansweredRow<'_>> {
     let rows = view.unanswered.0.iter().map(|(key, requests)| {
-        let ages = requests.all_ages();
+        let ages = requests.select(|_| true);
         UnansweredRow {
             method: &key.method,
             name: &key.name,
             count: ages.count(),
-            streaming: requests.count(RequestState::Streaming),
-            waiting: requests.count(RequestState::Waiting),
+            streaming: requests.select(|state| state == RequestState::Streaming).count(),
+            waiting: requests.select(RequestState::may_wait).count(),
             min_age_us: ages.min_us().unwrap_or(0),
             max_age_us: ages.max_us().unwrap_or(0),
         }

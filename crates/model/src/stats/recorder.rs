@@ -84,6 +84,7 @@ struct Slot {
     /// Whether an interval since the last reset has named its load.
     has_source: bool,
     is_long_lived: bool,
+    slowest_left_out_us: u64,
 }
 
 impl Recorder {
@@ -103,7 +104,13 @@ impl Recorder {
             *names += 1;
         }
         let id = EndpointId(self.endpoints.len() as u32);
-        self.endpoints.push(Slot { key: key.clone(), timers: None, has_source: false, is_long_lived: false });
+        self.endpoints.push(Slot {
+            key: key.clone(),
+            timers: None,
+            has_source: false,
+            is_long_lived: false,
+            slowest_left_out_us: 0,
+        });
         self.ids.insert(key.clone(), id);
         id
     }
@@ -151,6 +158,7 @@ impl Recorder {
         let is_left_out = self.leaves_out(sample);
         let Some(slot) = self.endpoints.get_mut(sample.endpoint.0 as usize) else { return };
         if is_left_out {
+            slot.slowest_left_out_us = slot.slowest_left_out_us.max(sample.latency_us);
             self.open.rest.sent_before_reset += u64::from(slot.key.kind == EndpointKind::Request);
             return;
         }
@@ -169,7 +177,9 @@ impl Recorder {
     pub fn record_unanswered(&mut self, endpoint: EndpointId, state: RequestState, age_us: u64) {
         let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
         self.open.rest.interrupted += 1;
-        self.open.rest.unanswered.row_mut(&slot.key).ages_mut(state).record(age_us);
+        let row = self.open.rest.unanswered.row_mut(&slot.key);
+        row.slowest_left_out_us = slot.slowest_left_out_us;
+        row.ages_mut(state).record(age_us);
     }
 
     /// Counts what the generator itself could not do.

@@ -17,6 +17,16 @@ pub enum RequestState {
     Streaming,
     /// It is meant to wait, so its age says nothing about the target.
     Waiting,
+    /// The target owes its answer, but it has a timeout of its own: only earlier answers tell whether it is late.
+    WithinTimeout,
+}
+
+impl RequestState {
+    /// Whether the scenario allows for a long wait.
+    #[must_use]
+    pub fn may_wait(self) -> bool {
+        matches!(self, Self::Waiting | Self::WithinTimeout)
+    }
 }
 
 /// The unanswered requests of one name.
@@ -26,6 +36,8 @@ pub struct UnansweredRequests {
     pub ages: BTreeMap<RequestState, Histogram>,
     /// The end of the last interval that had one, in plan time.
     pub until_us: u64,
+    /// The highest latency among the requests of this name that a reset has left out.
+    pub slowest_left_out_us: u64,
 }
 
 /// Unanswered requests by name: at most `ENDPOINTS_MAX` names, and "(other)".
@@ -33,21 +45,11 @@ pub struct UnansweredRequests {
 pub struct Unanswered(pub BTreeMap<EndpointKey, UnansweredRequests>);
 
 impl UnansweredRequests {
-    /// The ages of all of them.
+    /// The ages of those in some states.
     #[must_use]
-    pub fn all_ages(&self) -> Histogram {
-        Histogram::sum_of(LATENCY_DIGITS, self.ages.values())
-    }
-
-    /// How many were in a state.
-    #[must_use]
-    pub fn count(&self, state: RequestState) -> u64 {
-        self.ages.get(&state).map_or(0, Histogram::count)
-    }
-
-    /// The ages that are lower bounds of the target's latency.
-    pub fn latency_bounds(&self) -> impl Iterator<Item = &Histogram> {
-        self.ages.iter().filter(|(state, _)| **state != RequestState::Waiting).map(|(_, ages)| ages)
+    pub fn select(&self, is_selected: impl Fn(RequestState) -> bool) -> Histogram {
+        let selected = self.ages.iter().filter(|(state, _)| is_selected(**state));
+        Histogram::sum_of(LATENCY_DIGITS, selected.map(|(_, ages)| ages))
     }
 
     /// The ages of those in a state, to be added to.
@@ -69,10 +71,10 @@ impl Unanswered {
         self.0.entry(if has_room { key.clone() } else { EndpointKey::other(key.kind) }).or_default()
     }
 
-    /// How many were in a state.
+    /// How many were in some states.
     #[must_use]
-    pub fn count(&self, state: RequestState) -> u64 {
-        self.0.values().map(|row| row.count(state)).fold(0, u64::saturating_add)
+    pub fn count(&self, is_selected: impl Fn(RequestState) -> bool) -> u64 {
+        self.0.values().map(|row| row.select(&is_selected).count()).fold(0, u64::saturating_add)
     }
 
     /// Adds others.
@@ -80,6 +82,7 @@ impl Unanswered {
         for (key, added) in &other.0 {
             let row = self.row_mut(key);
             row.until_us = row.until_us.max(added.until_us);
+            row.slowest_left_out_us = row.slowest_left_out_us.max(added.slowest_left_out_us);
             added.ages.iter().for_each(|(state, ages)| row.ages_mut(*state).merge(ages));
         }
     }

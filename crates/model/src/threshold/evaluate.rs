@@ -80,6 +80,19 @@ impl ThresholdWatch {
         thresholds.iter().zip(&self.states).position(|(threshold, state)| threshold.abort && state.failed.is_some())
     }
 
+    /// The thresholds that pass only because the run ended within their `for`: the whole run breaks their limit, too.
+    pub fn find_undecided<'t>(
+        &self,
+        thresholds: &'t [Threshold],
+        figures: &Observations<'_>,
+    ) -> impl Iterator<Item = &'t Threshold> {
+        let violated =
+            thresholds.iter().zip(&self.states).filter(|(_, state)| state.failed.is_none() && state.violated_s > 0);
+        violated.map(|(threshold, _)| threshold).filter(
+            |threshold| matches!(threshold.total(figures), Found::Figure(figure) if !threshold.is_kept_by(figure)),
+        )
+    }
+
     /// The verdicts if the run ended now, in the order of the thresholds.
     #[must_use]
     pub fn results(&self, thresholds: &[Threshold], figures: &Observations<'_>) -> Vec<ThresholdResult> {

@@ -164,7 +164,10 @@ impl Threshold {
     /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
     pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
         let rows = stats.total.unanswered.0.iter().filter(|(key, _)| self.applies_to(key));
-        let ages = Histogram::sum_of(LATENCY_DIGITS, rows.flat_map(|(_, row)| row.latency_bounds()));
+        // A threshold that names a wait bounds it.
+        let ages: Vec<_> =
+            rows.map(|(_, row)| row.select(|state| self.target.is_some() || !state.may_wait())).collect();
+        let ages = Histogram::sum_of(LATENCY_DIGITS, &ages);
         let over_limit_us = ages.max_us()?.checked_sub(self.latency_limit_us()?)?;
         if let Judged::Sustained { violated_s } = self.judged {
             let judged_us =

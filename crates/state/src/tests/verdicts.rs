@@ -2,7 +2,7 @@
 
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::stats::breakdown::Counts;
-use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting};
+use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting, WithinTimeout};
 use akrida_model::threshold::parse::{Options, parse};
 
 use super::*;
@@ -65,7 +65,7 @@ fn judge(thresholds: &[&str], (answers_s, latency_ms): (u64, u64), state: Reques
 #[test]
 fn an_endpoint_fails_the_run_only_if_it_has_stopped_answering() {
     let (fails, warns, passes) = ((1, 0), (0, 1), (0, 0));
-    let cases: [(&str, _, _, &[u64], _); 11] = [
+    let cases: [(&str, _, _, &[u64], _); 13] = [
         ("it never answers", (0, 0), Pending, &[8, 9, 10], fails),
         ("its only user hangs from the start", (0, 0), Pending, &[60], fails),
         ("its only user hangs at the end", (50, 20), Pending, &[10], fails),
@@ -76,6 +76,8 @@ fn an_endpoint_fails_the_run_only_if_it_has_stopped_answering() {
         ("requests of the last second", (60, 20), Pending, &[1; 20], passes),
         ("it is always slow", (50, 9_000), Pending, &[9; 50], passes),
         ("users are meant to wait", (0, 0), Waiting, &[60; 50], passes),
+        ("a long timeout", (0, 0), WithinTimeout, &[60; 50], passes),
+        ("it stops within a long timeout", (50, 20), WithinTimeout, &[10; 4], fails),
         ("streams go on", (0, 0), Streaming, &[60; 50], passes),
     ];
     for (what, answers, state, ages_s, expected) in cases {
@@ -99,6 +101,7 @@ fn an_age_is_a_lower_bound_of_the_latency() {
         ("p95 < 1s", Pending, true),
         ("max(/) < 5s", Pending, true),
         ("max < 5s", Waiting, true),
+        ("max(/pay) < 5s", Waiting, false),
     ];
     for (threshold, state, passes) in cases {
         assert_eq!(judge(&[threshold], (60, 20), state, &[8]).has_passed(), passes, "{threshold}, {state:?}");
@@ -190,4 +193,23 @@ fn a_late_launch_is_no_reset() {
     late.intervals.seconds.pop_first();
     log.apply(Command::MergeDeltas(late)).expect("merges");
     assert_eq!(RunView::of(log.run()).elapsed_s, 2.0);
+}
+
+#[test]
+fn a_violation_that_the_end_cuts_short_is_a_gap_if_the_whole_run_breaks_the_limit() {
+    for (threshold, gaps) in [("fail_ratio < 1% for 20s", 1), ("fail_ratio < 20% for 20s", 0)] {
+        let view = finish(&mut Log::running(&["a"], gated(&[threshold])), 60, |second, measured| {
+            if second >= 55 {
+                measured.endpoints.entry(pay()).or_default().failed_latency.record(1);
+            }
+        });
+        assert_eq!((view.verdict.has_passed(), view.verdict.warnings.len()), (true, gaps), "{:?}", view.verdict);
+    }
+}
+
+#[test]
+fn requests_that_an_older_worker_only_counts_are_a_gap() {
+    let view =
+        finish(&mut Log::running(&["a"], gated(&[])), 60, |second, measured| measured.interrupted = second / 59 * 4);
+    assert!(view.verdict.warnings[0].starts_with("4 unanswered requests have no name"), "{:?}", view.verdict);
 }

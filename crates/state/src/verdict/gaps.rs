@@ -2,6 +2,7 @@
 
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::threshold::coverage::find_uncovered;
+use akrida_model::threshold::evaluate::Observations;
 use akrida_model::threshold::{Judged, Threshold};
 
 use super::{Gate, flaws, list};
@@ -21,7 +22,9 @@ pub fn predict(spec: &RunSpec) -> Vec<String> {
 pub(super) fn find(run: &Run) -> impl Iterator<Item = String> {
     let stats = run.stats();
     let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX).min(stats.until_us);
-    [uncovered_failures(run), too_long_thresholds(&run.spec().thresholds, stats.since_us, end_us), no_requests(run)]
+    let undecided =
+        too_long_thresholds(&run.spec().thresholds, stats.since_us, end_us).or_else(|| undecided_thresholds(run));
+    [uncovered_failures(run), undecided, unstarted_loads(run, end_us), unnamed_requests(run), no_requests(run)]
         .into_iter()
         .flatten()
 }
@@ -67,12 +70,33 @@ fn too_long_thresholds(thresholds: &[Threshold], since_us: u64, end_us: u64) -> 
     Some(format!("{texts} cannot fail in a run that measures {measured_s:.0} s: `for` and `after` take longer"))
 }
 
+fn undecided_thresholds(run: &Run) -> Option<String> {
+    let figures = Observations { stats: run.stats(), until_us: run.measured_until_us(), missed_arrivals: 0 };
+    let texts =
+        list(run.watch.find_undecided(&run.spec().thresholds, &figures).map(|threshold| format!("`{threshold}`")))?;
+    Some(format!("{texts} was violated over the whole run and at its end, but not yet for as long as its `for`"))
+}
+
+fn unstarted_loads(run: &Run, end_us: u64) -> Option<String> {
+    run.stop_reason().filter(|reason| *reason == StopReason::RunTime)?;
+    let unstarted = run.plan().loads().iter().filter(|load| load.starts_at_us().is_none_or(|at_us| at_us >= end_us));
+    let classes = unstarted.flat_map(|load| &load.classes).filter_map(|class| run.spec().classes.get(*class));
+    Some(format!("the run ended before the load of {} began", list(classes.map(ToString::to_string))?))
+}
+
+/// A locustfile has such requests with any worker, when it reads a body after Locust has counted the request.
+fn unnamed_requests(run: &Run) -> Option<String> {
+    let total = &run.stats().total;
+    let unnamed = total.interrupted.saturating_sub(total.unanswered.count(|_| true));
+    (unnamed > 0 && total.client_paths.is_empty())
+        .then(|| format!("{unnamed} unanswered requests have no name or age, which takes version 0.3.0 on all nodes"))
+}
+
 /// Streams and conversations may outlast a run.
 fn no_requests(run: &Run) -> Option<String> {
     let total = &run.stats().total;
     let has_any = total.requests() > 0
         || total.metrics.last_event_us().is_some()
-        || total.unanswered.count(RequestState::Streaming) > 0
-        || total.unanswered.count(RequestState::Waiting) > 0;
+        || total.unanswered.count(|state| state != RequestState::Pending) > 0;
     (!has_any).then(|| "the run measured no request".to_owned())
 }

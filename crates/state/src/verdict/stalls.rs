@@ -60,14 +60,16 @@ fn stall_min_us(measured_us: u64) -> u64 {
 }
 
 fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests) -> Option<Overdue> {
-    let ages = row.ages.get(&RequestState::Pending)?;
     let measured = run.stats().total.endpoints.get(key);
     let answered = measured.map_or(0, |measured| measured.requests());
     let slowest_us = measured.and_then(|measured| measured.service_latency().max_us()).unwrap_or(0);
+    let is_known = answered >= ANSWERS_MIN;
+    let ages = row.select(|state| state == RequestState::Pending || (is_known && state == RequestState::WithinTimeout));
+    let slowest_us = if is_known { slowest_us } else { slowest_us.max(row.slowest_left_out_us) };
     let thresholds =
         run.spec().thresholds.iter().filter(|threshold| threshold.target.is_some() && threshold.applies_to(key));
     let allowed_us = thresholds.filter_map(|threshold| threshold.latency_limit_us()).max().unwrap_or(0);
-    let floor_us = if answered >= ANSWERS_MIN { OVERDUE_MIN_US } else { stall_min_us(measured_us(run)) };
+    let floor_us = if is_known { OVERDUE_MIN_US } else { stall_min_us(measured_us(run)) };
     let limit_us = floor_us.max(slowest_us.saturating_mul(2)).max(allowed_us);
     let mut buckets = ages.buckets().filter(|(age_us, ..)| *age_us > limit_us).peekable();
     let last_sent_us = row.until_us.saturating_sub(buckets.peek()?.0);
@@ -101,11 +103,8 @@ impl Overdue {
     }
 
     fn describe(&self, key: &EndpointKey) -> String {
-        format!(
-            "{key} ({} unanswered for up to {:.1} s, {} ended)",
-            self.count,
-            self.oldest_us as f64 / 1e6,
-            self.answered
-        )
+        let Self { count, answered, oldest_us, .. } = self;
+        let hint = if *answered == 0 { ": if it is only slow, raise --stop-timeout" } else { "" };
+        format!("{key} ({count} unanswered for up to {:.1} s, {answered} ended{hint})", *oldest_us as f64 / 1e6)
     }
 }

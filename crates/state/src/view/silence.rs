@@ -33,10 +33,13 @@ impl Silence {
     /// The one at the end of a run. While it goes on, requests may still be answered.
     pub(crate) fn from_run(run: &Run) -> Option<Self> {
         let total = &run.stats().total;
-        let excused = [RequestState::Waiting, RequestState::Streaming].map(|state| total.unanswered.count(state));
-        let owed = excused.into_iter().fold(total.interrupted, u64::saturating_sub);
-        let is_over =
-            run.phase() == RunPhase::Ended && owed > 0 && !is_streaming(&total.metrics, run.measured_until_us());
+        let owed = total.interrupted.saturating_sub(total.unanswered.count(|state| state != RequestState::Pending));
+        // The series lacks the answers that a reset has left out.
+        let has_only_left_out = total.sent_before_reset > 0 && total.requests() == 0;
+        let is_over = run.phase() == RunPhase::Ended
+            && owed > 0
+            && !has_only_left_out
+            && !is_streaming(&total.metrics, run.measured_until_us());
         is_over.then(|| Self::at_the_end(&history::points(run), owed, build::target_users(run))).flatten()
     }
 
