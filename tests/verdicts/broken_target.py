@@ -34,8 +34,8 @@ def hang_in_body(reply):
 
 
 def trickle(reply):
-    reply.begin()
-    for byte in reply.body:
+    hang_in_body(reply)
+    for byte in reply.body[20:]:
         reply.write(bytes([byte]))
         time.sleep(TRICKLE_GAP_S)
 

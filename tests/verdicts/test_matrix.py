@@ -74,5 +74,5 @@ def test_cell(fault, protocol, load, place, tmp_path):
     # A busy machine makes a run INVALID, which must not stand in for finding the fault.
     reasons = [reason for reason in summary["verdict"]["reasons"] if "is INVALID" not in reason]
     assert bool(reasons) == (fault != "healthy"), summary["verdict"]
-    if fault in ("one-hangs", "hangs-in-body") or (fault == "trickles" and protocol != "events"):
+    if fault in ("one-hangs", "hangs-in-body", "trickles"):
         assert any(reason.startswith("no answer from") and "pay" in reason for reason in reasons), reasons
