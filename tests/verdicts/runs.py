@@ -1,6 +1,5 @@
 """Runs a test in one process or on a cluster, and checks that all its outputs have the same verdict."""
 
-import contextlib
 import html
 import http.server
 import json
@@ -27,6 +26,14 @@ def wait_for(what, condition):
         assert time.monotonic() < deadline, f"timed out waiting for {what}"
         time.sleep(0.1)
     return value
+
+
+def reserve_port():
+    """A master can still listen on it, but the kernel gives it to nobody who asks for a free port."""
+    reserved = socket.socket()
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    return reserved
 
 
 def start(directory, *arguments, output=subprocess.PIPE):
@@ -99,8 +106,8 @@ class Cluster(OneProcess):
         self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), WebhookHandler)
         self.receiver.events = {}
         threading.Thread(target=self.receiver.serve_forever, daemon=True).start()
-        with contextlib.ExitStack() as stack:
-            ports = [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)]
+        self.reserved = [reserve_port() for _ in range(6)]
+        ports = [reserved.getsockname()[1] for reserved in self.reserved]
         links, self.masters = (",".join(f"127.0.0.1:{port}" for port in part) for part in (ports[:3], ports[3:]))
         nodes = [
             {"name": f"m{at}", "host": "127.0.0.1", "port": ports[at], "web_port": ports[at + 3]} for at in range(3)
@@ -143,6 +150,8 @@ class Cluster(OneProcess):
             process.kill()
             process.wait()
         self.receiver.shutdown()
+        for reserved in self.reserved:
+            reserved.close()
 
     def command(self):
         return ["run", "--masters", self.masters, "--expect-workers", "2"]
