@@ -72,7 +72,7 @@ pub struct Recorder {
     /// How many names of each kind have a slot, "(other)" aside.
     names: BTreeMap<EndpointKind, usize>,
     errors: BTreeMap<(u32, Arc<str>), ErrorCount>,
-    /// The open interval, but for what the fields above hold.
+    /// The open interval, except what the fields above hold.
     open: Recording,
 }
 

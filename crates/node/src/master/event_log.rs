@@ -108,16 +108,16 @@ fn log_begin(RunLine { run, .. }: &RunLine) {
 fn log_end(line: &RunLine) {
     let run = &line.run;
     tracing::info!(
-            run = %run.id,
-            scenario = &*run.scenario,
-            profile = run.profile.as_deref(),
-            reason = run.stop_reason.map(stop_reason),
-            lasted_s = run.ended_unix_ms.map(|ended| ended.saturating_sub(run.started_unix_ms) / 1_000),
-            requests = line.requests,
-            failures = line.failures,
-            thresholds_missed = line.thresholds_missed,
-            validity = line.validity.as_str(),
-    verdict = line.verdict.as_str(),
-            "the run has ended"
-        );
+        run = %run.id,
+        scenario = &*run.scenario,
+        profile = run.profile.as_deref(),
+        reason = run.stop_reason.map(stop_reason),
+        lasted_s = run.ended_unix_ms.map(|ended| ended.saturating_sub(run.started_unix_ms) / 1_000),
+        requests = line.requests,
+        failures = line.failures,
+        thresholds_missed = line.thresholds_missed,
+        validity = line.validity.as_str(),
+        verdict = line.verdict.as_str(),
+        "the run has ended"
+    );
 }
