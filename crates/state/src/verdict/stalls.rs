@@ -35,12 +35,13 @@ struct Overdue {
 
 /// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
 pub(super) fn find(run: &Run) -> Findings {
+    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
     let rows = run.stats().total.unanswered.0.iter();
-    let overdue: BTreeMap<_, _> = rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row)?))).collect();
+    let overdue: BTreeMap<_, _> =
+        rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?))).collect();
     let last_answers_us = find_last_answers_us(run, &overdue);
-    let (stalled, others): (Vec<_>, Vec<_>) = overdue
-        .iter()
-        .partition(|(key, overdue)| overdue.is_stall(last_answers_us.get(**key).copied(), measured_us(run)));
+    let (stalled, others): (Vec<_>, Vec<_>) =
+        overdue.iter().partition(|(key, overdue)| overdue.is_stall(last_answers_us.get(**key).copied(), measured_us));
     let [stalled, others] =
         [stalled, others].map(|names| list(names.iter().map(|(key, overdue)| overdue.describe(key))));
     let silence = Silence::from_run(run).map(|silence| silence.to_string());
@@ -50,16 +51,12 @@ pub(super) fn find(run: &Run) -> Findings {
     }
 }
 
-fn measured_us(run: &Run) -> u64 {
-    run.measured_until_us().saturating_sub(run.stats().since_us)
-}
-
 /// A stall lasts as long as the silence of a whole target, or most of a shorter run.
 fn stall_min_us(measured_us: u64) -> u64 {
     (measured_us / 2).clamp(OVERDUE_MIN_US, SILENCE_DEGRADED.as_micros() as u64)
 }
 
-fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests) -> Option<Overdue> {
+fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests, measured_us: u64) -> Option<Overdue> {
     let measured = run.stats().total.endpoints.get(key);
     let answered = measured.map_or(0, |measured| measured.requests());
     let slowest_us = measured.and_then(|measured| measured.service_latency().max_us()).unwrap_or(0);
@@ -69,7 +66,7 @@ fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests) -> Optio
     let thresholds =
         run.spec().thresholds.iter().filter(|threshold| threshold.target.is_some() && threshold.applies_to(key));
     let allowed_us = thresholds.filter_map(|threshold| threshold.latency_limit_us()).max().unwrap_or(0);
-    let floor_us = if is_known { OVERDUE_MIN_US } else { stall_min_us(measured_us(run)) };
+    let floor_us = if is_known { OVERDUE_MIN_US } else { stall_min_us(measured_us) };
     let limit_us = floor_us.max(slowest_us.saturating_mul(2)).max(allowed_us);
     let mut buckets = ages.buckets().filter(|(age_us, ..)| *age_us > limit_us).peekable();
     let last_sent_us = row.until_us.saturating_sub(buckets.peek()?.0);
