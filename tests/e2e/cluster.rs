@@ -232,18 +232,22 @@ fn a_master_with_an_old_copy_of_its_data_takes_no_part_and_says_what_to_do() {
         let copied = Command::new("cp").current_dir(cluster.folder()).args(["-r", from, to]).status();
         assert!(copied.expect("it starts").success(), "{from} to {to}");
     };
-    let applied = |cluster: &Cluster, at_least: u64| {
-        cluster.await_that("entries", || {
-            let applied = cluster.try_get(old, "/api/v1/cluster/digest")?.json()["applied"].as_u64();
-            applied.filter(|applied| *applied >= at_least)
-        })
+    // The loss shows only if the leader knows that this master had an entry which the copy lacks.
+    let await_new_entry = |cluster: &Cluster| {
+        let match_index = |master: usize| {
+            let status = cluster.try_get(cluster.leader(), "/api/v1/cluster")?.json();
+            let name = format!("master-{}", master + 1);
+            status["members"].as_array()?.iter().find(|member| member["name"] == name)?["match_index"].as_u64()
+        };
+        let before = cluster.await_that("the leader's log", || match_index(cluster.leader()));
+        cluster.await_that("entries", || match_index(old).filter(|index| *index >= before + 5));
     };
     let data = format!("data/{name}");
-    let before = applied(&cluster, 1);
+
     cluster.kill_master(old);
     copy(&cluster, &data, "copy");
     cluster.start_master(old);
-    applied(&cluster, before + 5);
+    await_new_entry(&cluster);
     cluster.kill_master(old);
     cluster.wipe_master(old);
     copy(&cluster, "copy", &data);
