@@ -1,6 +1,7 @@
 //! The rows that one user has, and when it draws others.
 
 use std::rc::Rc;
+use std::time::Instant;
 
 use akrida_feeders::stock::Draw;
 use akrida_scenario::data::Pick;
@@ -116,15 +117,24 @@ impl Runner {
 
     async fn wait_for_row(&mut self, at: usize, until: Phase) -> Flow {
         let Held { feeder, row } = self.rows.rows[at];
-        match self.await_draw(feeder, false, until).await {
+        let began = Instant::now();
+        let drawn = self.await_draw(feeder, false, until).await;
+        // An arrival's latency counts from when it was due, so it includes this wait for the leader.
+        if self.context.dispatcher.is_some() && matches!(drawn, Some(Draw::Row(_))) {
+            self.context.recorder.borrow_mut().record_schedule_lag(began.elapsed().as_micros() as u64);
+        }
+        match drawn {
             Some(Draw::InUse) if row.is_none() => {}
             drawn => return drawn.map_or(Flow::Cut, |drawn| self.take_row(at, drawn)),
         }
         // Users keep their rows until the last iteration has run, so one that waits for them must not hold any.
-        let had_iteration = self.return_iteration();
+        let returned = self.return_iteration();
         let Some(drawn) = self.await_draw(feeder, true, until).await else { return Flow::Cut };
         let flow = self.take_row(at, drawn);
-        if had_iteration && !self.reserve_iteration().await { Flow::Cut } else { flow }
+        match returned {
+            Some(progress) if !self.resume_iteration(progress).await => Flow::Cut,
+            _ => flow,
+        }
     }
 
     /// `None` if the user is to end.

@@ -24,12 +24,13 @@ pub struct SharedIterations {
 
 impl SharedIterations {
     /// Nothing is leased yet.
-    pub(crate) fn new(count: IterationCount, run: RunId, pool: IterationPool, worker: Recipient<AskRows>) -> Arc<Self> {
+    #[must_use]
+    pub fn new(count: IterationCount, run: RunId, pool: IterationPool, worker: Recipient<AskRows>) -> Arc<Self> {
         Arc::new(Self { stock: Mutex::new(IterationStock::new(count)), refilled: Notify::new(), run, pool, worker })
     }
 
     /// Changes the stock, and asks the leader for more if it is time.
-    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut IterationStock) -> T) -> T {
+    pub fn change<T>(&self, change: impl FnOnce(&mut IterationStock) -> T) -> T {
         let mut stock = self.stock.lock().unwrap_or_else(PoisonError::into_inner);
         let changed = change(&mut stock);
         if let Some(want) = stock.demand() {
@@ -41,7 +42,7 @@ impl SharedIterations {
     }
 
     /// The answer of the leader.
-    pub(crate) fn receive(&self, count: u64) {
+    pub fn receive(&self, count: u64) {
         let waiting = self.change(|stock| {
             stock.receive(count);
             stock.waiting

@@ -18,16 +18,31 @@ pub(super) struct Iteration {
     context: SharedContext,
     stop: Rc<StopSignal>,
     user: UserIndex,
-    /// `None` until it begins.
-    is_complete: Option<bool>,
+    progress: Progress,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::user) enum Progress {
+    Reserved,
+    Running,
+    Complete,
+}
+
+impl Iteration {
+    fn set_progress(&mut self, progress: Progress) {
+        self.progress = progress;
+        self.stop.set_in_iteration(progress == Progress::Running);
+    }
 }
 
 impl Drop for Iteration {
     fn drop(&mut self) {
         self.stop.set_in_iteration(false);
-        match self.is_complete {
-            Some(is_complete) => self.iterations.change(|stock| stock.finish(is_complete, self.context.clock.now_us())),
-            None => self.iterations.put_back(self.user),
+        match self.progress {
+            Progress::Reserved => self.iterations.put_back(self.user),
+            progress => self
+                .iterations
+                .change(|stock| stock.finish(progress == Progress::Complete, self.context.clock.now_us())),
         }
     }
 }
@@ -43,27 +58,38 @@ impl Runner {
             is_granted = iterations.take(user) => is_granted,
         };
         if is_granted {
-            self.iteration = Some(Box::new(Iteration { iterations, context, stop, user, is_complete: None }));
+            self.iteration =
+                Some(Box::new(Iteration { iterations, context, stop, user, progress: Progress::Reserved }));
         }
         is_granted
     }
 
-    /// Leaves the reserved iteration to other users. False if there was none.
-    pub(in crate::user) fn return_iteration(&mut self) -> bool {
-        self.iteration.take().is_some()
+    /// Leaves the user's iteration to others, if it has one. Code in Rust may do so in mid-task.
+    pub(in crate::user) fn return_iteration(&mut self) -> Option<Progress> {
+        Some(std::mem::replace(&mut self.iteration.take()?.progress, Progress::Reserved))
+    }
+
+    /// Takes an iteration in place of one that was returned. False if the user is to end.
+    pub(in crate::user) async fn resume_iteration(&mut self, progress: Progress) -> bool {
+        let is_granted = self.reserve_iteration().await;
+        self.iteration.iter_mut().for_each(|iteration| iteration.set_progress(progress));
+        is_granted
     }
 
     /// Runs the reserved iteration and further ones, with a pause between each two.
     pub(super) async fn iterate(&mut self, set: &SetProgram) {
         let mut picks = Picks::new(set.order);
-        while let Some(mut iteration) = self.iteration.take() {
+        while self.iteration.is_some() {
             if set.tasks.is_empty() || self.stop.phase() > Phase::Running || self.permitted().await.is_err() {
+                self.iteration = None;
                 return;
             }
-            iteration.is_complete = Some(false);
-            self.stop.set_in_iteration(true);
+            self.iteration.iter_mut().for_each(|iteration| iteration.set_progress(Progress::Running));
             let flow = self.run_iteration(set, &mut picks).await;
-            iteration.is_complete = Some(flow != Flow::Cut);
+            let Some(mut iteration) = self.iteration.take() else { return };
+            if flow != Flow::Cut {
+                iteration.set_progress(Progress::Complete);
+            }
             let is_last = iteration.iterations.change(|stock| stock.is_done(iteration.user.0));
             drop(iteration);
             if is_last || matches!(flow, Flow::StopUser | Flow::Cut) || !self.pause_after(flow, set).await {
