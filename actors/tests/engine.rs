@@ -36,7 +36,7 @@ const SCENARIO: &str = "host: HOST\nusers: { User: { tasks: { only: [ GET /, { w
 
 /// Counts how often data is exhausted, and keeps what feeders ask for.
 #[derive(Clone, Default)]
-struct Told {
+pub(super) struct Told {
     exhausted: Rc<Cell<u64>>,
     asked: Rc<RefCell<Vec<AskRows>>>,
 }

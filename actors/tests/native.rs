@@ -4,20 +4,26 @@ use std::cell::Cell;
 use std::future::pending;
 use std::time::Duration;
 
+use actix::Actor as _;
 use akrida_actors::user::actor::Stop;
 use akrida_actors::user::context::StopMode;
 use akrida_actors::user::functions;
+use akrida_actors::user::iterations::SharedIterations;
 use akrida_actors::user::native::description::UserDescription;
 use akrida_actors::user::native::error::{TaskError, TaskResult};
 use akrida_actors::user::native::response::Response;
 use akrida_actors::user::native::sample::Sample;
 use akrida_actors::user::native::{User, UserContext, wait};
+use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::Arrival;
+use akrida_model::plan::loads::IterationCount;
+use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::Measurements;
 use akrida_scenario::{Format, Source, native};
 use serde::Deserialize;
 
+use crate::engine::Told;
 use crate::support::{
     Reply, Served, Users, counts, failures, header, native_context, native_context_of, requests, response, until,
 };
@@ -296,6 +302,37 @@ async fn a_stop_cuts_code_off_where_it_waits_and_lets_a_request_end() {
     assert_eq!(quick + 1, served.lines().len() as u64);
     assert_eq!(counts(&measured), (quick + 3, 0, quick), "three had the time to say goodbye");
     assert_eq!(measured.interrupted, 1, "the silent one");
+    assert_eq!(measured.unanswered.0[&EndpointKey::request("GET", "/silent")].cancelled, 0);
+}
+
+/// Has a timeout of its own.
+struct Impatient;
+
+impl User for Impatient {
+    fn describe() -> UserDescription<Self> {
+        UserDescription::new("Impatient").task("ask", 1, Self::ask)
+    }
+
+    async fn start(_: &mut UserContext) -> TaskResult<Self> {
+        Ok(Self)
+    }
+}
+
+impl Impatient {
+    async fn ask(&mut self, context: &mut UserContext) -> TaskResult {
+        tokio::select! {
+            _ = context.measure("OWN", "silent", pending::<Result<(), TaskErrorText>>()) => {}
+            () = async { for _ in 0..10 { tokio::task::yield_now().await } } => {}
+        }
+        Err(TaskError::stop_user())
+    }
+}
+
+#[actix::test]
+async fn a_request_that_code_drops_is_cancelled() {
+    let users = Users::native::<Impatient>("http://127.0.0.1:9");
+    let _user = users.start();
+    assert_eq!(users.end().await.unanswered.0[&EndpointKey::request("OWN", "silent")].cancelled, 1);
 }
 
 /// Takes a row for itself, and others until none is left.
@@ -341,6 +378,45 @@ async fn code_takes_rows_as_their_feeders_say_and_ends_for_want_of_one() {
     assert_eq!(["a", "b", "c", "d"].map(|id| requests(&measured, "EACH", id)), [1; 4]);
     assert_eq!(["a", "b"].map(|id| requests(&measured, "MINE", id)).iter().sum::<u64>(), 4, "one for each user");
     assert_eq!(exceptions(&measured), []);
+}
+
+/// Draws its first row within a task.
+struct LateReader;
+
+impl User for LateReader {
+    fn describe() -> UserDescription<Self> {
+        UserDescription::new("LateReader").wait_time(wait::constant(Duration::ZERO)).task("take", 1, Self::take)
+    }
+
+    async fn start(_: &mut UserContext) -> TaskResult<Self> {
+        Ok(Self)
+    }
+}
+
+impl LateReader {
+    async fn take(&mut self, context: &mut UserContext) -> TaskResult {
+        context.next_row("only").await?;
+        context.http().get("/quick").send().await?;
+        Ok(())
+    }
+}
+
+#[actix::test]
+async fn a_task_that_waits_for_a_row_leaves_its_iteration_to_the_user_that_has_it() {
+    let served = answering().await;
+    let text = format!("host: {}\ndata:\n  only: {{ file: a.csv, pick: unique, on_exhausted: recycle }}", served.url());
+    let source = Source { name: "settings", text: &text, format: Format::Yaml };
+    let settings = native::settings(&source, functions::register, &|_| Ok(b"id\na\n".to_vec())).unwrap();
+    let (pool, worker) = (IterationPool { load: 0, position: 0 }, Told::default().start().recipient());
+    let iterations = SharedIterations::new(IterationCount::Total(4), RunId(1), pool, worker);
+    iterations.receive(4);
+    let mut context = native_context_of::<LateReader>(settings);
+    context.iterations = Some(iterations);
+    let users = Users::in_context(context);
+    let both = [users.start(), users.start()];
+    served.has_read(4).await;
+    both.iter().for_each(|user| user.do_send(Stop(StopMode::Now)));
+    assert_eq!(requests(&users.end().await, "GET", "/quick"), 4);
 }
 
 /// Serves arrivals.

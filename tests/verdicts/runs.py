@@ -156,9 +156,9 @@ class Cluster(OneProcess):
     def command(self):
         return ["run", "--masters", self.masters, "--expect-workers", "2"]
 
-    def get(self, path):
+    def get(self, path, master=0):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-            f"http://{self.masters.split(',')[0]}{path}"
+            f"http://{self.masters.split(',')[master]}{path}"
         ) as reply:
             return reply.read().decode()
 
@@ -174,6 +174,9 @@ class Cluster(OneProcess):
         assert_reports(verdict, exported)
         assert [line["verdict"] for line in json.loads(self.get("/api/v1/runs")) if line["id"] == run] == [verdict]
         assert re.search(f"{run}.* {'PASSED' if verdict['passed'] else 'FAILED'}", self.ask(directory, "list")[1])
+        metrics = "".join(self.get("/metrics", master) for master in range(3))
+        shown = re.findall(r'^locust_run_verdict\{.*verdict="(\w+)".*} 1$', metrics, re.MULTILINE)
+        assert set(shown) == {"PASSED" if verdict["passed"] else "FAILED"}
         event = wait_for("the webhook", lambda: self.receiver.events.get(run))
         assert (event["verdict"], event["passed"]) == (verdict, verdict["passed"])
         return summary

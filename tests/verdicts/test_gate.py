@@ -4,7 +4,7 @@ import signal
 import time
 
 import pytest
-from broken_target import FAULTS, Target, answer, hang_in_body
+from broken_target import FAULTS, Target, answer, hang, hang_in_body
 from runs import REPORTS, finish, start, wait_for
 
 # Other tests run at the same time.
@@ -22,8 +22,9 @@ def test_the_chosen_exit_code_is_stored(cluster, tmp_path):
     assert cluster.ask(tmp_path, "follow", "--exit-code-on-error", "9")[0] == 9
 
 
-def test_the_exit_code_of_a_locustfile_is_stored(cluster, tmp_path):
-    text = """
+@pytest.mark.parametrize(("chosen", "code"), [(5, 5), (256, 1)])
+def test_the_exit_code_of_a_locustfile_is_stored(cluster, tmp_path, chosen, code):
+    text = f"""
 import time
 from locust import HttpUser, constant, events
 
@@ -33,10 +34,10 @@ class U(HttpUser):
 @events.quitting.add_listener
 def judge(environment):
     time.sleep(1)
-    environment.process_exit_code = 5
+    environment.process_exit_code = {chosen}
 """
     with Target() as target:
-        assert cluster.run(tmp_path, target, text, "-t", "1s")["verdict"]["exit_code"] == 5
+        assert cluster.run(tmp_path, target, text, "-t", "1s")["verdict"]["exit_code"] == code
 
 
 @pytest.mark.parametrize(("is_own", "top", "code"), [(True, "", 0), (True, "strict: true", 1), (False, "", 1)])
@@ -148,5 +149,23 @@ users:
   Late: {{ load: {{ users: 1, start_after: 1m }}, tasks: {{ b: /b }} }}
 """
     with Target() as target:
-        verdict = process.run(tmp_path, target, text, "--strict", "-t", "1s")["verdict"]
-    assert verdict["reasons"] == ["strict: the run ended before the load of Late began"]
+        verdict = process.run(tmp_path, target, text, "-t", "1s")["verdict"]
+    assert verdict["warnings"] == ["the run ended before the load of Late began"]
+    code, output = finish(start(tmp_path, "-f", "scenario.yml", "-H", target.url, "--headless", "--strict", "-t", "1s"))
+    assert code == 2 and "before the load of Late begins" in output, output
+
+
+@pytest.mark.parametrize(
+    ("figure", "fault", "step"),
+    [
+        ("buy", hang, "{ group: buy, steps: [ get: /a ] }"),
+        ("first_event /events/a", hang, "{ get: /events/a, stream: sse }"),
+        ("first_event /events/a", lambda reply: reply.begin(), "{ get: /events/a, stream: sse }"),
+        ("event_gap /events/a", hang_in_body, "{ get: /events/a, stream: sse }"),
+    ],
+)
+def test_a_timing_that_is_cut_off_breaks_a_limit_by_its_age(process, tmp_path, figure, fault, step):
+    top = f"thresholds: [ 'max({figure}) < 1s', 'max({figure}) < 1m' ]"
+    with Target(lambda *_: answer if len(target.received) == 1 else fault) as target:
+        low, high = process.run(tmp_path, target, scenario(step, top), "-t", "2s")["thresholds"]
+    assert (low["verdict"], high["verdict"]) == ("failed", "passed")

@@ -11,6 +11,7 @@ use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::stats::measurements::STATISTICS_LOST;
 use akrida_state::rows::exchange::RowReply;
 use futures_util::future::{LocalBoxFuture, join_all};
 
@@ -114,8 +115,7 @@ impl UserPool for RunningUsers {
             let drained = drained.await;
             // This thread starts users on schedule.
             let added = tokio::task::spawn_blocking(move || add_up(drained)).await;
-            let mut sealed =
-                added.inspect_err(|error| tracing::error!(%error, "statistics were lost")).unwrap_or_default();
+            let mut sealed = added.unwrap_or_else(|_| add_up(vec![Err(MailboxError::Closed)]));
             sealed.users_out_of_rows = feeders.take_users_out_of_rows();
             sealed
         })
@@ -126,7 +126,8 @@ fn add_up(arbiters: Vec<Result<Drained, MailboxError>>) -> Sealed {
     let mut sealed = Sealed::default();
     for drained in arbiters {
         let Ok(drained) = drained else {
-            tracing::error!("a stats collector panicked");
+            tracing::error!("{STATISTICS_LOST} to a panic");
+            *sealed.measurements.generator_errors.entry(STATISTICS_LOST.into()).or_default() += 1;
             continue;
         };
         sealed.users.resize(sealed.users.len().max(drained.users.len()), 0);

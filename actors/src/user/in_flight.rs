@@ -9,7 +9,7 @@ use akrida_model::stats::unanswered::RequestState;
 
 use super::context::SharedContext;
 use super::runner::Runner;
-use super::stop::StopSignal;
+use super::stop::{Phase, StopSignal};
 
 /// A request under way, which a cut lets end. Dropped before it has landed, it is unanswered; its HTTP hops that were
 /// over by then are exchanges.
@@ -69,6 +69,9 @@ impl InFlight {
         (0..exchanges).for_each(|_| recorder.count_exchange());
         let state = classify(self.silent_state, began, self.last_message);
         recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
+        if self.stop.phase() < Phase::Cut {
+            recorder.count_cancelled(self.endpoint);
+        }
     }
 }
 

@@ -53,6 +53,7 @@ mod stop;
 mod stream;
 mod stream_step;
 mod tasks;
+mod timing;
 mod variables;
 mod wait;
 pub mod watched;

@@ -16,6 +16,7 @@ use super::in_flight::{InFlight, Start};
 use super::request::Answer;
 use super::runner::{Flow, Runner};
 use super::stop::Phase;
+use super::timing::Timing;
 use crate::limits;
 
 /// What the statistics say of a group whose steps failed.
@@ -31,9 +32,8 @@ pub(super) struct Exchanged<'a> {
 }
 
 /// The beginning of a transaction.
-#[derive(Clone, Copy)]
 pub(super) struct Begun {
-    at: Instant,
+    timing: Timing,
     /// How late its first request is, if no request of the task came before it.
     lag_us: Option<u64>,
     /// The failures of the user until then.
@@ -142,17 +142,18 @@ impl Runner {
     }
 
     /// Begins a transaction. Leaves the lag for the first request in it, which takes it on as well.
-    pub(super) fn begin_group(&self) -> Begun {
-        Begun { at: Instant::now(), lag_us: self.lag_us(), failures: self.failures }
+    pub(super) fn begin_group(&self, endpoint: EndpointId) -> Begun {
+        Begun { timing: Timing::start(&self.context, endpoint, None), lag_us: self.lag_us(), failures: self.failures }
     }
 
     /// Records a transaction that has ended now. It failed if something in it did, or if it was given up.
-    pub(super) fn record_group(&mut self, endpoint: EndpointId, begun: Begun, given_up: bool) {
-        let ended = Instant::now();
+    pub(super) fn record_group(&mut self, begun: Begun, given_up: bool) {
+        let (endpoint, began, ended) = (begun.timing.endpoint, begun.timing.began, Instant::now());
+        begun.timing.finish();
         let failed = given_up || self.failures > begun.failures;
         self.context.recorder.borrow_mut().record(&Sample {
             endpoint,
-            latency_us: (ended - begun.at).as_micros() as u64,
+            latency_us: (ended - began).as_micros() as u64,
             failure: failed.then_some(GROUP_FAILURE),
             content_bytes: 0,
             phases: Phases::default(),

@@ -97,13 +97,13 @@ impl Runner {
 
     /// Times steps as one transaction. One that was cut short by a stop is no transaction and is not recorded.
     async fn group_step(&mut self, endpoint: EndpointId, steps: &[Action]) -> Flow {
-        let begun = self.begin_group();
+        let begun = self.begin_group(endpoint);
         let flow = self.run_steps(steps).await;
         if flow == Flow::Cut {
             return flow;
         }
         // A task also ends early for a request that this machine could not send, which is no failed sample.
-        self.record_group(endpoint, begun, flow == Flow::EndTask);
+        self.record_group(begun, flow == Flow::EndTask);
         flow
     }
 

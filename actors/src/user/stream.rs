@@ -7,7 +7,7 @@ use akrida_http::error::HttpError;
 use akrida_http::events::{EventReader, StreamEvent};
 use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
-use akrida_model::stats::metrics::{Fixed, MetricId};
+use akrida_model::stats::metrics::{Fixed, MetricId, StreamMetric};
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_model::stats::unanswered::RequestState;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
@@ -18,6 +18,7 @@ use super::exchanges::{HttpExchange, OwnedHttpExchange};
 use super::in_flight::{InFlight, Start, classify};
 use super::recording::Exchanged;
 use super::runner::{Flow, Runner};
+use super::timing::Timing;
 use crate::limits;
 
 /// Why a stream has no further event.
@@ -55,6 +56,8 @@ pub(super) struct OpenStream<'u> {
     opened: Instant,
     /// The events that count: how many, and when the first and the last came.
     counted: Option<(u64, Instant, Instant)>,
+    /// Whether the user waits for an event. Otherwise one may have come, and be unread.
+    is_receiving: bool,
     is_recorded: bool,
 }
 
@@ -68,7 +71,9 @@ impl Runner {
     ) -> Result<(Outcome, Option<EventReader>), Flow> {
         self.permitted().await?;
         let in_flight = InFlight::new(self, endpoint, Start::Metered(self.session.client.meter()));
+        let first_event = Timing::start(&self.context, endpoint, Some(StreamMetric::FirstEvent));
         let opened = self.session.client.open_stream(outgoing, format).await;
+        first_event.finish();
         in_flight.landed();
         match self.counted(&opened.0) {
             None => Ok(opened),
@@ -102,6 +107,7 @@ impl<'u> OpenStream<'u> {
             heard: None,
             opened: outcome.ended,
             counted: None,
+            is_receiving: false,
             is_recorded: false,
         }
     }
@@ -132,17 +138,22 @@ impl<'u> OpenStream<'u> {
         let quiet_since = self.heard.unwrap_or(self.opened) - self.began;
         let idle = self.idle_timeout.filter(|idle| quiet_since.saturating_add(*idle) < length);
         let left = idle.map_or(length, |idle| quiet_since + idle).saturating_sub(self.began.elapsed());
+        self.is_receiving = true;
         let read = tokio::select! {
             biased;
             () = self.user.stop.reaches(self.user.pauses_until()) => return Err(Ending::Cut),
             read = tokio::time::timeout(left, reader.next()) => read,
         };
+        self.is_receiving = false;
         let event = match (read, idle) {
             (Ok(Ok(Some(event))), _) if reader.received_at() - self.began < length => event,
             (Ok(Ok(None)), _) => return Err(Ending::Closed),
             (Ok(Err(error)), _) => return Err(Ending::Failed(error.to_string())),
             (Err(_), Some(idle)) => return Err(Ending::Failed(format!("no event for {idle:?}"))),
-            _ if self.duration.is_some() => return Err(Ending::Elapsed),
+            _ if self.duration.is_some() => {
+                self.record_silence(length);
+                return Err(Ending::Elapsed);
+            }
             _ => return Err(Ending::Failed(HttpError::TimedOut(length).to_string())),
         };
         self.heard = Some(reader.received_at());
@@ -178,6 +189,19 @@ impl<'u> OpenStream<'u> {
         if !is_left_out && let Ok(value) = Fixed(millionths as i128).within_range() {
             context.recorder.borrow_mut().metrics.record(metric, value, context.clock.at_us(at));
         }
+    }
+
+    /// Records how long the next event had been awaited when the stream was cut off at this age.
+    fn record_silence(&self, age: Duration) {
+        let (metric, silence) = match self.counted {
+            None => (StreamMetric::FirstEvent, age),
+            Some((_, _, last)) => (StreamMetric::EventGap, age.saturating_sub(last - self.began)),
+        };
+        self.user.context.recorder.borrow_mut().record_unfinished(
+            self.endpoint,
+            Some(metric),
+            silence.as_micros() as u64,
+        );
     }
 
     /// Why a stream fails that ends now, if no event has counted.
@@ -226,6 +250,9 @@ impl Drop for OpenStream<'_> {
         }
         if !self.is_recorded && self.user.stop.phase() >= self.user.pauses_until() {
             let (state, age) = (self.state(), self.elapsed());
+            if self.is_receiving {
+                self.record_silence(age);
+            }
             return self.user.context.recorder.borrow_mut().record_unanswered(
                 self.endpoint,
                 state,

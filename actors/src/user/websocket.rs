@@ -153,10 +153,10 @@ impl Runner {
         endpoint: EndpointId,
         steps: &[SocketAction],
     ) -> Result<(), Ended> {
-        let begun = self.begin_group();
+        let begun = self.begin_group(endpoint);
         let done = self.converse(conversation, steps).await;
         if done != Err(Ended::By(Flow::Cut)) {
-            self.record_group(endpoint, begun, done == Err(Ended::By(Flow::EndTask)));
+            self.record_group(begun, done == Err(Ended::By(Flow::EndTask)));
         }
         done
     }

@@ -42,6 +42,8 @@ fn measurements() -> Measurements {
     for state in [RequestState::Pending, RequestState::Streaming, RequestState::Waiting, RequestState::WithinTimeout] {
         measured.unanswered.row_mut(&key).ages_mut(state).record(1_500_000);
     }
+    measured.unanswered.row_mut(&key).cancelled = 1;
+    measured.unfinished_timings.row_mut(&EndpointKey::group("buy")).ages_mut(RequestState::Pending).record(2_000_000);
     measured.sources.endpoints.insert(key, 0b10);
     measured.sources.metrics.insert("orders".into(), 0b11);
     measured

@@ -79,11 +79,12 @@ impl UserContext {
         name: &str,
         steps: impl AsyncFnOnce(&mut UserContext) -> TaskResult<T>,
     ) -> TaskResult<T> {
-        let begun = self.begin_group();
+        let endpoint = self.context.recorder.borrow_mut().endpoint(&EndpointKey::group(name));
+        let begun = self.begin_group(endpoint);
         let result = steps(self).await;
         let raised = matches!(&result, Err(error) if error.0 != Reason::StopUser);
-        let endpoint = self.context.recorder.borrow_mut().endpoint(&EndpointKey::group(name));
-        self.record_group(endpoint, begun, raised);
+
+        self.record_group(begun, raised);
         result
     }
 

@@ -59,6 +59,7 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
     let mut names = endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys());
     holds(names.all(is_short_name), "the name of a request")?;
+    holds(interval.measurements.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     let mut metrics = interval.measurements.metrics.0.keys().chain(sources.metrics.keys());
     holds(metrics.all(is_short_metric), "the name of a metric")?;

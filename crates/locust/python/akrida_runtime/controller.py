@@ -96,7 +96,9 @@ class Controller(ABC):
     def exit(self, error: SystemExit) -> NoReturn:
         code = error.code or 0
         has_chosen = not isinstance(error, UsualExit)
-        self.channel.emit("exit", (code % 256 if isinstance(code, int) else 1) if has_chosen else None)
+        # The kernel keeps one byte, which would turn a count of 256 failures into a pass.
+        byte = (code % 256 or int(code != 0)) if isinstance(code, int) else 1
+        self.channel.emit("exit", byte if has_chosen else None)
         self.channel.flush()
         raise error
 

@@ -20,6 +20,9 @@ use crate::samples::Samples;
 /// The kind of generator error that tells of users which did not start because a worker had no memory for them.
 pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
 
+/// The kind of generator error that tells of an interval whose statistics a panic has destroyed.
+pub const STATISTICS_LOST: &str = "statistics were lost";
+
 /// Everything that was measured in a span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Measurements {
@@ -68,12 +71,16 @@ pub struct Measurements {
     /// The loads behind each name.
     #[serde(default)]
     pub sources: Sources,
+    /// The ages of groups and stream timings that were cut off, each under its name as a group.
+    #[serde(default)]
+    pub unfinished_timings: Unanswered,
 }
 
 crate::serialize_by_position!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
 } optional {
-    rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples, unanswered, sent_before_reset, sources
+    rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples, unanswered, sent_before_reset, sources,
+    unfinished_timings
 });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -324,6 +331,7 @@ impl Measurements {
         self.unanswered.merge(&other.unanswered);
         self.sent_before_reset = self.sent_before_reset.saturating_add(other.sent_before_reset);
         self.sources.merge(&other.sources);
+        self.unfinished_timings.merge(&other.unfinished_timings);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }
@@ -332,12 +340,15 @@ impl Measurements {
     /// Whether they have anything that release 0.2.0 cannot read.
     #[must_use]
     pub fn needs_version_6(&self) -> bool {
-        !self.unanswered.is_empty() || self.sent_before_reset > 0 || !self.sources.is_empty()
+        !self.unanswered.is_empty()
+            || self.sent_before_reset > 0
+            || !self.sources.is_empty()
+            || !self.unfinished_timings.is_empty()
     }
 
     /// Removes that.
     pub fn downgrade_to_version_5(&mut self) {
-        (self.unanswered, self.sent_before_reset, self.sources) = Default::default();
+        (self.unanswered, self.sent_before_reset, self.sources, self.unfinished_timings) = Default::default();
     }
 
     /// Whether any request has no response time.

@@ -182,6 +182,19 @@ impl Recorder {
         row.ages_mut(state).record(age_us);
     }
 
+    /// Counts an unanswered request as cancelled by the code of its user.
+    pub fn count_cancelled(&mut self, endpoint: EndpointId) {
+        let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
+        self.open.rest.unanswered.row_mut(&slot.key).cancelled += 1;
+    }
+
+    /// Records the age of a group, or of a timing of a streamed request, that was cut off.
+    pub fn record_unfinished(&mut self, endpoint: EndpointId, metric: Option<StreamMetric>, age_us: u64) {
+        let Some(Slot { key, .. }) = self.endpoints.get(endpoint.index()) else { return };
+        let key = metric.map_or_else(|| key.clone(), |metric| EndpointKey::group(&metric.name(&key.name)).bounded());
+        self.open.rest.unfinished_timings.row_mut(&key).ages_mut(RequestState::Pending).record(age_us);
+    }
+
     /// Counts what the generator itself could not do.
     pub fn count_generator_error(&mut self, kind: &str) {
         match self.open.rest.generator_errors.get_mut(kind) {

@@ -38,6 +38,8 @@ pub struct UnansweredRequests {
     pub until_us: u64,
     /// The highest latency among the requests of this name that a reset has left out.
     pub slowest_left_out_us: u64,
+    /// Those that the code of a running user has cancelled.
+    pub cancelled: u64,
 }
 
 /// Unanswered requests by name: at most `ENDPOINTS_MAX` names, and "(other)".
@@ -82,6 +84,7 @@ impl Unanswered {
         for (key, added) in &other.0 {
             let row = self.row_mut(key);
             row.until_us = row.until_us.max(added.until_us);
+            row.cancelled = row.cancelled.saturating_add(added.cancelled);
             row.slowest_left_out_us = row.slowest_left_out_us.max(added.slowest_left_out_us);
             added.ages.iter().for_each(|(state, ages)| row.ages_mut(*state).merge(ages));
         }

@@ -163,7 +163,11 @@ impl Threshold {
     /// The figure if the unanswered requests had ended when they were cut off, and their number, if that breaks the limit.
     /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
     pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
-        let rows = stats.total.unanswered.0.iter().filter(|(key, _)| self.applies_to(key));
+        let Measurements { endpoints, unanswered, unfinished_timings, .. } = &stats.total;
+        let mut requests = endpoints.keys().chain(unanswered.0.keys()).filter(|key| key.kind == EndpointKind::Request);
+        let is_of_requests = self.target.is_none() || requests.any(|key| self.applies_to(key));
+        let rows = if is_of_requests { unanswered } else { unfinished_timings };
+        let rows = rows.0.iter().filter(|(key, _)| self.applies_to(key));
         // A threshold that names a wait bounds it.
         let ages: Vec<_> =
             rows.map(|(_, row)| row.select(|state| self.target.is_some() || !state.may_wait())).collect();
@@ -174,7 +178,10 @@ impl Threshold {
                 stats.until_us.saturating_sub(stats.since_us).saturating_sub(u64::from(self.after_s) * 1_000_000);
             over_limit_us.min(judged_us).checked_sub(u64::from(violated_s) * 1_000_000)?;
         }
-        let mut sample = Sample { values: None, ..self.sample(stats, &stats.total).unwrap_or_default() };
+        let mut sample = self.sample(stats, &stats.total).unwrap_or_default();
+        if let Some(values) = sample.values.take().filter(|values| !is_of_requests && self.fits(values.kind())) {
+            sample.latency.merge(values.times());
+        }
         sample.latency.merge(&ages);
         let figure = sample.figure(self, 0).filter(|figure| !figure.keeps(self.operator, self.limit))?;
         Some((figure, ages.count()))

@@ -213,3 +213,17 @@ fn requests_that_an_older_worker_only_counts_are_a_gap() {
         finish(&mut Log::running(&["a"], gated(&[])), 60, |second, measured| measured.interrupted = second / 59 * 4);
     assert!(view.verdict.warnings[0].starts_with("4 unanswered requests have no name"), "{:?}", view.verdict);
 }
+
+#[test]
+fn cancelled_requests_are_a_gap_unless_a_threshold_bounds_them() {
+    let warnings = |thresholds: &[&str]| {
+        let view = finish(&mut Log::running(&["a"], gated(thresholds)), 60, |_, measured| {
+            let row = measured.unanswered.row_mut(&pay());
+            row.cancelled = 1;
+            row.ages_mut(Pending).record(100_000);
+        });
+        view.verdict.warnings
+    };
+    assert_eq!(warnings(&["p99 < 1s"]), ["users cancelled requests before their answer: GET /pay (60)"]);
+    assert_eq!(warnings(&["max(/pay) < 1s"]), [""; 0]);
+}

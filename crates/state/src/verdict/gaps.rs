@@ -15,7 +15,11 @@ use crate::view::RunView;
 pub fn predict(spec: &RunSpec) -> Vec<String> {
     let of_scenario = spec.gate.iter().flat_map(|gate| &gate.scenario_gaps).map(ToString::to_string);
     let end_us = spec.plan.ends_at_us().filter(|_| spec.search.is_none()).unwrap_or(u64::MAX);
-    of_scenario.chain(too_long_thresholds(&spec.thresholds, spec.warm_up_ms * 1_000, end_us)).collect()
+    let too_late = spec.plan.loads().iter().filter(|load| load.starts_at_us().is_some_and(|at_us| at_us >= end_us));
+    let classes = too_late.flat_map(|load| &load.classes).filter_map(|class| spec.classes.get(*class));
+    let unstarted =
+        list(classes.map(ToString::to_string)).map(|names| format!("the run ends before the load of {names} begins"));
+    of_scenario.chain(too_long_thresholds(&spec.thresholds, spec.warm_up_ms * 1_000, end_us)).chain(unstarted).collect()
 }
 
 /// Those that the statistics of an ended run show.
@@ -24,9 +28,16 @@ pub(super) fn find(run: &Run) -> impl Iterator<Item = String> {
     let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX).min(stats.until_us);
     let undecided =
         too_long_thresholds(&run.spec().thresholds, stats.since_us, end_us).or_else(|| undecided_thresholds(run));
-    [uncovered_failures(run), undecided, unstarted_loads(run, end_us), unnamed_requests(run), no_requests(run)]
-        .into_iter()
-        .flatten()
+    [
+        uncovered_failures(run),
+        undecided,
+        unstarted_loads(run, end_us),
+        cancelled_requests(run),
+        unnamed_requests(run),
+        no_requests(run),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 /// Those that depend on the gate.
@@ -82,6 +93,19 @@ fn unstarted_loads(run: &Run, end_us: u64) -> Option<String> {
     let unstarted = run.plan().loads().iter().filter(|load| load.starts_at_us().is_none_or(|at_us| at_us >= end_us));
     let classes = unstarted.flat_map(|load| &load.classes).filter_map(|class| run.spec().classes.get(*class));
     Some(format!("the run ended before the load of {} began", list(classes.map(ToString::to_string))?))
+}
+
+/// Code with a timeout of its own would hide an endpoint that hangs. A threshold on its latency sees their ages.
+fn cancelled_requests(run: &Run) -> Option<String> {
+    let limits = run
+        .spec()
+        .thresholds
+        .iter()
+        .filter(|threshold| threshold.target.is_some() && threshold.latency_limit_us().is_some());
+    let rows = run.stats().total.unanswered.0.iter();
+    let unchecked = rows.filter(|(key, row)| row.cancelled > 0 && !limits.clone().any(|limit| limit.applies_to(key)));
+    let names = list(unchecked.map(|(key, row)| format!("{key} ({})", row.cancelled)))?;
+    Some(format!("users cancelled requests before their answer: {names}"))
 }
 
 /// A locustfile has such requests with any worker, when it reads a body after Locust has counted the request.

@@ -5,7 +5,7 @@
 
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
-use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
+use akrida_model::stats::measurements::{NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::run::RunStats;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
 use serde::{Deserialize, Serialize};
@@ -55,11 +55,12 @@ impl Validity {
     pub fn judge(stats: &RunStats, arrivals: Option<ArrivalsView>, limits: ValidityLimits, excused: u64) -> Self {
         let lost = arrivals.and_then(|arrivals| lost_arrivals(arrivals, limits.invalid_lost_ppm, excused));
         let cpu = cpu(stats).into_iter().map(|(weight, reason)| (unless(limits.accepted.cpu, weight), reason));
-        let reasons: Vec<_> = [lag(stats, limits), lost, held_back(stats), unsent(stats), rounded(stats)]
-            .into_iter()
-            .flatten()
-            .chain(cpu)
-            .collect();
+        let reasons: Vec<_> =
+            [lag(stats, limits), lost, held_back(stats), lost_statistics(stats), unsent(stats), rounded(stats)]
+                .into_iter()
+                .flatten()
+                .chain(cpu)
+                .collect();
         let verdict = reasons.iter().map(|(verdict, _)| *verdict).max().unwrap_or(Verdict::Valid);
         Self { verdict, reasons }
     }
@@ -207,8 +208,19 @@ fn held_back(stats: &RunStats) -> Option<(Verdict, String)> {
     is_told.then(|| (Verdict::Degraded, "some users did not start: a worker had no memory left for them".to_owned()))
 }
 
+fn lost_statistics(stats: &RunStats) -> Option<(Verdict, String)> {
+    let is_told = stats.total.generator_errors.contains_key(STATISTICS_LOST);
+    is_told.then(|| (Verdict::Invalid, "a worker lost statistics to a panic: see its log".to_owned()))
+}
+
 fn unsent(stats: &RunStats) -> Option<(Verdict, String)> {
-    let errors = || stats.total.generator_errors.iter().filter(|(kind, _)| ***kind != *NO_MEMORY_FOR_USERS);
+    let errors = || {
+        stats
+            .total
+            .generator_errors
+            .iter()
+            .filter(|(kind, _)| ![NO_MEMORY_FOR_USERS, STATISTICS_LOST].contains(&&***kind))
+    };
     let count = errors().map(|(_, count)| *count).fold(0_u64, u64::saturating_add);
     if count == 0 {
         return None;
@@ -354,6 +366,16 @@ mod tests {
         let judged = judge(&stats);
         assert_eq!(judged.verdict, Verdict::Invalid, "the only request was not sent");
         assert!(judged.reasons[0].1.ends_with("could not send 1 request: out of file descriptors (1)"), "{judged:?}");
+    }
+
+    #[test]
+    fn lost_statistics_make_a_run_invalid() {
+        let mut stats = RunStats::default();
+        stats.total.generator_errors.insert(STATISTICS_LOST.into(), 1);
+        assert_eq!(
+            judge(&stats).reasons,
+            [(Verdict::Invalid, "a worker lost statistics to a panic: see its log".to_owned())]
+        );
     }
 
     #[test]
