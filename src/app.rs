@@ -5,13 +5,13 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::user::native::error::TaskResult;
-use akrida_actors::user::native::registry::NativeUsers;
-use akrida_actors::user::native::{User, UserContext};
 use akrida_model::hooks::{Hook, HookPlan, TIMEOUT_DEFAULT};
 use akrida_run::program_users::{ProgramOutline, ProgramUsers};
 use akrida_run::runnable::Origin;
 use akrida_scenario::native::NativeClass;
+use akrida_users::native::error::TaskResult;
+use akrida_users::native::registry::NativeUsers;
+use akrida_users::native::{User, UserContext};
 
 use crate::cli::{self, Environment};
 use crate::program::{concluded_by, refused};

@@ -82,20 +82,20 @@ pub mod compose {
 pub mod prelude {
     pub use std::time::Duration;
 
-    pub use akrida_actors::user::metrics::MetricValue;
-    pub use akrida_actors::user::native::description::UserDescription;
-    pub use akrida_actors::user::native::error::{TaskError, TaskResult};
-    pub use akrida_actors::user::native::grpc::{
+    pub use akrida_http::events::StreamEvent;
+    pub use akrida_model::http::StreamFormat;
+    pub use akrida_users::native::description::UserDescription;
+    pub use akrida_users::native::error::{TaskError, TaskResult};
+    pub use akrida_users::native::grpc::{
         GrpcCode, GrpcMessage, GrpcReply, GrpcRequest, GrpcStream, ProtoError, Protos,
     };
-    pub use akrida_actors::user::native::http::stream::EventStream;
-    pub use akrida_actors::user::native::http::{Http, HttpRequest};
-    pub use akrida_actors::user::native::response::Response;
-    pub use akrida_actors::user::native::rows::DataRow;
-    pub use akrida_actors::user::native::sample::{Content, Sample};
-    pub use akrida_actors::user::native::{User, UserContext, wait};
-    pub use akrida_http::events::StreamEvent;
-    pub use akrida_scenario::stream::StreamFormat;
+    pub use akrida_users::native::http::stream::EventStream;
+    pub use akrida_users::native::http::{Http, HttpRequest};
+    pub use akrida_users::native::response::Response;
+    pub use akrida_users::native::rows::DataRow;
+    pub use akrida_users::native::sample::{Content, Sample};
+    pub use akrida_users::native::{User, UserContext, wait};
+    pub use akrida_users::steps::metrics::MetricValue;
 
     pub use crate::App;
 }

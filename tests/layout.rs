@@ -10,8 +10,20 @@ const FILE_LINES_MAX: usize = 500;
 const CRATE_LINES_MAX: usize = 12_000;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
-const PURE: [&str; 9] =
-    ["cluster", "draft", "import", "import-locust", "markup", "model", "replica", "scenario", "state"];
+const PURE: [&str; 12] = [
+    "cluster",
+    "criteria",
+    "draft",
+    "import",
+    "import-locust",
+    "markup",
+    "model",
+    "replica",
+    "scenario",
+    "state",
+    "template",
+    "wire",
+];
 
 /// What only shells may depend on.
 const SHELL_DEPENDENCIES: [&str; 6] = ["actix", "awc", "clap", "nix", "socket2", "tokio"];

@@ -20,20 +20,8 @@ pub const WORKER_MAILBOX: usize = 256;
 /// Messages that wait for the host of an arbiter's users.
 pub const HOST_MAILBOX: usize = 256;
 
-/// Time that requests in flight get to end once their user was told to stop without a stop time-out.
-pub const STOP_GRACE: Duration = Duration::from_secs(1);
-
-/// Mean pause of a user whose request this machine could not make (no file handles, no ports).
-pub const GENERATOR_FAULT_PAUSE: Duration = Duration::from_millis(100);
-
-/// Pause before a user starts again whose code has panicked.
-pub const PANIC_PAUSE: Duration = Duration::from_secs(1);
-
 /// Segments of a worker that wait for the link to the leader. Further ones are dropped.
 pub const WORKER_SEGMENTS_MAX: usize = 64;
 
 /// How often a worker repeats its warnings to a leader.
 pub const WORKER_WARNINGS_EVERY: Duration = Duration::from_secs(5);
-
-/// How long the end of a body is awaited after the last event of a stream, to keep the connection.
-pub const STREAM_END_WAIT: Duration = Duration::from_millis(50);

@@ -7,16 +7,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix::{Actor, Addr, Context, Handler};
-use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
-use akrida_actors::user::context::{StopMode, UserSpec};
-use akrida_actors::user::exhausted::RunExhausted;
-use akrida_actors::user::functions;
-use akrida_actors::user::permit::SendPermit;
-use akrida_actors::user::row_link::AskRows;
 use akrida_actors::worker::{MasterSideLink, RunWarning};
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::RunEvent;
 use akrida_http::HttpOptions;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
@@ -29,6 +22,13 @@ use akrida_model::stats::measurements::Arrivals;
 use akrida_scenario::Format;
 use akrida_scenario::model::Scenario;
 use akrida_state::command::StopReason;
+use akrida_users::clock::PlanClock;
+use akrida_users::session::functions;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::exhausted::RunExhausted;
+use akrida_users::shared::permit::SendPermit;
+use akrida_users::shared::row_link::AskRows;
+use akrida_wire::Assignment;
 
 use crate::support::{Reply, Served, assignment, in_time, response, scenario_with_data, until};
 

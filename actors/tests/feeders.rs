@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use akrida_actors::user::actor::Stop;
-use akrida_actors::user::context::StopMode;
-use akrida_actors::user::functions;
 use akrida_http::HttpOptions;
+use akrida_users::lifecycle::actor::Stop;
+use akrida_users::session::functions;
+use akrida_users::shared::context::StopMode;
 
 use crate::support::{Served, Users, counts, in_time, register_explosion, response};
 

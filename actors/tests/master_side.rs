@@ -7,8 +7,6 @@ use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RunLinks};
 use akrida_actors::worker::{Connect, MasterSideLink, MasterSideSegment, RunWarning, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
-use akrida_cluster::wire::Assignment;
-use akrida_cluster::wire::master_side::{HostRequest, Segment};
 use akrida_coordinator::master_side::{FromHost, HostLink, ToHost};
 use akrida_coordinator::messages::{Propose, Submit};
 use akrida_coordinator::{CoordinatorActor, LocalLog, OpenLog};
@@ -20,6 +18,8 @@ use akrida_state::cluster_version;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_transport::Attach;
+use akrida_wire::Assignment;
+use akrida_wire::master_side::{HostRequest, Segment};
 use futures_util::future::LocalBoxFuture;
 
 use crate::support::in_time;

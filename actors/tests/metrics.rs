@@ -1,11 +1,11 @@
 //! Custom metrics, recorded by steps and by users in Rust.
 
-use akrida_actors::user::functions;
-use akrida_actors::user::native::description::UserDescription;
-use akrida_actors::user::native::error::{TaskError, TaskResult};
-use akrida_actors::user::native::{User, UserContext};
 use akrida_model::stats::measurements::Measurements;
 use akrida_scenario::{Format, Source, native};
+use akrida_users::native::description::UserDescription;
+use akrida_users::native::error::{TaskError, TaskResult};
+use akrida_users::native::{User, UserContext};
+use akrida_users::session::functions;
 
 use crate::support::{Served, Users, native_context_of, once, response, run};
 

@@ -4,18 +4,18 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::actor::Stop;
-use akrida_actors::user::context::{ArbiterContext, StopMode};
-use akrida_actors::user::functions;
-use akrida_actors::user::native::description::UserDescription;
-use akrida_actors::user::native::error::{TaskError, TaskResult};
-use akrida_actors::user::native::http::HttpRequest;
-use akrida_actors::user::native::{User, UserContext};
-use akrida_actors::user::permit::SendPermit;
 use akrida_http::HttpOptions;
 use akrida_model::plan::arrivals::Arrival;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_users::clock::PlanClock;
+use akrida_users::lifecycle::actor::Stop;
+use akrida_users::native::description::UserDescription;
+use akrida_users::native::error::{TaskError, TaskResult};
+use akrida_users::native::http::HttpRequest;
+use akrida_users::native::{User, UserContext};
+use akrida_users::session::functions;
+use akrida_users::shared::context::{ArbiterContext, StopMode};
+use akrida_users::shared::permit::SendPermit;
 
 use crate::support::{
     Reply, Served, Users, counts, failures, header, once, requests, response, run, run_steps, scenario_with_data, until,

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use akrida_actors::user::actor::Stop;
-use akrida_actors::user::context::StopMode;
-use akrida_actors::user::native::description::UserDescription;
-use akrida_actors::user::native::error::{TaskError, TaskResult};
-use akrida_actors::user::native::{User, UserContext};
+use akrida_model::http::StreamFormat;
 use akrida_model::stats::measurements::Measurements;
-use akrida_scenario::stream::StreamFormat;
+use akrida_users::lifecycle::actor::Stop;
+use akrida_users::native::description::UserDescription;
+use akrida_users::native::error::{TaskError, TaskResult};
+use akrida_users::native::{User, UserContext};
+use akrida_users::shared::context::StopMode;
 
 use crate::support::{Reply, Served, Users, counts, failures, header, once, response, run, run_steps, until};
 

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use actix_web::rt::net::TcpListener;
 use actix_web::{App, HttpResponse, HttpServer, web};
-use akrida_actors::user::functions;
 use akrida_http::HttpOptions;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_tls::client::{TlsOptions, build};
+use akrida_users::session::functions;
 use rustls::ServerConfig;
 
 use crate::support::tls::{own_authority, server_config};

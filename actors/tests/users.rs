@@ -4,13 +4,13 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::actor::Stop;
-use akrida_actors::user::context::{ArbiterContext, StopMode};
-use akrida_actors::user::functions;
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_users::clock::PlanClock;
+use akrida_users::lifecycle::actor::Stop;
+use akrida_users::session::functions;
+use akrida_users::shared::context::{ArbiterContext, StopMode};
 
 use crate::support::{
     Reply, Served, Users, counts, failures, in_time, register_explosion, requests, response, run, run_steps,

@@ -7,13 +7,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use actix::{Actor, Addr, Context, Handler};
-use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
-use akrida_actors::user::context::{StopMode, UserSpec};
-use akrida_actors::user::functions;
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
-use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
 use akrida_model::ids::{Incarnation, RunId, Seq, UserIndex, WorkerId};
@@ -25,6 +21,10 @@ use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
 use akrida_scenario::model::Scenario;
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
+use akrida_users::clock::PlanClock;
+use akrida_users::session::functions;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_wire::{Assignment, FromWorker, ToWorker};
 use futures_util::future::LocalBoxFuture;
 
 use crate::support::{Reply, Served, in_time, response, scenario_with_data, until};

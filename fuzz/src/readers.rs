@@ -3,13 +3,13 @@
 use std::fmt::Debug;
 
 use akrida_cluster::limits;
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::frame::{Decoder, Frame, FrameError};
-use akrida_cluster::wire::handshake::{Grant, Hello};
-use akrida_cluster::wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use akrida_scenario::{Format, Source, load};
 use akrida_state::ClusterState;
 use akrida_state::record::Record;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::frame::{Decoder, Frame, FrameError};
+use akrida_wire::handshake::{Grant, Hello};
+use akrida_wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use bytes::BytesMut;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

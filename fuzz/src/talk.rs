@@ -4,8 +4,6 @@
 use std::collections::VecDeque;
 
 use akrida_cluster::coordinator::{Coordinator, Decision, Input, Now, OperatorCommand, Output, Settings};
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::unpack;
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -14,6 +12,8 @@ use akrida_state::record::Record;
 use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
+use akrida_wire::FromWorker;
+use akrida_wire::body::unpack;
 
 const RUN: RunId = RunId(1);
 const LIFE: Incarnation = Incarnation(1);

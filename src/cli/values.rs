@@ -4,10 +4,10 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use akrida_config::limits::EXPECTED_WORKERS_MAX;
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_http::pinned_addresses::parse_address;
 use akrida_model::limits;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::{Options, parse};
 use url::Url;
 
 use super::duration;

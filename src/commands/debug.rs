@@ -5,10 +5,6 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::context::ArbiterContext;
-use akrida_actors::user::hook::HookRunner;
-use akrida_actors::user::watched;
 use akrida_cluster::exit::Exit;
 use akrida_http::observe::{Event, Observer as _};
 use akrida_locust::python::outline::Outline;
@@ -23,6 +19,10 @@ use akrida_run::runnable::{Origin, Runnable};
 use akrida_run::{http_setup, logging};
 use akrida_samples::capture::{CaptureOptions, RunCapture};
 use akrida_samples::mask::Masker;
+use akrida_users::clock::PlanClock;
+use akrida_users::lifecycle::hook::HookRunner;
+use akrida_users::lifecycle::watched;
+use akrida_users::shared::context::ArbiterContext;
 use anyhow::bail;
 use tokio::sync::mpsc;
 

@@ -4,7 +4,6 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use akrida_actors::user::functions;
 use akrida_cluster::exit::Exit;
 use akrida_import::limits::{IMPORT_BYTES_MAX, REFERENCED_BYTES_MAX};
 use akrida_import::{ImportOptions, Imported, SourceFile, Tool, decoded, import_with, locust};
@@ -12,6 +11,7 @@ use akrida_locust::python::interpreter::SearchPaths;
 use akrida_os::file::read_up_to;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_scenario::{Format, Source, load};
+use akrida_users::session::functions;
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::cli::{ImportArgs, ImportFrom};

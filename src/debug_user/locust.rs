@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent};
 use akrida_locust::python::debug::{DebugEvent, Exchange, Outcome, Times};
-use akrida_scenario::response::{Headers, ResponseView};
+use akrida_model::http::headers::Headers;
+use akrida_scenario::response::ResponseView;
 use bytes::Bytes;
 
 use super::text::{self, Shown};

@@ -11,10 +11,9 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::sync::Arc;
 
-use akrida_actors::user::setup_values::SetupValues;
 use akrida_http::observe::{Event, Observer};
 use akrida_locust::python::debug::DebugEvent;
-
+use akrida_users::shared::setup_values::SetupValues;
 use text::Shown;
 
 /// Output of one hook that is kept for printing; the rest is left out.

@@ -10,7 +10,7 @@ use akrida_http::response::Response;
 use akrida_samples::mask::mask_header;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
-use akrida_scenario::value::json;
+use akrida_template::value::json;
 use minijinja::Value;
 
 /// Bytes of a body that are shown if nobody asks for more.

@@ -6,12 +6,12 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use akrida_cluster::wire::frame::{Decoder, FrameKind};
-use akrida_cluster::wire::handshake::initiator::Initiator;
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::{Hello, ProtocolRange, Role, WorkerHello};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::limits;
+use akrida_wire::frame::{Decoder, FrameKind};
+use akrida_wire::handshake::initiator::Initiator;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::{Hello, ProtocolRange, Role, WorkerHello};
 use bytes::BytesMut;
 
 use crate::support::akrida::program;

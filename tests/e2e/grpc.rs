@@ -7,12 +7,13 @@ use std::time::Instant;
 
 use akrida::prelude::*;
 use akrida::target::{Target, TargetOptions, start};
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::context::ArbiterContext;
-use akrida_actors::user::native::registry::NativeUsers;
-use akrida_actors::user::{functions, watched};
 use akrida_http::HttpOptions;
 use akrida_scenario::native::{Settings, scenario};
+use akrida_users::clock::PlanClock;
+use akrida_users::lifecycle::watched;
+use akrida_users::native::registry::NativeUsers;
+use akrida_users::session::functions;
+use akrida_users::shared::context::ArbiterContext;
 use serde_json::{Value, json};
 
 use crate::support::akrida::{Akrida, Ended};

@@ -3,12 +3,12 @@
 
 use akrida_api::masters::Authorization;
 use akrida_api::{MasterUrl, paths};
-use akrida_cluster::wire::body::pack;
-use akrida_cluster::wire::master_side::{Finished, FromHost, HostRequest};
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_state::command::StopReason;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::run::RunPhase;
+use akrida_wire::body::pack;
+use akrida_wire::master_side::{Finished, FromHost, HostRequest};
 use tungstenite::Message;
 use tungstenite::protocol::frame::coding::CloseCode;
 

@@ -5,13 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Arbiter, Context, Handler};
-use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
-use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment, WorkerActor};
-use akrida_cluster::wire::Assignment;
-use akrida_cluster::wire::handshake::secret::Secret;
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
 use akrida_model::document::Format;
@@ -22,6 +18,10 @@ use akrida_run::scenario_file::ScenarioText;
 use akrida_scenario::model::Scenario;
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_wire::Assignment;
+use akrida_wire::handshake::secret::Secret;
 use futures_util::future::LocalBoxFuture;
 
 use super::cluster::{Cluster, SECRET};

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use akrida_api::{MasterUrl, StartRun};
 use akrida_client::{ClusterClient, RetryPolicy, host_link};
-use akrida_cluster::wire::master_side::{FromHost, HostRequest, HostStatus, Segment, ToHost};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::run::RunPhase;
+use akrida_wire::master_side::{FromHost, HostRequest, HostStatus, Segment, ToHost};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 

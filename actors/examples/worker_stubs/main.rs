@@ -13,16 +13,15 @@ use std::rc::Rc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use actix::{Actor, AsyncContext, Context, Handler, Recipient, SpawnHandle};
-use akrida_cluster::wire::handshake::secret::Secret;
-use akrida_cluster::wire::packed_delta::{PackedDelta, PackedEndpoints};
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
-
+use akrida_wire::handshake::secret::Secret;
+use akrida_wire::packed_delta::{PackedDelta, PackedEndpoints};
+use akrida_wire::{FromWorker, ToWorker};
 use measured::Pool;
 
 /// Started so far apart, as workers of several machines are.

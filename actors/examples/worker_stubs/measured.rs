@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::packed_delta::PackedEndpoints;
 use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::{EndpointMeasurements, ErrorCount, ErrorKey, Measurements};
 use akrida_model::stats::resolution::Resolution;
+use akrida_wire::packed_delta::PackedEndpoints;
 
 /// Endpoints in all draws of a pool, at least. With few draws the totals would fill too few buckets.
 const ENDPOINTS_MIN: usize = 500_000;

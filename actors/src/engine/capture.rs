@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use akrida_cluster::wire::Assignment;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::ids::WorkerId;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::mask::Masker;
+use akrida_wire::Assignment;
 
 use super::Engine;
 

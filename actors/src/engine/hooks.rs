@@ -3,17 +3,17 @@
 use std::sync::{Arc, OnceLock};
 
 use actix::Arbiter;
-use akrida_cluster::wire::hooks::HookOrder;
 use akrida_model::hooks::{HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::RunId;
+use akrida_users::lifecycle::hook::HookRunner;
+use akrida_users::shared::permit::SendPermit;
+use akrida_users::shared::setup_values::SetupValues;
+use akrida_wire::hooks::HookOrder;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::oneshot;
 
 use super::{Engine, Prepared};
-use crate::user::hook::HookRunner;
-use crate::user::permit::SendPermit;
-use crate::user::setup_values::SetupValues;
 
 /// What the engine keeps of its run for hooks.
 #[derive(Debug)]

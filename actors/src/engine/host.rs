@@ -6,13 +6,13 @@ use std::rc::Rc;
 use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::ids::UserIndex;
+use akrida_users::lifecycle::actor::{Stop, UserActor, UserEnded, start_user};
+use akrida_users::shared::context::{SharedContext, StopMode, UserSpec};
+use akrida_users::steps::program::Program;
 
 use super::alarm::Alarm;
 use super::waiting::Waiting;
 use crate::limits;
-use crate::user::actor::{Stop, UserActor, UserEnded, start_user};
-use crate::user::context::{SharedContext, StopMode, UserSpec};
-use crate::user::program::Program;
 
 /// Knows the users of one arbiter, and in an open model starts them when arrivals need them.
 pub(super) struct UserHost {

@@ -8,11 +8,11 @@ use actix::{AsyncContext, Context};
 use akrida_cluster::limits::CLASS_LAG_MAX;
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::plan::arrivals::{Arrival, LatePolicy};
+use akrida_users::shared::context::UserSpec;
+use akrida_users::shared::dispatcher::ArrivalDispatcher;
 
 use super::host::UserHost;
 use crate::limits;
-use crate::user::context::UserSpec;
-use crate::user::dispatcher::ArrivalDispatcher;
 
 impl UserHost {
     /// Comes back when the next arrival is due, and now and then while others wait.

@@ -6,11 +6,10 @@ use actix::{Context, Handler, Message, ResponseFuture};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
 
 use super::host::UserHost;
-use crate::clock::PlanClock;
-use crate::limits;
-use crate::user::context::{StopMode, UserSpec};
 
 /// Starts the clock, and in an open model the arrivals.
 #[derive(Debug, Message)]
@@ -189,7 +188,7 @@ impl Handler<StopAllUsers> for UserHost {
         self.end_arrivals(context);
         let mode = match (order.0, &self.context.dispatcher) {
             // What was due before the end is still served, in the time that requests in flight get.
-            (StopMode::Now, Some(_)) => StopMode::AfterTask(limits::STOP_GRACE),
+            (StopMode::Now, Some(_)) => StopMode::AfterTask(akrida_users::limits::STOP_GRACE),
             (mode, _) => mode,
         };
         self.stop_all(mode);

@@ -11,15 +11,15 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::{IterationPool, IterationStock};
 use akrida_model::rows::ranges::RowRange;
 use akrida_state::rows::exchange::RowReply;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::iterations::SharedIterations;
 use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::running::RunningUsers;
 use super::user_pool::{Taken, UserPool};
 use super::{Preparation, RunLinks};
-use crate::clock::PlanClock;
-use crate::user::context::{StopMode, UserSpec};
-use crate::user::iterations::SharedIterations;
 
 /// What the hosts of one load know of their place among the others.
 #[derive(Clone, Debug)]
@@ -71,7 +71,7 @@ impl LoadPools {
             let iterations = load.iterations.map(share);
             let place = Some(LoadPlace { number, iterations: iterations.clone(), has_arrivals, has_siblings });
             let own =
-                Preparation { assignment: Arc::new(assignment.of_load(load)), load: place, ..preparation.clone() };
+                Preparation { assignment: Arc::new(assignment.for_load(load)), load: place, ..preparation.clone() };
             let actors = own.on_all(arbiters).await?;
             all.extend(actors.iter().cloned());
             let users = RunningUsers::new(actors, Arc::default(), assignment.slots.clone());

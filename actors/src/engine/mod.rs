@@ -33,21 +33,18 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
 use akrida_feeders::{RunFeeders, WorkerLink};
 use akrida_samples::capture::RunCapture;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::ArbiterContext;
+use akrida_users::shared::exhausted::{ExhaustedNotice, RunExhausted};
+use akrida_users::shared::permit::SendPermit;
+use akrida_users::shared::remote::RemoteUsers;
+use akrida_users::shared::row_link::{AskRows, RowLink};
+use akrida_users::shared::seeds::UserSeeds;
+use akrida_wire::Assignment;
 use futures_util::future::{LocalBoxFuture, join_all};
-use tokio::sync::oneshot;
-
-use crate::clock::PlanClock;
-use crate::user::context::ArbiterContext;
-use crate::user::exhausted::{ExhaustedNotice, RunExhausted};
-use crate::user::permit::SendPermit;
-use crate::user::remote::RemoteUsers;
-use crate::user::row_link::{AskRows, RowLink};
-use crate::user::seeds::UserSeeds;
-use crate::worker::{MasterSideLink, RunWarning};
 use hooks::RunHooks;
 use host::UserHost;
 use loads::{LoadPlace, LoadPools};
@@ -55,7 +52,10 @@ pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
 use running::{ArbiterActors, RunningUsers};
 pub use services::EngineServices;
 use stats_collector::StatsCollector;
+use tokio::sync::oneshot;
 use user_pool::UserPool;
+
+use crate::worker::{MasterSideLink, RunWarning};
 
 /// Arbiters that wait for users.
 #[derive(Debug)]

@@ -7,9 +7,9 @@ use akrida_http::HttpOptions;
 use akrida_model::bundle::Bundle;
 use akrida_samples::capture::CaptureOptions;
 use akrida_scenario::model::Scenario;
+use akrida_users::native::registry::NativeUsers;
 
 use super::user_pool::ExternalRunner;
-use crate::user::native::registry::NativeUsers;
 
 /// What an engine runs, and on how many arbiters.
 #[derive(Clone, Debug)]

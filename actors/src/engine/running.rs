@@ -13,6 +13,8 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::measurements::STATISTICS_LOST;
 use akrida_state::rows::exchange::RowReply;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::host::UserHost;
@@ -21,8 +23,6 @@ use super::host_orders::{
 };
 use super::stats_collector::{Drain, Drained, StatsCollector};
 use super::user_pool::{Taken, UserPool};
-use crate::clock::PlanClock;
-use crate::user::context::{StopMode, UserSpec};
 
 /// The users of a run, over all arbiters.
 #[derive(Debug)]

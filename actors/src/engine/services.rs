@@ -6,11 +6,11 @@ use std::sync::Arc;
 use actix::ArbiterHandle;
 use akrida_cluster::worker::open_load::ArbiterPosition;
 use akrida_feeders::RunFeeders;
+use akrida_users::shared::remote::RemoteUsers;
 
 use super::Preparation;
 use super::running::RunningUsers;
 use super::user_pool::UserPool;
-use crate::user::remote::RemoteUsers;
 
 /// The engine's part in one run of an external runner.
 pub struct EngineServices {

@@ -10,9 +10,9 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::recording::Recording;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::sampler::Candidate;
+use akrida_users::shared::context::SharedContext;
 
 use super::cpu::ThreadCpu;
-use crate::user::context::SharedContext;
 
 /// How long samples are rendered before the users have their turn.
 const SLICE: Duration = Duration::from_micros(200);

@@ -4,7 +4,6 @@ use std::fmt;
 use std::future::ready;
 use std::sync::Arc;
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::{LoadOrder, Sealed};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
@@ -12,11 +11,12 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
 use akrida_state::rows::exchange::RowReply;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_wire::Assignment;
 use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};
-use crate::clock::PlanClock;
-use crate::user::context::{StopMode, UserSpec};
 
 /// Resolves when an order was taken, or carried out where that is said.
 pub type Taken = LocalBoxFuture<'static, ()>;

@@ -11,12 +11,11 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::limits::{LOG_FLUSH_WAIT, LOG_GATHER};
 use akrida_state::rows::exchange::RowReply;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 
-use crate::clock::PlanClock;
 use crate::engine::user_pool::UserPool;
-use crate::limits;
-use crate::user::context::{StopMode, UserSpec};
 
 /// A run that is ready, or runs.
 #[derive(Debug)]
@@ -110,7 +109,7 @@ impl Load {
 
     fn stop_mode_within(&self, within_us: u64) -> StopMode {
         // The last of it is for requests in flight.
-        let after = Duration::from_micros(within_us).saturating_sub(limits::STOP_GRACE);
+        let after = Duration::from_micros(within_us).saturating_sub(akrida_users::limits::STOP_GRACE);
         match self.stop_mode {
             _ if self.counts_iterations && !after.is_zero() => StopMode::AfterTask(after),
             StopMode::AfterTask(timeout) if !after.is_zero() => StopMode::AfterTask(timeout.min(after)),

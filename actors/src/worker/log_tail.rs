@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_cluster::limits::{WORKER_LOG_LINE_BYTES_MAX, WORKER_LOG_LINES_MAX};
-use akrida_cluster::wire::FromWorker;
+use akrida_wire::FromWorker;
 
 /// Gives the last lines of the log of this process, oldest first.
 pub type ReadLog = fn() -> Vec<String>;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use actix::Recipient;
-use akrida_cluster::wire::FromWorker;
 use akrida_cluster::worker::Input;
 use akrida_cluster::worker::leader::Leader;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster, Uplink};
+use akrida_wire::FromWorker;
 use tokio::sync::watch;
 
 /// The link to a master in the same process.
@@ -153,8 +153,8 @@ impl Masters {
 #[cfg(test)]
 mod tests {
     use actix::{Actor, Context, Handler};
-    use akrida_cluster::wire::ToWorker;
     use akrida_model::ids::RunId;
+    use akrida_wire::ToWorker;
 
     use super::*;
 

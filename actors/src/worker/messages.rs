@@ -5,12 +5,12 @@ use std::sync::Arc;
 use actix::{Context, Handler, Message, Recipient, ResponseFuture};
 use akrida_cluster::worker::{Input, RunEvent};
 use akrida_transport::{Downlink, LinkEvent, LinkMessage, Uplink};
+use akrida_users::shared::exhausted::RunExhausted;
+use akrida_users::shared::row_link::AskRows;
 
 use super::actor::WorkerActor;
 use super::masters::LOCAL;
 use super::warnings::RunWarning;
-use crate::user::exhausted::RunExhausted;
-use crate::user::row_link::AskRows;
 
 /// Connects the worker to a master in the same process, which leads until it says otherwise: the worker says hello.
 #[derive(Debug, Message)]

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actix::{Message, Recipient};
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::master_side::Segment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_transport::{SendToMaster, Uplink};
+use akrida_wire::FromWorker;
+use akrida_wire::master_side::Segment;
 use tokio::sync::{mpsc, watch};
 
 use super::masters::Way;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use actix::Message;
-use akrida_cluster::wire::FromWorker;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
+use akrida_wire::FromWorker;
 
 /// A warning for the output and the report of a run. Duplicates, and those past a limit, are dropped.
 #[derive(Clone, Debug, Message)]

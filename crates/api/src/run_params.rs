@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::{Options, parse};
 use akrida_state::verdict::Gate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

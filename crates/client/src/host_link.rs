@@ -9,9 +9,9 @@ use actix_tls::connect::{Connection, Connector};
 use akrida_api::masters::Trust;
 use akrida_api::{MasterUrl, paths};
 use akrida_cluster::limits::{HOST_LINK_CAPACITY, HOST_MESSAGE_BYTES_MAX};
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::master_side::{FromHost, ToHost};
 use akrida_model::ids::RunId;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::master_side::{FromHost, ToHost};
 use awc::error::{WsClientError, WsProtocolError};
 use awc::http::header::AUTHORIZATION;
 use awc::http::{StatusCode, Uri};
@@ -59,7 +59,7 @@ enum Ended {
     #[error(transparent)]
     Protocol(#[from] WsProtocolError),
     #[error(transparent)]
-    Body(#[from] akrida_cluster::wire::body::BodyError),
+    Body(#[from] akrida_wire::body::BodyError),
 }
 
 impl Link {

@@ -2,8 +2,7 @@
 
 use akrida_model::ids::{Incarnation, RaftId};
 use akrida_replica::status::{MemberStatus, ReplicaStatus, Role};
-
-use crate::wire::handshake::PeerHello;
+use akrida_wire::handshake::PeerHello;
 
 pub(crate) fn voter(name: &str, id: u64) -> MemberStatus {
     let name = Some(name.into());

@@ -13,7 +13,6 @@
 //! - [`chunks`]: replicates large data files
 //! - [`exit`]: the exit codes of the program
 //! - [`worker`]: a worker's decisions
-//! - [`wire`]: the messages between masters and workers
 
 pub mod autostart;
 pub mod chunks;
@@ -25,6 +24,5 @@ pub mod limits;
 pub mod master;
 pub mod master_side;
 pub mod membership;
-pub mod wire;
 pub mod wiring;
 pub mod worker;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use akrida_model::limits::SCENARIO_BYTES_MAX;
 use akrida_state::limits::{HANDOVER_AHEAD, LAUNCH_AHEAD};
+use akrida_wire::limits::INTERVAL_WIDTH_MAX_S;
 
 /// Chunks that are sent to one master, or fetched by one process, at the same time.
 pub const CHUNKS_AT_ONCE: usize = 4;
@@ -17,23 +17,8 @@ pub const CHUNKS_TIDY_EVERY: Duration = Duration::from_secs(60);
 /// The slowest that files may get to a worker, in bytes per second: a run waits for its workers as long as that takes.
 pub const FILES_BYTES_PER_S_MIN: u64 = 2_000_000;
 
-/// How often it is said again that callers of one address are refused for one reason.
-pub const REFUSED_SAID_EVERY: Duration = Duration::from_secs(10);
-
-/// How long an operator is shown that callers were refused.
-pub const REFUSED_SHOWN: Duration = Duration::from_secs(60);
-
-/// Addresses and reasons of refused callers that are told apart; further ones are counted together.
-pub const REFUSED_KINDS_MAX: usize = 256;
-
-/// Characters kept of what a caller that is refused says that its name is.
-pub const REFUSED_NAME_CHARS_MAX: usize = 64;
-
 /// Largest body of a frame before the other side has proved who it is.
 pub const HANDSHAKE_FRAME_BYTES_MAX: usize = 4 * 1024;
-
-/// Size of what a worker says of itself: its tags, its version and how much it can do.
-pub const WORKER_PROFILE_BYTES_MAX: u64 = 16 * 1024;
 
 /// Frames that wait to be written to a worker or master; if it does not keep up with them, its link ends.
 pub const LINK_QUEUE_FRAMES_MAX: usize = 1_024;
@@ -147,9 +132,6 @@ pub const UNGATHERED_WORKERS_MAX: usize = 8;
 /// The widths of intervals, from the usual one on. Each divides the window of current rates.
 pub const INTERVAL_WIDTHS_S: [u32; 4] = [1, 2, 5, INTERVAL_WIDTH_MAX_S];
 
-/// The widest interval that a leader orders.
-pub const INTERVAL_WIDTH_MAX_S: u32 = 10;
-
 /// How far ahead in plan time another width takes effect.
 pub const INTERVAL_WIDTH_AHEAD_S: u64 = 2;
 
@@ -234,9 +216,6 @@ pub const RIVAL_REMEMBERED: Duration = Duration::from_secs(30);
 
 /// Processes that a leader remembers to have turned away because another one has their name.
 pub const RIVALS_MAX: usize = 100;
-
-/// User classes of which a worker may tell how many users it has: a class takes more bytes of its scenario than that.
-pub const USER_CLASSES_TOLD_MAX: usize = SCENARIO_BYTES_MAX / 4;
 
 /// How long the host of a run's master-side code may be silent before the leader declares it lost.
 pub const HOST_TIMEOUT: Duration = Duration::from_secs(5);

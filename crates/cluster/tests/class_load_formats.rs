@@ -1,6 +1,5 @@
 //! Plans of several loads and their iterations keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::ToWorker;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::loads::{ClassLoad, IterationCount, Start};
@@ -15,6 +14,7 @@ use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
 use akrida_state::worker::WorkerProfile;
+use akrida_wire::ToWorker;
 
 use crate::fixtures::state_after;
 use crate::golden::compare;

@@ -1,11 +1,11 @@
 //! The paths of a locustfile's requests keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::{pack, unpack};
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths};
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::{MergedIntervals, RunStats};
+use akrida_wire::FromWorker;
+use akrida_wire::body::{pack, unpack};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;

@@ -1,12 +1,12 @@
 //! Setup and teardown keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookPlan, HookValues};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookRecord, HookState};
 use akrida_state::view::hooks::HookStatus;
+use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
+use akrida_wire::{FromWorker, ToWorker};
 
 use crate::golden::compare;
 use crate::golden::variants::{sample_of, samples_of};

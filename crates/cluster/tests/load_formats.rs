@@ -1,7 +1,5 @@
 //! Load reports keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::pack;
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -13,6 +11,8 @@ use akrida_state::cluster_version::LOAD_REPORTS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
+use akrida_wire::FromWorker;
+use akrida_wire::body::pack;
 
 use crate::fixtures::{first_delta, state_after};
 use crate::golden::compare;

@@ -1,14 +1,14 @@
 //! Custom metrics keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::{pack, unpack};
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 use akrida_model::stats::run::MergedIntervals;
-use akrida_model::threshold::parse::{Options, parse};
 use akrida_state::cluster_version::TEST_PLANS;
 use akrida_state::command::{Command, DeltaBatch};
+use akrida_wire::FromWorker;
+use akrida_wire::body::{pack, unpack};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;

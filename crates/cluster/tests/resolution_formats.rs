@@ -1,11 +1,11 @@
 //! The limit of names and the order of wider intervals keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::body::pack;
-use akrida_cluster::wire::{FromWorker, IntervalWidth, ToWorker};
 use akrida_model::ids::RunId;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::resolution::Resolution;
+use akrida_wire::body::pack;
+use akrida_wire::{FromWorker, IntervalWidth, ToWorker};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::compare;

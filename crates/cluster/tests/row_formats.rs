@@ -1,6 +1,5 @@
 //! Exchanges of rows keep their bytes, and older builds meet none.
 
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -10,6 +9,7 @@ use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::{Command, RunSpec, UniqueFeeder};
 use akrida_state::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use akrida_state::worker::WorkerProfile;
+use akrida_wire::{FromWorker, ToWorker};
 
 use crate::fixtures::state_after;
 use crate::golden::compare;

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::{pack, unpack};
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -14,6 +12,8 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{ErrorKey, Measurements};
 use akrida_state::cluster_version::DETAILS;
 use akrida_state::command::{Command, RunSpec};
+use akrida_wire::FromWorker;
+use akrida_wire::body::{pack, unpack};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;

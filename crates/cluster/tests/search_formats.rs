@@ -1,14 +1,14 @@
 //! A capacity search keeps its bytes, in the log and in snapshots.
 
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
+use akrida_criteria::search::{Activity, Criteria, Ending, Progress, Rules, Search};
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
-use akrida_model::search::spec::SearchSpec;
-use akrida_model::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
-use akrida_model::search::{Activity, Criteria, Ending, Progress, Rules, Search};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::run::MergedIntervals;
-use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::validity_limits::ValidityLimits;
 use akrida_state::command::{Refusal, StopReason};
 

@@ -1,6 +1,5 @@
 //! The time series of endpoints and workers keep their bytes, in the log and in snapshots.
 
-use akrida_cluster::wire::body::unpack;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -12,6 +11,7 @@ use akrida_state::ClusterState;
 use akrida_state::cluster_version::DETAILS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::worker::WorkerProfile;
+use akrida_wire::body::unpack;
 
 use crate::fixtures::{first_second, state_after};
 use crate::golden::compare;

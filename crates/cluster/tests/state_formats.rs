@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::document::Format;
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, WorkerId};
@@ -14,7 +15,6 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 use akrida_model::stats::run::MergedIntervals;
-use akrida_model::threshold::parse::{Options, parse};
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};
 use akrida_state::audit::Author;

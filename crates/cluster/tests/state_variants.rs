@@ -3,6 +3,9 @@
 
 use std::time::Duration;
 
+use akrida_criteria::threshold::quantity::Unit;
+use akrida_criteria::threshold::result::Verdict;
+use akrida_criteria::threshold::{Judged, Metric, Operator};
 use akrida_model::bundle::BundleKind;
 use akrida_model::document::Format;
 use akrida_model::ids::{RunId, Seq, WorkerId};
@@ -10,9 +13,6 @@ use akrida_model::plan::arrivals::{Distribution, LatePolicy};
 use akrida_model::rows::leases::NotLeased;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::endpoint::EndpointKind;
-use akrida_model::threshold::quantity::Unit;
-use akrida_model::threshold::result::Verdict;
-use akrida_model::threshold::{Judged, Metric, Operator};
 use akrida_scenario::model::{TaskOrder, WaitTime};
 use akrida_scenario::native::{NativeClass, NativeTask};
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};

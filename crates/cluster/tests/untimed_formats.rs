@@ -1,12 +1,12 @@
 //! Requests without a response time keep their bytes, and release 0.1.0 gets them as it wrote them itself.
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::{pack, unpack};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{EndpointMeasurements, Untimed};
 use akrida_model::stats::run::{MergedIntervals, RunStats};
+use akrida_wire::FromWorker;
+use akrida_wire::body::{pack, unpack};
 
 use crate::golden::variants::sample_of;
 use crate::golden::{assert_same, compare};

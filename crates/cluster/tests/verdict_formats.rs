@@ -1,7 +1,5 @@
 //! The inputs of a verdict keep their bytes, and builds that do not know them get none.
 
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::hooks::{HookReport, JobId};
 use akrida_model::hooks::{HookEnd, HookOutcome};
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
@@ -12,6 +10,8 @@ use akrida_model::stats::unanswered::RequestState;
 use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::verdict::Gate;
+use akrida_wire::FromWorker;
+use akrida_wire::hooks::{HookReport, JobId};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::compare;

@@ -1,17 +1,17 @@
 //! Frames, handshakes and the messages between masters keep their bytes.
 
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
-use akrida_cluster::wire::frame::{Frame, FrameKind};
-use akrida_cluster::wire::handshake::acceptor::{self, Acceptor, Policy};
-use akrida_cluster::wire::handshake::initiator::{self, Initiator};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::{Secret, Secrets};
-use akrida_cluster::wire::handshake::{Hello, PeerHello, ProtocolRange, Role, WorkerHello};
-use akrida_cluster::wire::{Leadership, MasterEndpoint};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{ClusterId, Incarnation, RaftId, WorkerId};
 use akrida_replica::formation::FormationMessage;
 use akrida_replica::stored::{NamedMember, Stored};
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
+use akrida_wire::frame::{Frame, FrameKind};
+use akrida_wire::handshake::acceptor::{self, Acceptor, Policy};
+use akrida_wire::handshake::initiator::{self, Initiator};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::{Secret, Secrets};
+use akrida_wire::handshake::{Hello, PeerHello, ProtocolRange, Role, WorkerHello};
+use akrida_wire::{Leadership, MasterEndpoint};
 use bytes::{Bytes, BytesMut};
 use serde_bytes::ByteBuf;
 

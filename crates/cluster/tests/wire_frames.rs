@@ -1,7 +1,7 @@
 //! Frames: any split of a stream gives the same ones, and no bytes make a decoder panic or take memory on credit.
 
-use akrida_cluster::wire::frame::{Checksum, Decoder, Frame, FrameError, FrameKind, HEADER_BYTES};
 use akrida_state::limits;
+use akrida_wire::frame::{Checksum, Decoder, Frame, FrameError, FrameKind, HEADER_BYTES};
 use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 

@@ -3,16 +3,14 @@
 use std::sync::Arc;
 
 use akrida_cluster::limits::HANDSHAKE_FRAME_BYTES_MAX;
-use akrida_cluster::wire::frame::{Frame, FrameKind};
-use akrida_cluster::wire::handshake::acceptor::{self, Acceptor, Policy};
-use akrida_cluster::wire::handshake::initiator::{self, Initiator};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::{RoleKind, Secret, Secrets, WorkerSecretAlone};
-use akrida_cluster::wire::handshake::{
-    Grant, HandshakeError, Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello,
-};
 use akrida_model::ids::{Incarnation, RaftId, WorkerId};
 use akrida_model::limits;
+use akrida_wire::frame::{Frame, FrameKind};
+use akrida_wire::handshake::acceptor::{self, Acceptor, Policy};
+use akrida_wire::handshake::initiator::{self, Initiator};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::{RoleKind, Secret, Secrets, WorkerSecretAlone};
+use akrida_wire::handshake::{Grant, HandshakeError, Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello};
 use bytes::Bytes;
 use proptest::prelude::*;
 

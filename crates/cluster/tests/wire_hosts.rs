@@ -1,13 +1,11 @@
 //! The messages between hosts of master-side code and masters keep their bytes.
 
-use akrida_cluster::wire::master_side::{
-    Finished, Forwarded, FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost,
-};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::StopReason;
 use akrida_state::master_side::{HostAction, HostFailure, HostId, HostKind};
 use akrida_state::run::RunPhase;
+use akrida_wire::master_side::{Finished, Forwarded, FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost};
 
 use crate::golden::compare;
 use crate::golden::variants::samples_of;

@@ -3,10 +3,6 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use akrida_cluster::wire::body::{pack, pack_named, unpack};
-use akrida_cluster::wire::hooks::{HookMessage, HookReport, JobId};
-use akrida_cluster::wire::master_side::Segment;
-use akrida_cluster::wire::{Assignment, FromWorker, Leadership, PlanTime, Running, ToWorker};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::ChunkedFile;
 use akrida_model::class_change::ClassChange;
@@ -24,6 +20,10 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 use akrida_state::command::StopReason;
 use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_wire::body::{pack, pack_named, unpack};
+use akrida_wire::hooks::{HookMessage, HookReport, JobId};
+use akrida_wire::master_side::Segment;
+use akrida_wire::{Assignment, FromWorker, Leadership, PlanTime, Running, ToWorker};
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -203,7 +203,7 @@ impl Draw {
             ToWorker::NotNow { reason: self.text() },
             ToWorker::Refused { reason: self.text() },
             ToWorker::MasterSide { run, epoch: self.numbers[2], segment: self.segment() },
-            ToWorker::IntervalWidth { run, width: akrida_cluster::wire::IntervalWidth { width_s: 5, from_s: 60 } },
+            ToWorker::IntervalWidth { run, width: akrida_wire::IntervalWidth { width_s: 5, from_s: 60 } },
         ]
     }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use actix::{Message, Recipient};
 use akrida_cluster::limits::{HOST_LINK_CAPACITY, HOST_ROUTES_MAX};
-pub use akrida_cluster::wire::master_side::{FromHost, ToHost};
 use akrida_state::master_side::HostId;
+pub use akrida_wire::master_side::{FromHost, ToHost};
 use tokio::sync::mpsc;
 
 /// A host's end of its link. Both directions are bounded and lossy. The link ends when `sender` is dropped.

@@ -3,13 +3,13 @@
 use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
 use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
 use akrida_cluster::master::{CommandError, Master, Outcome};
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::wiring::Host;
 use akrida_model::ids::{RaftId, RunId, WorkerId};
 use akrida_state::ClusterState;
 use akrida_state::command::Command;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_transport::{Attach, Detach, Uplink};
+use akrida_wire::{FromWorker, ToWorker};
 use tokio::sync::oneshot;
 
 use super::actor::CoordinatorActor;

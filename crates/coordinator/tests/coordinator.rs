@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler, Recipient};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_coordinator::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
 use akrida_coordinator::messages::{Inspect, ProveLeadership, Submit};
 use akrida_coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Outcome, Published};
@@ -19,6 +18,7 @@ use akrida_state::request::{Reply, RequestKey};
 use akrida_state::view::Status;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::{Attach, Downlink, Uplink};
+use akrida_wire::{FromWorker, ToWorker};
 use bytes::Bytes;
 use futures_util::FutureExt;
 

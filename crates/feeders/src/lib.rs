@@ -16,14 +16,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::RunEvent;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_scenario::data::Feeder;
 use akrida_scenario::model::Scenario;
 use akrida_state::rows::exchange::RowReply;
-
+use akrida_wire::Assignment;
 pub use feeder::RunFeeder;
 pub use holder::{NoRow, RowHolder};
 use round_robin::DrawPlan;

@@ -2,12 +2,12 @@
 //!
 //! It has no clock and no lock, so the simulator runs it too.
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::RunEvent;
 use akrida_model::limits::{ROW_LEASE_MAX, ROW_LEASE_RANGES_MAX};
 use akrida_model::rows::ranges::{RowRange, RowSet};
 pub use akrida_scenario::data::Per;
 use akrida_state::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
+use akrida_wire::Assignment;
 
 use crate::limits::{RECYCLE_ASK_EVERY, ROW_LEASE_MIN, ROW_LEASE_SPAN};
 

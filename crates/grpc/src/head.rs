@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
-use akrida_scenario::response::Headers;
+use akrida_model::http::headers::Headers;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use http::header::{CONTENT_TYPE, TE};

@@ -10,7 +10,7 @@ use akrida_scenario::extract::{Extract, ExtractFrom};
 use akrida_scenario::limits::REPEAT_MAX;
 use akrida_scenario::model::{Request, ValueTemplate};
 use akrida_scenario::step_kind::{Cursor, Object, StepReader};
-use akrida_scenario::template::Template;
+use akrida_template::Template;
 use bytes::Bytes;
 use minijinja::Value;
 use prost_reflect::MethodDescriptor;

@@ -11,10 +11,10 @@ use akrida_http::connect::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, USER_AGENT};
+use akrida_model::http::connection::{ConnectionRules, HttpClient};
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::{Recorder, Sample};
-use akrida_scenario::connection::{ConnectionRules, HttpClient};
 use akrida_scenario::limits;
 use akrida_tls::client::{self, TlsOptions};
 

@@ -6,9 +6,9 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Phases;
-use akrida_scenario::connection::ConnectionRules;
 
 use crate::connect::{Network, UserConnector};
 use crate::cookies::{Cookies, set_by_redirect};

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use akrida_scenario::coding::Coding;
+use akrida_model::http::coding::Coding;
 use brotli_decompressor::{BrotliDecoderParameter, Decompressor};
 use flate2::bufread::{DeflateDecoder, GzDecoder, ZlibDecoder};
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};

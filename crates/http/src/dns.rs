@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use akrida_scenario::dns::DnsPolicy;
+use akrida_model::http::dns::DnsPolicy;
 use tokio::sync::Mutex;
 
 use crate::counts;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use actix_http::uri::Authority;
 use actix_rt::task::JoinHandle;
-use akrida_scenario::connection::ConnectionRules;
+use akrida_model::http::connection::ConnectionRules;
 use bytes::Bytes;
 use h2::client::SendRequest;
 use tokio::sync::{Mutex, OwnedMutexGuard};

@@ -76,8 +76,7 @@ use std::sync::Arc;
 
 pub use actix_http::Method;
 pub use actix_http::header::HeaderValue;
-use akrida_scenario::dns::DnsPolicy;
-
+use akrida_model::http::dns::DnsPolicy;
 use allowed_hosts::AllowedHost;
 pub use decompress::decompress_whole;
 use dns::KnownAddresses;

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_model::stats::metrics::Fixed;
-use akrida_scenario::check::Check;
 use bytes::Bytes;
 use minijinja::Value;
 
@@ -37,8 +36,8 @@ pub enum Event<'a> {
     Fails(&'a HttpError, Took),
     /// A check was held against a response.
     Checks {
-        /// The check.
-        check: &'a Check,
+        /// The check, in the words of its scenario.
+        check: &'a str,
         /// Why it does not hold, if it does not.
         failure: Option<&'a str>,
     },

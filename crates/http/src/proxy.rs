@@ -1,7 +1,7 @@
 //! Opens tunnels through a proxy, and names the failures that are the proxy's own.
 
 use actix_rt::net::TcpStream;
-use akrida_scenario::connection::Proxy;
+use akrida_model::http::connection::Proxy;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::error::HttpError;

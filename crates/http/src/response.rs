@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
-use akrida_scenario::coding::codings_of;
-use akrida_scenario::response::Headers;
+use akrida_model::http::coding::codings_of;
+use akrida_model::http::headers::Headers;
 use bytes::Bytes;
 
 use crate::decompress::decompress;

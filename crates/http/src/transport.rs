@@ -1,6 +1,6 @@
 //! The interface of an HTTP implementation: one request out, one response back.
 
-use akrida_scenario::connection::{HttpClient, Proxy};
+use akrida_model::http::connection::{HttpClient, Proxy};
 
 use crate::awc_client::AwcTransport;
 use crate::connect::UserConnector;

@@ -8,14 +8,9 @@ use std::time::{Duration, Instant};
 
 use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, MailboxError, Message};
-use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
-use akrida_actors::limits::STOP_GRACE;
-use akrida_actors::user::context::{StopMode, UserSpec};
-use akrida_actors::user::exhausted::ExhaustedNotice;
 use akrida_actors::worker::RunWarning;
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::Plan;
@@ -23,6 +18,11 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
+use akrida_users::clock::PlanClock;
+use akrida_users::limits::STOP_GRACE;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::exhausted::ExhaustedNotice;
+use akrida_wire::Assignment;
 use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 /// A number with digits behind the point: `mantissa / 10^places`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Decimal {
+pub struct Decimal {
     mantissa: u64,
     places: u32,
 }
@@ -12,7 +12,7 @@ const DIGITS_MAX: usize = 18;
 
 impl Decimal {
     /// Reads digits with at most one point among them.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
         let fraction = fraction.trim_end_matches('0');
         let is_number = text.starts_with(|first: char| first.is_ascii_digit())
@@ -26,7 +26,7 @@ impl Decimal {
     }
 
     /// The number times a factor, if that is a whole number that fits.
-    pub(crate) fn times(self, factor: u64) -> Option<u64> {
+    pub fn times(self, factor: u64) -> Option<u64> {
         let (scaled, one) = (u128::from(self.mantissa) * u128::from(factor), 10_u128.pow(self.places));
         scaled.is_multiple_of(one).then(|| u64::try_from(scaled / one).ok())?
     }

@@ -10,8 +10,8 @@
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`samples`]: single requests, kept as examples
-//! - [`threshold`], [`validity_limits`]: the pass/fail criteria of a run
-//! - [`search`]: the search for the highest rate at which the thresholds hold
+//! - [`validity_limits`]: how much may disturb a run
+//! - [`http`]: what scenarios and the HTTP client share
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`positional`]: how types are written that later versions extend
 //! - [`hooks`], [`masking`]: setup and teardown, and their secret values
@@ -22,12 +22,13 @@
 pub mod bundle;
 pub mod chunks;
 pub mod class_change;
-mod decimal;
+pub mod decimal;
 pub mod document;
 pub mod duration;
 pub mod environment;
 pub mod excerpt;
 pub mod hooks;
+pub mod http;
 pub mod http_token;
 pub mod ids;
 pub mod limits;
@@ -39,10 +40,8 @@ pub mod positional;
 pub mod receiver;
 pub mod rows;
 pub mod samples;
-pub mod search;
 pub mod secret_names;
 pub mod stats;
 pub mod text_file;
-pub mod threshold;
 pub mod url_credentials;
 pub mod validity_limits;

@@ -190,3 +190,9 @@ pub const WATERMARK_WAIT: Duration = Duration::from_secs(20);
 /// How long rates and counts wait that have to be high: without that worker they seem too low. It keeps no more seconds
 /// apart (`OUTBOX_DELTAS_MAX`).
 pub const WATERMARK_WAIT_MAX: Duration = Duration::from_secs(600);
+
+/// Length of the path of a Unix socket: what `sockaddr_un` holds on Linux.
+pub const UNIX_SOCKET_PATH_BYTES_MAX: usize = 107;
+
+/// Longest age that a scenario may allow a connection.
+pub const CONNECTION_AGE_MAX: Duration = Duration::from_secs(10 * 365 * 86_400);

@@ -1,11 +1,11 @@
 //! Loads the secrets and certificates with which masters and workers prove who they are, to each other and to browsers.
 
-use akrida_cluster::wire::handshake::secret::{Secret as LinkSecret, Secrets};
 use akrida_config::MasterConfig;
 use akrida_config::credentials::TlsFiles;
 use akrida_config::secret::Secret;
 use akrida_transport::tls::{LinkTls, LinkTlsOptions};
 use akrida_web::Https;
+use akrida_wire::handshake::secret::{Secret as LinkSecret, Secrets};
 use anyhow::Context;
 
 /// The secret of the cluster, if there is one.

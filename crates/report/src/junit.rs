@@ -70,7 +70,7 @@ fn escaped(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::threshold::result::{ThresholdResult, Verdict};
+    use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 
     use super::*;
     use crate::sample_view;

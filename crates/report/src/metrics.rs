@@ -101,8 +101,8 @@ fn entry(name: &str, values: &MetricValues, elapsed_s: f64) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::threshold::quantity::Quantity;
-    use akrida_model::threshold::result::{ThresholdResult, Verdict};
+    use akrida_criteria::threshold::quantity::Quantity;
+    use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 
     use super::*;
     use crate::{console, csv, html, sample_view, summary};

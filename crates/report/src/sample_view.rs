@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::threshold::quantity::{Quantity, Unit};
+use akrida_criteria::threshold::result::{self, ThresholdResult, Violation};
 use akrida_model::ids::RunId;
 use akrida_model::limits;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
 use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::Histogram;
-use akrida_model::threshold::quantity::{Quantity, Unit};
-use akrida_model::threshold::result::{self, ThresholdResult, Violation};
 use akrida_state::command::StopReason;
 use akrida_state::view::validity::{Validity, Verdict};
 use akrida_state::view::{

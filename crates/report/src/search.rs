@@ -1,6 +1,6 @@
 //! A capacity search as reports show it: its result, and a row for each step.
 
-use akrida_model::search::step::{Step, StepVerdict};
+use akrida_criteria::search::step::{Step, StepVerdict};
 use akrida_state::view::search::{Outcome, SearchView, cause};
 use serde_json::{Value, json};
 
@@ -112,9 +112,9 @@ pub(crate) fn curve(search: &SearchView) -> Vec<&Step> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_criteria::search::spec::SearchSpec;
+    use akrida_criteria::search::step::{Disturbance, TargetLimit};
     use akrida_model::plan::arrivals::ArrivalRate;
-    use akrida_model::search::spec::SearchSpec;
-    use akrida_model::search::step::{Disturbance, TargetLimit};
     use akrida_state::view::RunView;
 
     use super::*;

@@ -2,12 +2,12 @@
 //!
 //! Times are microseconds, points in time UTC. A figure that does not exist (a percentile of no requests) is null.
 
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::quantity::{Quantity, Unit};
+use akrida_criteria::threshold::result::{self, ThresholdResult};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::Fixed;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::{Options, parse};
-use akrida_model::threshold::quantity::{Quantity, Unit};
-use akrida_model::threshold::result::{self, ThresholdResult};
 use akrida_state::drill::DrillNote;
 use akrida_state::view::master_side::LostHostView;
 use akrida_state::view::shortfall::{LoadUnit, Shortfall};

@@ -5,13 +5,13 @@ use std::fmt;
 use std::net::UdpSocket;
 use std::os::unix::fs::FileTypeExt as _;
 
-use akrida_actors::user::program::Program;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::{HttpOptions, dns, pinned_addresses};
-use akrida_scenario::dns::DnsPolicy;
+use akrida_model::http::dns::DnsPolicy;
 use akrida_scenario::hosts;
 use akrida_scenario::model::{Scenario, UserClass};
 use akrida_tls::client::{self, TlsOptions};
+use akrida_users::steps::program::Program;
 use anyhow::{Context, anyhow, bail, ensure};
 use url::Url;
 

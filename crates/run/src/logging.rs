@@ -10,8 +10,12 @@ use akrida_telemetry::logging::{self, LoggingError};
 use crate::options::Log;
 
 /// Leaves out what the master of a run on one machine says of itself and of who did what, but for what becomes of runs.
-const OF_ONE_MACHINE: [&str; 4] =
-    ["akrida_storage=warn", "akrida::audit=warn", "akrida_node::master=warn", "akrida_node::master::event_log=info"];
+const OF_ONE_MACHINE: [&str; 4] = [
+    "akrida_storage=warn",
+    "akrida::audit=warn",
+    "akrida_node::master=warn",
+    "akrida_node::master::duties::event_log=info",
+];
 
 /// Starts logging as the options say; `fallback` takes the lines when no file is named. Only the first call has an effect.
 pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result<()> {

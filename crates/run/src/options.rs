@@ -11,10 +11,10 @@ use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_locust::python::outline::Outline;
 use akrida_model::class_change::ClassChange;
+use akrida_model::http::dns::DnsPolicy;
 use akrida_push::otlp::Otlp;
 use akrida_samples::capture::CaptureOptions;
 use akrida_samples::request_log::{LogSelection, RequestLog};
-use akrida_scenario::dns::DnsPolicy;
 use anyhow::Context as _;
 
 use crate::locustfile::loading::Preloaded;

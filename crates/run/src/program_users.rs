@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_actors::user::functions;
-use akrida_actors::user::native::registry::NativeUsers;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::hooks::{Hook, HookPlan};
 use akrida_model::limits;
@@ -14,6 +12,8 @@ use akrida_scenario::model::Scenario;
 use akrida_scenario::native::{self, NativeClass, Settings};
 use akrida_scenario::select::select;
 use akrida_scenario::{Format, ReadFile, Source};
+use akrida_users::native::registry::NativeUsers;
+use akrida_users::session::functions;
 use anyhow::{Context, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 

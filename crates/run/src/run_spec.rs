@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::{RunParams, StartRun};
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::search::spec::SearchSpec;
-use akrida_model::threshold::Threshold;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
@@ -27,11 +27,10 @@ use anyhow::{Context, anyhow, ensure};
 
 use crate::locustfile::own_file::OwnFile;
 use crate::locustfile::{self, custom_options, shapes};
-use crate::open_model;
 use crate::options::{RunOptions, SPAN_MAX};
-use crate::recipe;
 use crate::runnable::{self, ReadLarge};
 use crate::scenario_file::ScenarioText;
+use crate::{open_model, recipe};
 
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
 pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {

@@ -4,12 +4,12 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_actors::user::native::registry::NativeUsers;
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkedFile;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::{Selected, select};
+use akrida_users::native::registry::NativeUsers;
 use anyhow::{Context, bail};
 
 use crate::bundle_file::{self, Packed};

@@ -5,8 +5,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use akrida_actors::user::functions;
-use akrida_actors::user::step_kinds::STEP_KINDS;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::limits;
 use akrida_model::text_file::{self, EncodingError};
@@ -14,6 +12,8 @@ use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::problem::Problem;
 use akrida_scenario::{Format, ReadFile, Source, load_with_steps};
+use akrida_users::session::functions;
+use akrida_users::steps::step_kinds::STEP_KINDS;
 
 /// Why there is no scenario.
 #[derive(Debug, thiserror::Error)]

@@ -4,16 +4,17 @@ use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use akrida_markup::Markup;
+use akrida_model::http::coding::codings_of;
+use akrida_model::http::headers::Headers;
+use akrida_template::value::json;
 use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
 
 use crate::charset::{self, Fidelity, Text};
-use crate::coding::codings_of;
 use crate::json_document::JsonDocument;
 use crate::json_outline::JsonOutline;
 use crate::json_query::JsonQuery;
-use crate::response::{Headers, ResponseView};
-use crate::value::json;
+use crate::response::ResponseView;
 
 const INVALID_BYTES_NOTE: &str = ", but bytes that are invalid in its charset may hide it";
 

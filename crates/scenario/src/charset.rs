@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
+use akrida_model::http::coding::encoding_for;
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use regex::bytes::Regex;
 
@@ -100,14 +101,6 @@ fn guess(bytes: &[u8]) -> String {
         text.push_str(&WINDOWS_1252.decode_without_bom_handling(chunk.invalid()).0);
     }
     text
-}
-
-/// The charset of a label, also as Python spells it: `latin-1`, `utf_8`.
-pub(super) fn encoding_for(label: &[u8]) -> Option<&'static Encoding> {
-    Encoding::for_label_no_replacement(label).or_else(|| {
-        let plain: Vec<u8> = label.iter().copied().filter(|byte| !matches!(byte, b'-' | b'_')).collect();
-        Encoding::for_label_no_replacement(&plain)
-    })
 }
 
 fn charset_parameter(content_type: &str) -> Option<&str> {

@@ -12,6 +12,9 @@ use std::time::Duration;
 use akrida_markup::XPathQuery;
 use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
+use akrida_template::Template;
+use akrida_template::value::compare::{equal_loosely, equal_strictly, order};
+use akrida_template::value::{json, number};
 use minijinja::Value;
 use minijinja::value::ValueKind;
 use regex::Regex;
@@ -22,9 +25,6 @@ use crate::json_query::JsonQuery;
 use crate::model::ValueTemplate;
 use crate::render::Renderer;
 use crate::response::{Field, ResponseView};
-use crate::template::Template;
-use crate::value::compare::{equal_loosely, equal_strictly, order};
-use crate::value::{json, number};
 
 /// One check of a response.
 #[derive(Clone, Debug)]

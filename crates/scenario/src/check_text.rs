@@ -2,9 +2,10 @@
 
 use std::fmt;
 
+use akrida_template::value::json;
+
 use crate::check::{Check, HeaderExpectation, JsonExpectation};
 use crate::model::ValueTemplate;
-use crate::value::json;
 
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::hooks::{DURATION_MAX, Hook, HookPlan, HookValues, REFRESH_EVERY_MIN};
+use akrida_model::http::connection::ConnectionRules;
+use akrida_template::value::json;
 use minijinja::Value;
 
-use crate::connection::ConnectionRules;
 use crate::model::{RequestDefaults, Scenario, Step, TaskSet, UserClass, ValueTemplate};
-use crate::value::json;
 
 /// The hooks of a scenario.
 #[derive(Clone, Debug, Default)]

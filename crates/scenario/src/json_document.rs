@@ -7,12 +7,11 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use akrida_template::value::{json, number};
 use minijinja::Value;
 use minijinja::value::Serde;
 use regex::Regex;
 use serde_json_path::{JsonPath, PathElement};
-
-use crate::value::{json, number};
 
 /// From here on, not every integer is a float.
 const INEXACT_FROM: u64 = 1 << 53;

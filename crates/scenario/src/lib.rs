@@ -11,11 +11,8 @@ mod charset;
 pub mod check;
 mod check_text;
 mod class_change;
-pub mod coding;
-pub mod connection;
 pub mod data;
 mod decode;
-pub mod dns;
 pub mod extract;
 pub mod hooks;
 pub mod hosts;
@@ -28,20 +25,14 @@ pub mod loads;
 pub mod metrics;
 pub mod model;
 pub mod native;
-pub mod plain_function;
-mod plain_template;
 pub mod ratio;
 pub mod render;
 pub mod response;
 pub mod schema;
 pub mod select;
-mod signature;
 pub mod step_kind;
 pub mod stream;
-pub mod template;
-mod template_size;
 pub mod threshold_names;
-pub mod value;
 pub mod websocket;
 
 use std::io;
@@ -63,7 +54,10 @@ pub type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + 'a;
 ///
 /// # Errors
 /// Every problem of the file, in the order of its lines. A file that it names is one.
-pub fn load(source: &Source<'_>, register: template::RegisterFunctions) -> Result<Arc<model::Scenario>, Vec<Problem>> {
+pub fn load(
+    source: &Source<'_>,
+    register: akrida_template::RegisterFunctions,
+) -> Result<Arc<model::Scenario>, Vec<Problem>> {
     load_with(source, register, &no_files)
 }
 
@@ -77,7 +71,7 @@ fn no_files(_: &str) -> io::Result<Vec<u8>> {
 /// Every problem of the file, in the order of its lines. What is wrong with a data file is said where it is named.
 pub fn load_with(
     source: &Source<'_>,
-    register: template::RegisterFunctions,
+    register: akrida_template::RegisterFunctions,
     read_file: &ReadFile<'_>,
 ) -> Result<Arc<model::Scenario>, Vec<Problem>> {
     load_with_steps(source, register, &[], read_file)
@@ -89,7 +83,7 @@ pub fn load_with(
 /// As [`load_with`].
 pub fn load_with_steps(
     source: &Source<'_>,
-    register: template::RegisterFunctions,
+    register: akrida_template::RegisterFunctions,
     step_kinds: &'static [step_kind::StepRegistration],
     read_file: &ReadFile<'_>,
 ) -> Result<Arc<model::Scenario>, Vec<Problem>> {
@@ -98,7 +92,7 @@ pub fn load_with_steps(
     let Some(document) = include::joined(document, read_file, &mut problems) else { return Err(problems.in_order()) };
     let outside = decode::DecodeContext {
         file: source.name,
-        templates: template::Templates::new(register),
+        templates: akrida_template::Templates::new(register),
         step_kinds,
         read_file,
     };

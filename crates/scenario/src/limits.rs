@@ -11,12 +11,6 @@ pub const SCENARIO_REUSED_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Depth of nesting of task sets, named sets included.
 pub const TASK_SET_DEPTH_MAX: usize = 32;
 
-/// Code of one expression of a template, or of all its statements, strings aside.
-pub const TEMPLATE_CODE_BYTES_MAX: usize = 1_024;
-
-/// Instructions that one template may take each time it is rendered.
-pub const TEMPLATE_INSTRUCTIONS_MAX: u64 = 1_000_000;
-
 /// Regular expressions of one scenario.
 pub const PATTERNS_MAX: usize = 500;
 
@@ -34,9 +28,6 @@ pub const CONCURRENCY_DEFAULT: usize = 6;
 
 /// Largest `concurrency` of a `parallel` step.
 pub const CONCURRENCY_MAX: usize = 100;
-
-/// Length of the path of a Unix socket: what `sockaddr_un` holds on Linux.
-pub const UNIX_SOCKET_PATH_BYTES_MAX: usize = 107;
 
 /// Warnings about one scenario.
 pub const WARNINGS_MAX: usize = 20;
@@ -88,9 +79,6 @@ pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Redirects that one request follows unless the scenario says otherwise.
 pub const REDIRECTS_MAX: u32 = 30;
-
-/// Longest age that a scenario may allow a connection.
-pub const CONNECTION_AGE_MAX: Duration = Duration::from_secs(10 * 365 * 86_400);
 
 /// Source addresses of one user class.
 pub const SOURCES_MAX: usize = 4_096;

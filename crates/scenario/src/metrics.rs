@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use akrida_model::stats::metrics::{Fixed, InvalidNumber, MetricKind};
+use akrida_template::value::number;
 use minijinja::Value;
 use minijinja::value::ValueKind;
 
 use crate::model::ValueTemplate;
-use crate::value::number;
 
 /// An entry of a `record` step.
 #[derive(Clone, Debug)]

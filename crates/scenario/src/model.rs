@@ -4,18 +4,19 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::FileContent;
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::loads::IterationCount;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::metrics::MetricKinds;
-use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_template::{Condition, Template, Templates};
 use serde::{Deserialize, Serialize};
 
 use crate::check::Check;
-use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::extract::Extract;
 use crate::hooks::Hooks;
@@ -23,7 +24,6 @@ use crate::limits;
 use crate::loads::StartAfter;
 use crate::metrics::Recording;
 use crate::stream::StreamedRequest;
-use crate::template::{Condition, Template, Templates};
 use crate::websocket::WebSocket;
 
 /// A complete, validated scenario.
@@ -67,7 +67,7 @@ pub struct Load {
     /// What it waits for; `None` if it begins with the run.
     pub start_after: Option<StartAfter>,
     /// The capacity search, of which `model` is the first step.
-    pub search: Option<akrida_model::search::spec::SearchSpec>,
+    pub search: Option<akrida_criteria::search::spec::SearchSpec>,
 }
 
 /// What the load is made of.
@@ -445,7 +445,7 @@ pub enum ValueTemplate {
     /// Text with templates.
     Text(Template),
     /// A single expression, whose value is kept as it is.
-    Expression(crate::template::ValueExpression),
+    Expression(akrida_template::ValueExpression),
     /// A list.
     List(Vec<ValueTemplate>),
     /// An object.

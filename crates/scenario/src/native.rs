@@ -3,16 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::threshold::Threshold;
 use akrida_model::class_change::weight_milli;
 use akrida_model::document;
 use akrida_model::document::problem::{Problem, Problems};
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
 use akrida_model::stats::metrics::MetricKinds;
-use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_template::{RegisterFunctions, Templates};
 use serde::{Deserialize, Serialize};
 
-use crate::connection::ConnectionRules;
 use crate::data::Feeder;
 use crate::decode::class::tagged;
 use crate::decode::scalars::{check_address, check_name};
@@ -22,7 +23,6 @@ use crate::loads::{SHARE_CONFLICT, conflicts};
 use crate::model::{
     Iterations, Load, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
 };
-use crate::template::{RegisterFunctions, Templates};
 use crate::{ReadFile, Source, decode};
 
 /// What a program says beside its users.

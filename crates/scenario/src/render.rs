@@ -2,11 +2,11 @@
 
 use std::borrow::Cow;
 
+use akrida_template::value::json;
+use akrida_template::{Template, TemplateError, Templates};
 use minijinja::Value;
 
 use crate::model::ValueTemplate;
-use crate::template::{Template, TemplateError, Templates};
-use crate::value::json;
 
 /// The templates of a scenario together with the variables of one user.
 #[derive(Clone, Copy)]

@@ -6,10 +6,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 pub use akrida_model::document::cursor::{Cursor, Object};
+use akrida_template::Template;
 
 use crate::decode::keys::Keys;
 pub use crate::decode::registered::StepReader;
-use crate::template::Template;
 
 /// Decodes a step whose keys are checked already. `None` once a problem is reported.
 pub type DecodeStep = for<'n> fn(&mut StepReader<'_, 'n>, &Object<'n>) -> Option<RegisteredStep>;

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_model::http::StreamFormat;
+use akrida_model::http::headers::Headers;
 use minijinja::Value;
 use minijinja::value::ValueKind;
 
@@ -12,17 +14,7 @@ use crate::extract::Extract;
 use crate::limits::STREAM_EXTRACTED_BYTES_MAX;
 use crate::model::Request;
 use crate::render::Renderer;
-use crate::response::{Headers, ResponseView};
-
-/// How the body of a response is divided into events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum StreamFormat {
-    /// Server-sent events.
-    Sse,
-    /// A JSON value on each line.
-    Ndjson,
-}
+use crate::response::ResponseView;
 
 /// A request with `stream`.
 #[derive(Clone, Debug)]

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::threshold::Threshold;
 use akrida_model::document::closest;
 use akrida_model::stats::metrics::StreamMetric;
-use akrida_model::threshold::Threshold;
+use akrida_template::Template;
 
 use crate::model::{Scenario, Step, TaskBody, TaskSet, UserClass};
-use crate::template::Template;
 use crate::websocket::{METHOD, WebSocketStep};
 
 /// A threshold whose name the scenario does not know. It is no error: a Rust client or a redirect may record the name.
@@ -150,7 +150,7 @@ fn may_be(name: &Template, text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::threshold::parse::{Options, parse};
+    use akrida_criteria::threshold::parse::{Options, parse};
 
     use super::*;
     use crate::{Format, Source, load};

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::document::problem::shown;
+use akrida_template::{Condition, Template};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use crate::check::Check;
 use crate::extract::Extract;
 use crate::model::{Request, Step, ValueTemplate};
-use crate::template::{Condition, Template};
 
 /// The method of WebSockets in the statistics.
 pub const METHOD: &str = "WS";

@@ -4,11 +4,12 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_model::http::headers::Headers;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::model::{Request, Scenario, Step, TaskBody};
 use akrida_scenario::render::Renderer;
-use akrida_scenario::response::{Headers, ResponseView};
+use akrida_scenario::response::ResponseView;
 use akrida_scenario::{Format, Source, load};
 use serde_json::{Value, json};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use akrida_scenario::connection::{ConnectionRules, HttpClient, Proxy};
-use akrida_scenario::dns::DnsPolicy;
+use akrida_model::http::connection::{ConnectionRules, HttpClient, Proxy};
+use akrida_model::http::dns::DnsPolicy;
 use akrida_scenario::{Format, Source, load};
 
 const USERS: &str = "users: { A: { tasks: { t: / } }, B: { connection: { CLASS }, tasks: { t: / } } }";

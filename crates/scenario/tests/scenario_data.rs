@@ -8,8 +8,8 @@ use akrida_scenario::data::row::Row;
 use akrida_scenario::data::{OnExhausted, Per, Pick};
 use akrida_scenario::model::{Body, Scenario, Step, TaskBody};
 use akrida_scenario::render::Renderer;
-use akrida_scenario::template::Template;
 use akrida_scenario::{Format, Source, load, load_with};
+use akrida_template::Template;
 use minijinja::Value;
 
 /// The data files that tests may name.

@@ -21,7 +21,7 @@ fn variables(text: &str) -> Result<Vec<String>, Vec<String>> {
     let scenario = load_with(&Source { name: "f", text: &text, format: Format::Yaml }, |_| (), &set)
         .map_err(|problems| problems.iter().map(ToString::to_string).collect::<Vec<_>>())?;
     let written = |value: &ValueTemplate| match value {
-        ValueTemplate::Literal(value) => akrida_scenario::value::json::to_string(value),
+        ValueTemplate::Literal(value) => akrida_template::value::json::to_string(value),
         other => format!("{other:?}"),
     };
     Ok(scenario.classes[0].variables.iter().map(|(name, value)| format!("{name}={}", written(value))).collect())

@@ -4,12 +4,12 @@
 
 use std::path::{Path, PathBuf};
 
-use akrida_model::threshold::Judged;
+use akrida_criteria::threshold::Judged;
 use akrida_scenario::data::{OnExhausted, Per, Pick};
 use akrida_scenario::model::{Iterations, Step, TaskBody, WaitTime};
-use akrida_scenario::template::Template;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_scenario::{Format, Source, load, load_with};
+use akrida_template::Template;
 
 fn examples() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");

@@ -1,6 +1,6 @@
 //! `load.search`.
 
-use akrida_model::search::spec::SearchSpec;
+use akrida_criteria::search::spec::SearchSpec;
 use akrida_scenario::{Format, Source, load};
 
 fn search(search: &str, beside: &str, thresholds: &str) -> Result<SearchSpec, String> {

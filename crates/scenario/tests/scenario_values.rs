@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use akrida_scenario::model::{Body, Request, Scenario, Step, TaskBody};
 use akrida_scenario::render::Renderer;
-use akrida_scenario::value::json;
 use akrida_scenario::{Format, Source, load};
+use akrida_template::value::json;
 use minijinja::Value;
 
 use crate::scenario_checks::{Response, extracted, extracted_value, failures};

@@ -1,14 +1,14 @@
 //! The events of the simulation.
 
 use akrida_cluster::master::Outcome;
-use akrida_cluster::wire::chunks::ChunkMessage;
-use akrida_cluster::wire::hooks::JobId;
-use akrida_cluster::wire::master_side::{FromHost, HostStatus};
 use akrida_cluster::worker::RunEvent;
 use akrida_model::hooks::Hook;
 use akrida_model::ids::RunId;
 use akrida_replica::output::Send;
 use akrida_state::master_side::HostId;
+use akrida_wire::chunks::ChunkMessage;
+use akrida_wire::hooks::JobId;
+use akrida_wire::master_side::{FromHost, HostStatus};
 
 use crate::faults::Fault;
 use crate::links::ConnectionId;

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use akrida_cluster::limits;
-use akrida_cluster::wire::{FromWorker, Leadership, ToWorker};
 use akrida_model::ids::Incarnation;
+use akrida_wire::{FromWorker, Leadership, ToWorker};
 
 use crate::clock::SECOND;
 use crate::event::{Event, MasterEvent, Node, WorkerEvent};

@@ -1,9 +1,9 @@
 //! The clients of a shared cluster: they start runs side by side, wait in the queue, and name the run that they change.
 
-use akrida_cluster::wire::ToWorker;
 use akrida_model::ids::RunId;
 use akrida_state::command::{Command, QueuePolicy, WorkerPolicy};
 use akrida_state::record::Record;
+use akrida_wire::ToWorker;
 use bytes::Bytes;
 
 use crate::bugs::Bug;

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::search::Search;
+use akrida_criteria::threshold::evaluate::{Observations, ThresholdWatch};
+use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
-use akrida_model::search::Search;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::RunStats;
-use akrida_model::threshold::evaluate::{Observations, ThresholdWatch};
-use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{RunSpec, StopReason};

@@ -1,10 +1,10 @@
 //! The course of a run, from its launch to its end: what entries of the log change in it.
 
+use akrida_criteria::search::Search;
+use akrida_criteria::threshold::evaluate::ThresholdWatch;
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::search::Search;
 use akrida_model::stats::run::MergedIntervals;
-use akrida_model::threshold::evaluate::ThresholdWatch;
 
 use crate::command::{Refusal, StopReason};
 use crate::drill::DrillNote;

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::Bundle;
 use akrida_model::hooks::HookPlan;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::samples::CaptureSettings;
-use akrida_model::search::spec::SearchSpec;
 use akrida_model::serialize_by_position;
 use akrida_model::stats::metrics::MetricKinds;
-use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 

@@ -1,11 +1,11 @@
 //! Advances the capacity search of a run as its statistics are merged.
 
+use akrida_criteria::search::bracket::Bracket;
+use akrida_criteria::search::{Criteria, Progress, Rules, Search};
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::plan::Plan;
-use akrida_model::search::bracket::Bracket;
-use akrida_model::search::{Criteria, Progress, Rules, Search};
 use akrida_model::stats::run::MergedIntervals;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::result::{ThresholdResult, Verdict};
 
 use crate::Effect;
 use crate::cluster_version::RELEASE_0_3;

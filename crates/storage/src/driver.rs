@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_cluster::membership::plan_replacement;
-use akrida_cluster::wire::refused::RefusedCallers;
 use akrida_coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
 use akrida_model::limits::MASTERS_MAX;
@@ -18,6 +17,7 @@ use akrida_replica::output::{Send, Write};
 use akrida_replica::screen::Refused;
 use akrida_replica::ticks::TickClock;
 use akrida_replica::{Output, Replica};
+use akrida_wire::refused::RefusedCallers;
 use bytes::Bytes;
 
 use crate::handle::ReplaceRefused;

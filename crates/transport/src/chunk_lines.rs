@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::chunks::ChunkContent;
-use akrida_cluster::wire::frame::FrameKind;
 use akrida_model::chunks::ChunkHash;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::chunks::ChunkContent;
+use akrida_wire::frame::FrameKind;
 use tokio::time::{Instant, sleep};
 
 use crate::chunks::questions::Questions;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use akrida_cluster::limits::CHUNKS_AT_ONCE;
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
-use akrida_cluster::wire::frame::FrameKind;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
+use akrida_wire::frame::FrameKind;
 use serde_bytes::ByteBuf;
 use tokio::sync::Semaphore;
 

@@ -5,8 +5,8 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use akrida_cluster::limits::{HANDSHAKE_FRAME_BYTES_MAX, PEER_MESSAGE_BYTES_MAX};
-use akrida_cluster::wire::frame::{Checksum, Decoder, Frame, FrameError, FrameKind};
 use akrida_state::limits::FRAME_BYTES_MAX;
+use akrida_wire::frame::{Checksum, Decoder, Frame, FrameError, FrameKind};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, mpsc};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use akrida_cluster::wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::refusal::Refusal;
 
 /// Counts the connections of workers.
 #[derive(Clone, Debug)]

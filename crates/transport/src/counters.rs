@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use akrida_cluster::wire::frame::FrameError;
+use akrida_wire::frame::FrameError;
 use prometheus::{IntCounter, IntCounterVec, register_int_counter, register_int_counter_vec};
 
 use crate::error::LinkError;
@@ -55,7 +55,7 @@ fn rejected(error: &LinkError) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_cluster::wire::frame::FrameKind;
+    use akrida_wire::frame::FrameKind;
 
     use super::*;
 
@@ -65,7 +65,7 @@ mod tests {
             LinkError::Frame(FrameError::Http),
             LinkError::Frame(FrameError::TooLong { bytes: 2, bytes_max: 1 }),
             LinkError::Frame(FrameError::Corrupt),
-            LinkError::Body(akrida_cluster::wire::body::BodyError(String::new())),
+            LinkError::Body(akrida_wire::body::BodyError(String::new())),
             LinkError::OtherVersion { agreed: 1, version: 2 },
             LinkError::NotAllowed(FrameKind::Raft),
         ];

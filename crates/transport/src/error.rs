@@ -3,11 +3,11 @@
 use std::io;
 use std::time::Duration;
 
-use akrida_cluster::wire::body::BodyError;
-use akrida_cluster::wire::excess::Excess;
-use akrida_cluster::wire::frame::{FrameError, FrameKind};
-use akrida_cluster::wire::handshake::HandshakeError;
 use akrida_tls::fault;
+use akrida_wire::body::BodyError;
+use akrida_wire::excess::Excess;
+use akrida_wire::frame::{FrameError, FrameKind};
+use akrida_wire::handshake::HandshakeError;
 use rustls::AlertDescription;
 
 /// Why a link ended, or did not come up.

@@ -1,11 +1,11 @@
 //! Carries out one handshake over a connection.
 
-use akrida_cluster::wire::frame::{Frame, FrameKind};
-use akrida_cluster::wire::handshake::acceptor::{self, Acceptor};
-use akrida_cluster::wire::handshake::initiator::{self, Initiator};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::Secret;
-use akrida_cluster::wire::handshake::{Grant, HandshakeError, Hello, Nonce, PROTOCOL, Role};
+use akrida_wire::frame::{Frame, FrameKind};
+use akrida_wire::handshake::acceptor::{self, Acceptor};
+use akrida_wire::handshake::initiator::{self, Initiator};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::Secret;
+use akrida_wire::handshake::{Grant, HandshakeError, Hello, Nonce, PROTOCOL, Role};
 use bytes::Bytes;
 
 use crate::connection::Connection;

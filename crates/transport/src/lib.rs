@@ -42,8 +42,8 @@ mod uplinker;
 use std::sync::Arc;
 
 use actix::{Message, Recipient};
-use akrida_cluster::wire::{FromWorker, MasterEndpoint, ToWorker};
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_wire::{FromWorker, MasterEndpoint, ToWorker};
 
 /// What a master tells a worker that is attached to it. Every master announces who it is; only a leader has messages.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, Recipient, WrapFuture};
-use akrida_cluster::wire::Leadership;
-use akrida_cluster::wire::body::unpack;
-use akrida_cluster::wire::frame::{Frame, FrameKind};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::{Grant, HandshakeError, Role, WorkerHello};
+use akrida_wire::Leadership;
+use akrida_wire::body::unpack;
+use akrida_wire::frame::{Frame, FrameKind};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::{Grant, HandshakeError, Role, WorkerHello};
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 

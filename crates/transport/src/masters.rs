@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use actix::{Actor, Addr, Recipient};
-use akrida_cluster::wire::MasterEndpoint;
-use akrida_cluster::wire::handshake::secret::Secret;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_model::limits::MASTER_ADDRESSES_MAX;
+use akrida_wire::MasterEndpoint;
+use akrida_wire::handshake::secret::Secret;
 use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_cluster::limits::LINK_QUEUE_FRAMES_MAX;
-use akrida_cluster::wire::frame::{FrameKind, HEADER_BYTES};
+use akrida_wire::frame::{FrameKind, HEADER_BYTES};
 use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 

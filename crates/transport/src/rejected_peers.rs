@@ -4,8 +4,8 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use akrida_cluster::wire::refused::{RefusedCaller, RefusedCallers};
 use akrida_model::one_line::one_line;
+use akrida_wire::refused::{RefusedCaller, RefusedCallers};
 
 /// Callers that a master did not let in. Clones are the same.
 #[derive(Clone, Debug)]

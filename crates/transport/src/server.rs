@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ArbiterHandle};
-use akrida_cluster::wire::handshake::acceptor::{Acceptor, Policy};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::Secrets;
-use akrida_cluster::wire::handshake::{PROTOCOL, PeerHello, Role, WorkerHello};
+use akrida_wire::handshake::acceptor::{Acceptor, Policy};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::Secrets;
+use akrida_wire::handshake::{PROTOCOL, PeerHello, Role, WorkerHello};
 use rustls::pki_types::CertificateDer;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;

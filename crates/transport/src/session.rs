@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Recipient, WrapFuture};
 use akrida_cluster::limits;
-use akrida_cluster::wire::body::pack;
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::{HandshakeError, PeerHello, WorkerHello};
-use akrida_cluster::wire::packed_delta::PackedDelta;
-use akrida_cluster::wire::{FromWorker, Leadership, ToWorker};
+use akrida_wire::body::pack;
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::{HandshakeError, PeerHello, WorkerHello};
+use akrida_wire::packed_delta::PackedDelta;
+use akrida_wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
 

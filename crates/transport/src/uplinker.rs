@@ -1,9 +1,9 @@
 //! Sends a worker's messages on one connection to a master.
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AtomicResponse, Context, Handler, Message, WrapFuture};
-use akrida_cluster::wire::FromWorker;
-use akrida_cluster::wire::body::pack;
-use akrida_cluster::wire::frame::FrameKind;
+use akrida_wire::FromWorker;
+use akrida_wire::body::pack;
+use akrida_wire::frame::FrameKind;
 
 use crate::queue::FrameSender;
 use crate::{SendToMaster, limits};

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
-use akrida_cluster::wire::frame::FrameKind;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
 use akrida_transport::chunks::store::ChunkStore;
 use akrida_transport::server::ServerOptions;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
+use akrida_wire::frame::FrameKind;
 use serde_bytes::ByteBuf;
 use tokio::net::TcpListener;
 

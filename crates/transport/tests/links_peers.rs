@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use akrida_cluster::wire::frame::FrameKind;
 use akrida_state::limits;
 use akrida_transport::peers::{PeerAddress, PeerFrameKind, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::ServerOptions;
+use akrida_wire::frame::FrameKind;
 use bytes::Bytes;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;

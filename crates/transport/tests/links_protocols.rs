@@ -1,10 +1,5 @@
 //! A peer of protocol 1 is sent only what it knows, and one of protocol 2 everything.
 
-use akrida_cluster::wire::body::unpack;
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::{Hello, ProtocolRange};
-use akrida_cluster::wire::master_side::{Forwarded, Segment, ToHost};
-use akrida_cluster::wire::{Assignment, FromWorker, ToWorker};
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -13,6 +8,11 @@ use akrida_state::master_side::{HostId, HostKind};
 use akrida_transport::peers::{PeerAddress, PeerFrameKind, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::{Downlink, SendToMaster};
+use akrida_wire::body::unpack;
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::{Hello, ProtocolRange};
+use akrida_wire::master_side::{Forwarded, Segment, ToHost};
+use akrida_wire::{Assignment, FromWorker, ToWorker};
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use tokio::net::TcpListener;

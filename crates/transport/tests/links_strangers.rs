@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_cluster::limits::HANDSHAKE_FRAME_BYTES_MAX;
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::Secrets;
-use akrida_cluster::wire::handshake::{Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello};
 use akrida_transport::limits;
 use akrida_transport::peers::{PeerAddress, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::ServerOptions;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::Secrets;
+use akrida_wire::handshake::{Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use akrida_cluster::wire::FromWorker;
 use akrida_model::ids::RunId;
 use akrida_transport::peers::{PeerAddress, PeerFrameKind, PeerOptions, Peers};
 use akrida_transport::runtime::LinkRuntime;
@@ -11,6 +10,7 @@ use akrida_transport::server::{LinkServer, ServerError, ServerOptions};
 use akrida_transport::session::Attachments;
 use akrida_transport::tls::{LinkTls, LinkTlsOptions};
 use akrida_transport::{LinkEvent, SendToMaster};
+use akrida_wire::FromWorker;
 use bytes::Bytes;
 
 use crate::link_support::{FromPeer, Inbox, Master, Raw, Worker, local, own, within, worker_hello, worker_options};
@@ -96,7 +96,7 @@ async fn a_worker_with_a_certificate_of_the_authority_gets_in() {
     uplink.send(SendToMaster(ready.clone())).await.unwrap();
     assert_eq!(master.said().await.message, ready);
     let reason: String = "x".repeat(3_000_000);
-    let large = akrida_cluster::wire::ToWorker::Refused { reason: reason.into() };
+    let large = akrida_wire::ToWorker::Refused { reason: reason.into() };
     attach.downlink.try_send(akrida_transport::Downlink::Message(large)).unwrap();
     assert!(matches!(worker.heard().await, LinkEvent::Says(_)));
     uplink.send(SendToMaster(FromWorker::Goodbye)).await.unwrap();
@@ -116,7 +116,7 @@ async fn another_authority_no_certificate_and_no_tls_are_kept_out() {
     assert!(failures() > before);
     assert_kept_out(&mut master, Some(certificates.without_own())).await;
     let mut raw = Raw::connect(master.address()).await;
-    raw.write(&akrida_cluster::wire::handshake::initiator::Initiator::new(worker_hello("w"), None).hello()).await;
+    raw.write(&akrida_wire::handshake::initiator::Initiator::new(worker_hello("w"), None).hello()).await;
     drop(raw);
     assert!(master.is_told_nothing());
 }

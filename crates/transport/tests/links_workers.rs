@@ -4,11 +4,6 @@ use std::thread;
 use std::time::Duration;
 
 use akrida_cluster::limits;
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::{HandshakeError, PeerHello};
-use akrida_cluster::wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_model::stats::delta::{Delta, Interval};
@@ -17,6 +12,11 @@ use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::MasterLinksOptions;
 use akrida_transport::server::ServerOptions;
 use akrida_transport::{Downlink, LinkEvent, SendToMaster};
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::{HandshakeError, PeerHello};
+use akrida_wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
 use bytes::Bytes;
 use tokio::net::TcpListener;
 

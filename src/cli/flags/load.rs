@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use akrida_api::RunParams;
-use akrida_model::threshold::Threshold;
+use akrida_criteria::threshold::Threshold;
 
 use crate::cli::duration;
 use crate::cli::values::{self, Autoquit, Processes};

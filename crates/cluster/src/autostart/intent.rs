@@ -9,9 +9,9 @@ use std::time::Duration;
 use akrida_model::ids::Incarnation;
 use akrida_replica::status::ReplicaStatus;
 use akrida_state::intended::{IntendedRun, Present};
+use akrida_wire::handshake::PeerHello;
 
 use super::Observation;
-use crate::wire::handshake::PeerHello;
 
 /// How long a leader waits for absent voters before it decides without them. Longer than any link takes to reconnect.
 pub const ABSENT_MAX: Duration = Duration::from_secs(60);

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use akrida_model::chunks::ChunkHash;
 use akrida_replica::status::ReplicaStatus;
+use akrida_wire::chunks::ChunkContent;
 
 use super::{name, others};
 use crate::limits::{CHUNKS_AT_ONCE, CHUNKS_COMPARED_MAX};
-use crate::wire::chunks::ChunkContent;
 
 /// The replication of a set of chunks. All voters are served at once, so a slow one delays nothing.
 #[derive(Debug)]

@@ -3,8 +3,7 @@
 use std::io;
 
 use akrida_model::chunks::ChunkHash;
-
-use crate::wire::chunks::ChunkContent;
+use akrida_wire::chunks::ChunkContent;
 
 /// The chunks on a master's disk.
 pub trait ChunkDisk {

@@ -12,8 +12,7 @@ use akrida_model::stats::run::{MergedInterval, MergedIntervals};
 use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, RELEASE_0_3, TEST_PLANS, UNTIMED_REQUESTS};
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::Run;
-
-use crate::wire::packed_delta::{Endpoints, PackedDelta, add_up};
+use akrida_wire::packed_delta::{Endpoints, PackedDelta, add_up};
 
 /// Merges deltas of a run. Those of each worker are consecutive.
 pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) -> DeltaBatch {

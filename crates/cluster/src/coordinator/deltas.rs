@@ -8,12 +8,12 @@ use akrida_state::cluster_version::DETAILS;
 use akrida_state::command::DeltaBatch;
 use akrida_state::packed_size::packed_size;
 use akrida_state::run::Run;
+use akrida_wire::packed_delta::PackedDelta;
 
 use super::overload::Overload;
 use super::throttle::MergeThrottle;
 use super::{At, Settings, batch};
 use crate::limits;
-use crate::wire::packed_delta::PackedDelta;
 
 /// A statistics segment, and a second of plan time.
 type Second = (u32, u64);

@@ -5,9 +5,9 @@
 //! run says so next; one that is not cannot go on where it was, and is given up for its silence, after its lease.
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
+use akrida_wire::FromWorker;
 
 use super::At;
-use crate::wire::FromWorker;
 
 /// Whether a message says that.
 pub(super) fn denies_its_run(worker: &WorkerId, incarnation: Incarnation, message: &FromWorker, at: At<'_>) -> bool {

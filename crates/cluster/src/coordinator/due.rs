@@ -10,11 +10,11 @@ use akrida_state::limits::{LAST_DELTAS_WAIT, WORKERS_MAX};
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
+use akrida_wire::PlanTime;
 
 use super::plan_clock::Known;
 use super::{At, Coordinator, Output};
 use crate::limits;
-use crate::wire::PlanTime;
 
 impl Coordinator {
     pub(super) fn tick(&mut self, at: At<'_>) -> Vec<Output> {

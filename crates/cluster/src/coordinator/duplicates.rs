@@ -1,10 +1,10 @@
 //! Processes with the same name: the one that is there keeps it.
 
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_wire::ToWorker;
 
 use super::{At, Coordinator, Now, Output};
 use crate::limits;
-use crate::wire::ToWorker;
 
 /// A process that was turned away because another one has its name.
 #[derive(Clone, Copy, Debug)]

@@ -3,11 +3,11 @@
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_state::Effect;
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::ToWorker;
 
 use super::plan_clock::PlanClock;
 use super::run_control::RunControl;
 use super::{At, Coordinator, Output, to};
-use crate::wire::ToWorker;
 
 impl Coordinator {
     pub(super) fn carry_out(&mut self, effect: Effect, at: At<'_>) -> Vec<Output> {

@@ -6,9 +6,9 @@ use akrida_state::command::{Command, Refusal};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
+use akrida_wire::{Assignment, Running, ToWorker};
 
 use super::{At, Coordinator, Output, Session, to};
-use crate::wire::{Assignment, Running, ToWorker};
 
 impl Coordinator {
     /// A worker's first message to this leader on a link.

@@ -8,12 +8,12 @@ use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookState};
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::ToWorker;
+use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 use super::due::is_over;
 use super::{At, Coordinator, Output, to};
 use crate::limits;
-use crate::wire::ToWorker;
-use crate::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 /// The timers of what the hooks currently wait for.
 #[derive(Debug, Default)]

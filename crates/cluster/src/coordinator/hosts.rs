@@ -10,11 +10,11 @@ use akrida_state::limits::HOST_CLAIM_TIMEOUT;
 use akrida_state::master_side::{HostAction, HostId, MasterSide};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::ToWorker;
+use akrida_wire::master_side::{FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost};
 
 use super::{At, Coordinator, Intent, Output};
 use crate::limits;
-use crate::wire::ToWorker;
-use crate::wire::master_side::{FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost};
 
 /// What a leader keeps of the master side beside the replicated state. Instants are of its monotonic clock.
 #[derive(Debug, Default)]

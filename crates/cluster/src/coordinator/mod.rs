@@ -41,10 +41,8 @@ use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_state::{Applied, ClusterState};
-
-use crate::limits;
-use crate::wire::master_side::{FromHost, ToHost};
-use crate::wire::{FromWorker, ToWorker};
+use akrida_wire::master_side::{FromHost, ToHost};
+use akrida_wire::{FromWorker, ToWorker};
 use duplicates::DuplicateWorker;
 use intent::Intent;
 pub use operator_commands::Decision;
@@ -52,6 +50,8 @@ use queue::QueueWatch;
 use run_control::RunControl;
 use session::Session;
 pub use work::LeaderWork;
+
+use crate::limits;
 
 /// What a leader keeps beside the replicated state. A new leader starts empty: all of it can be had again.
 #[derive(Debug, Default)]

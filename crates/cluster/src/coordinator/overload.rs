@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use akrida_state::cluster_version::DETAILS;
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::{IntervalWidth, ToWorker};
 
 use super::deltas::Deltas;
 use super::run_control::RunControl;
 use super::{At, Coordinator, Output, to};
 use crate::limits;
-use crate::wire::{IntervalWidth, ToWorker};
 
 const SECOND_US: u64 = 1_000_000;
 const LAG_MAX_US: u64 = limits::LAG_MAX.as_micros() as u64;

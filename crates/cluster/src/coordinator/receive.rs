@@ -7,13 +7,13 @@ use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::{LossReason, Vitals};
+use akrida_wire::packed_delta::PackedDelta;
+use akrida_wire::{FromWorker, Running, ToWorker};
 
 use super::deltas::Receipt;
 use super::greet::belongs;
 use super::{At, Coordinator, Intent, Output, Session, to};
 use crate::limits;
-use crate::wire::packed_delta::PackedDelta;
-use crate::wire::{FromWorker, Running, ToWorker};
 
 impl Coordinator {
     /// Anything but the first message.

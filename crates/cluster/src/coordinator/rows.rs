@@ -3,11 +3,11 @@
 use akrida_state::command::Command;
 use akrida_state::rows::exchange::{RowAction, RowReply};
 use akrida_state::run::Run;
+use akrida_wire::ToWorker;
 
 use super::due::is_over;
 use super::{At, Coordinator, Intent, Output, to};
 use crate::limits::{LEASES_IN_FLIGHT_MAX, ROW_PROMPT_EVERY};
-use crate::wire::ToWorker;
 
 impl Coordinator {
     /// Proposes a request for rows or iterations, unless too many of its worker and feeder are under way.

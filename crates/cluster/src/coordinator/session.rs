@@ -2,9 +2,9 @@
 
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_wire::Running;
 
 use super::Now;
-use crate::wire::Running;
 
 /// A worker's life, as this leader has heard of it. Instants are of the leader's monotonic clock.
 #[derive(Clone, Debug)]

@@ -30,9 +30,9 @@ use akrida_state::participant::ParticipantState;
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
 use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_wire::Running;
 
 use super::*;
-use crate::wire::Running;
 
 const RUN: RunId = RunId(1);
 const SECOND: Duration = Duration::from_secs(1);

@@ -22,16 +22,16 @@ use akrida_state::master_side::HostId;
 use akrida_state::record::Record;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::{Applied, ClusterState, Entry};
+use akrida_wire::master_side::{FromHost, ToHost};
+use akrida_wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
-
-use crate::coordinator::{Coordinator, Input, Now, Output, Settings};
-use crate::limits;
-use crate::wire::master_side::{FromHost, ToHost};
-use crate::wire::{FromWorker, Leadership, ToWorker};
 use orders::Order;
 use proposals::{Proposals, Waiting};
 use reads::{Reader, Reads};
 use unconfirmed::PendingConfirmations;
+
+use crate::coordinator::{Coordinator, Input, Now, Output, Settings};
+use crate::limits;
 
 /// What became of an order.
 pub type Outcome = Result<Reply, CommandError>;

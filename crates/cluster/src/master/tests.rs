@@ -5,11 +5,11 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::RunSpec;
 use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_wire::Running;
 
 use super::*;
 use crate::coordinator::OperatorCommand;
 use crate::limits::{COMMAND_HOLD, PROPOSAL_WAIT, READY_WAIT};
-use crate::wire::Running;
 
 const SECOND_US: u64 = 1_000_000;
 

@@ -8,12 +8,12 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_wire::{FromWorker, PlanTime, Running, ToWorker};
 
 use super::reads::Reader;
 use super::{Action, Master};
 use crate::coordinator::{Input, Now};
 use crate::limits;
-use crate::wire::{FromWorker, PlanTime, Running, ToWorker};
 
 /// What waits, by the life of a worker that it is about.
 #[derive(Debug, Default)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use akrida_model::ids::RunId;
 use akrida_state::master_side::{HostAction, HostId};
+use akrida_wire::master_side::{FromHost, HostRequest, HostStatus, Segment, ToHost};
 
 use super::stream::{BufferFull, Stream};
-use crate::wire::master_side::{FromHost, HostRequest, HostStatus, Segment, ToHost};
 
 /// How often a host sends a heartbeat, and retries a claim or an action.
 pub const HEARTBEAT: Duration = Duration::from_millis(250);

@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use akrida_wire::master_side::Segment;
 use serde_bytes::ByteBuf;
-
-use crate::wire::master_side::Segment;
 
 /// Unacknowledged messages of one stream, in bytes.
 pub const BUFFER_BYTES_MAX: usize = 64 * 1_024 * 1_024;

@@ -6,9 +6,9 @@ use akrida_model::ids::RaftId;
 use akrida_replica::change::MemberChange;
 use akrida_replica::status::{MemberStatus, ReplicaStatus};
 use akrida_replica::stored::NamedMember;
+use akrida_wire::handshake::PeerHello;
 
 use super::ChangeError;
-use crate::wire::handshake::PeerHello;
 
 /// The group, as one master sees it now.
 #[derive(Clone, Copy, Debug)]

@@ -2,12 +2,12 @@
 
 use akrida_model::ids::{LogIndex, ProposalId, WorkerId};
 use akrida_state::master_side::HostId;
+use akrida_wire::master_side::ToHost;
+use akrida_wire::{Leadership, MasterEndpoint, ToWorker};
 use bytes::Bytes;
 
 use crate::coordinator::Now;
 use crate::master::{Done, Master, Outcome};
-use crate::wire::master_side::ToHost;
-use crate::wire::{Leadership, MasterEndpoint, ToWorker};
 
 /// The clocks and the I/O of a master. No method waits.
 pub trait Host<A, L> {

@@ -13,12 +13,12 @@ use akrida_model::ids::{Incarnation, RaftId, WorkerId};
 use akrida_replica::event::{Committed, LogEvent};
 use akrida_state::cluster_version;
 use akrida_state::command::Command;
+use akrida_wire::{MasterEndpoint, ToWorker};
+pub use host::{Downstream, Host, Notice};
+use links::Links;
 
 use crate::coordinator::{Now, Settings};
 use crate::master::{Action, Master};
-use crate::wire::{MasterEndpoint, ToWorker};
-pub use host::{Downstream, Host, Notice};
-use links::Links;
 
 /// The master cannot apply what the others apply. It must exit, or it would serve a different state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -4,12 +4,12 @@ use akrida_model::ids::{LogIndex, ProposalId};
 use akrida_state::master_side::HostId;
 use akrida_state::member::Member;
 use akrida_state::record::Record;
+use akrida_wire::Leadership;
+use akrida_wire::master_side::ToHost;
 use bytes::Bytes;
 
 use super::*;
 use crate::master::Outcome;
-use crate::wire::Leadership;
-use crate::wire::master_side::ToHost;
 
 #[derive(Default)]
 struct Recorder {

@@ -12,11 +12,11 @@ use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::Measurements;
 use akrida_state::command::StopReason;
 use akrida_state::rows::exchange::{RowExchange, RowReply};
+use akrida_wire::hooks::JobId;
+use akrida_wire::{Assignment, FromWorker, Running, ToWorker};
 
 use super::LoadOrder;
 use super::hooks::HookAction;
-use crate::wire::hooks::JobId;
-use crate::wire::{Assignment, FromWorker, Running, ToWorker};
 
 /// An input: something that happens to a worker.
 #[derive(Clone, Debug, PartialEq)]

@@ -6,12 +6,12 @@ use std::collections::VecDeque;
 
 use akrida_model::hooks::{HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::RunId;
+use akrida_wire::FromWorker;
+use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 use super::lease::Lease;
 use super::{Output, Stay, WorkerCore, say};
 use crate::limits;
-use crate::wire::FromWorker;
-use crate::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 /// What the engine is to do about hooks.
 #[derive(Clone, Debug, PartialEq)]

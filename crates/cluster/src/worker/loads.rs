@@ -8,11 +8,11 @@ use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::{IterationProgress, IterationTally};
+use akrida_wire::Assignment;
 
 use super::Output;
 use super::open_load::handover_us;
 use super::users::Users;
-use crate::wire::Assignment;
 
 /// What the engine is told of one load of a plan that has several.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,15 +28,6 @@ pub enum LoadOrder {
     End,
     /// Its iterations are scarce: keep few in stock.
     Ration,
-}
-
-impl Assignment {
-    /// The worker's part of one load, as if that were a run of its own.
-    #[must_use]
-    pub fn of_load(&self, load: &ClassLoad) -> Self {
-        let plan = self.plan.ends_at_us().map_or_else(|| load.plan().clone(), |end_us| load.plan().ended_at(end_us));
-        Self { plan, shares: load.shares(&self.shares), ..self.clone() }
-    }
 }
 
 /// The users of a worker in a run.

@@ -34,9 +34,7 @@ use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_state::worker::WorkerProfile;
-
-use crate::limits;
-use crate::wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
+use akrida_wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
 pub use hooks::HookAction;
 use hooks::HookJobs;
@@ -44,6 +42,8 @@ use lease::Lease;
 pub use loads::LoadOrder;
 use run::ActiveRun;
 use session::Session;
+
+use crate::limits;
 
 /// What a worker knows.
 #[derive(Debug)]

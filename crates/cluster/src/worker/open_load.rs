@@ -8,9 +8,8 @@ use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_state::limits;
+use akrida_wire::Assignment;
 use fastrand::Rng;
-
-use crate::wire::Assignment;
 
 const HANDOVER_US: u64 = limits::HANDOVER_AHEAD.as_micros() as u64;
 

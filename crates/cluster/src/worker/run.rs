@@ -12,6 +12,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_state::command::StopReason;
 use akrida_state::limits::HANDOVER_AHEAD;
+use akrida_wire::{Assignment, FromWorker, Running, ToWorker};
 
 use super::lease::Lease;
 use super::loads::Loads;
@@ -20,7 +21,6 @@ use super::rows::RowRequests;
 use super::sealing::{Pressure, Sealing};
 use super::{Output, Sealed};
 use crate::limits;
-use crate::wire::{Assignment, FromWorker, Running, ToWorker};
 
 /// A run that a worker takes part in.
 #[derive(Debug)]

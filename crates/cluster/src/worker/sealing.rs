@@ -4,11 +4,11 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::limits;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
+use akrida_wire::IntervalWidth;
+use akrida_wire::limits::INTERVAL_WIDTH_MAX_S;
 
 use super::Sealed;
 use super::meter::Meter;
-use crate::limits::INTERVAL_WIDTH_MAX_S;
-use crate::wire::IntervalWidth;
 
 const INTERVAL_US: u64 = limits::INTERVAL.as_micros() as u64;
 

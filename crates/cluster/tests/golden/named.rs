@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::body::{pack_named, unpack};
+use akrida_wire::body::{pack_named, unpack};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;

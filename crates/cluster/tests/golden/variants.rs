@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use akrida_cluster::wire::body::{pack, unpack};
+use akrida_wire::body::{pack, unpack};
 use serde::de::value::Error;
 use serde::de::{DeserializeOwned, Error as _, Visitor};
 use serde::{Deserializer, Serialize};

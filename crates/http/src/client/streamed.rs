@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::pin::pin;
 
-use akrida_scenario::stream::StreamFormat;
+use akrida_model::http::StreamFormat;
 
 use super::{Began, Client, Outcome, Session};
 use crate::connect::UserConnector;

@@ -1,7 +1,7 @@
 //! Removes the coding of a body while it comes. Each step yields a bounded piece, so a bomb takes no memory.
 
-use akrida_scenario::coding::{Coding, codings_of};
-use akrida_scenario::response::Headers;
+use akrida_model::http::coding::{Coding, codings_of};
+use akrida_model::http::headers::Headers;
 use brotli_decompressor::{BrotliDecompressStream, BrotliResult, BrotliState, StandardAlloc};
 use bytes::{Buf as _, BytesMut};
 use flate2::bufread::GzDecoder;

@@ -6,8 +6,8 @@ mod parser;
 use std::fmt;
 use std::time::Instant;
 
-use akrida_scenario::response::Headers;
-use akrida_scenario::stream::StreamFormat;
+use akrida_model::http::StreamFormat;
+use akrida_model::http::headers::Headers;
 use bytes::{Buf as _, Bytes};
 
 use self::decoder::Decoder;

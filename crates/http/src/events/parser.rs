@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use akrida_scenario::stream::StreamFormat;
+use akrida_model::http::StreamFormat;
 
 use crate::error::HttpError;
 use crate::limits::EVENT_BYTES_MAX;

@@ -7,8 +7,8 @@ use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::stats::recorder::Phases;
-use akrida_scenario::connection::ConnectionRules;
 use bytes::Bytes;
 use h2::client::ResponseFuture;
 use h2::{RecvStream, SendStream};

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use actix_http::uri::Authority;
-use akrida_scenario::connection::ConnectionRules;
+use akrida_model::http::connection::ConnectionRules;
 
 use crate::counts;
 use crate::open_connections::Counted;

@@ -18,8 +18,10 @@ use actix_rt::net::TcpStream;
 use actix_service::Service as _;
 use actix_tls::connect::Connection;
 use actix_tls::connect::rustls_0_23::TlsConnector;
-use akrida_scenario::dns::DnsPolicy;
+use akrida_model::http::dns::DnsPolicy;
 use bytes::Bytes;
+pub use framer::Regular;
+use framer::{Framer, Progress};
 use rustls::ClientConfig;
 use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
 
@@ -31,8 +33,6 @@ use crate::meter::PROBE_AFTER;
 use crate::open_connections::Counted;
 use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
-pub use framer::Regular;
-use framer::{Framer, Progress};
 
 const READ_BYTES: usize = 64 * 1024;
 

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use akrida_http::client::Client;
 use akrida_http::connect::Network;
 use akrida_http::{HttpOptions, Method};
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::ids::UserIndex;
-use akrida_scenario::connection::ConnectionRules;
 
 use super::play::{BOTH, OK, client_with, line_of, request};
 use super::server::{Server, answer, hold};

@@ -9,8 +9,8 @@ use akrida_http::error::GeneratorFault;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HttpOptions, KeptMax, Method};
+use akrida_model::http::connection::{ConnectionRules, HttpClient, Proxy};
 use akrida_model::ids::UserIndex;
-use akrida_scenario::connection::{ConnectionRules, HttpClient, Proxy};
 use akrida_tls::client::{self, TlsOptions};
 use tokio::net::TcpListener;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use akrida_http::Method;
 use akrida_http::request::Outgoing;
-use akrida_scenario::connection::HttpClient;
+use akrida_model::http::connection::HttpClient;
 use bytes::Bytes;
 
 use super::play::{BOTH, OK, client, gets, line_of, play, request};

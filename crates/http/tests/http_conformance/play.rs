@@ -9,8 +9,8 @@ use akrida_http::connect::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
+use akrida_model::http::connection::{ConnectionRules, HttpClient};
 use akrida_model::ids::UserIndex;
-use akrida_scenario::connection::{ConnectionRules, HttpClient};
 
 use super::server::{Server, Step};
 

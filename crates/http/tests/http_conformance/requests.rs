@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use akrida_http::request::Outgoing;
 use akrida_http::{HeaderName, HeaderValue, Method};
-use akrida_scenario::connection::HttpClient;
+use akrida_model::http::connection::HttpClient;
 use bytes::Bytes;
 
 use super::play::{BOTH, OK, client, line_of, request};

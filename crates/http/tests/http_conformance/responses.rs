@@ -1,6 +1,6 @@
 //! Responses: what both transports make of them.
 
-use akrida_scenario::connection::HttpClient;
+use akrida_model::http::connection::HttpClient;
 use proptest::prelude::*;
 
 use super::bodies::compressed;

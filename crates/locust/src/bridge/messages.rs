@@ -9,14 +9,14 @@ use std::time::Duration;
 use actix::{
     ActorFutureExt, AsyncContext, Context, Handler, Message, Recipient, ResponseActFuture, ResponseFuture, WrapFuture,
 };
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::context::UserSpec;
-use akrida_actors::user::exhausted::ExhaustedNotice;
 use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
 use akrida_samples::capture::RunCapture;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::UserSpec;
+use akrida_users::shared::exhausted::ExhaustedNotice;
 use tokio::sync::oneshot;
 
 use super::master_side::MasterSide;

@@ -17,14 +17,17 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
 use actix::{Actor, Addr, AsyncContext, Context, Handler, Recipient, SpawnHandle};
-use akrida_actors::clock::PlanClock;
-use akrida_actors::user::exhausted::ExhaustedNotice;
 use akrida_actors::worker::RunWarning;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_samples::capture::RunCapture;
 use akrida_state::command::StopReason;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::exhausted::ExhaustedNotice;
 use futures_util::FutureExt;
+use master_side::MasterSide;
+use messages::Spawned;
+use processes::Processes;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::limits;
@@ -33,9 +36,6 @@ use crate::message::to_worker::{File, ToWorker};
 use crate::session::assignment::Counts;
 use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
-use master_side::MasterSide;
-use messages::Spawned;
-use processes::Processes;
 
 /// Serves Locust processes for a worker.
 #[derive(Debug)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_cluster::master_side::stream::{BufferFull, Stream};
-use akrida_cluster::wire::master_side::Segment;
+use akrida_wire::master_side::Segment;
 
 use crate::limits;
 use crate::message::relayed;

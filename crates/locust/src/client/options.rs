@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
-use akrida_scenario::dns::DnsPolicy;
+use akrida_model::http::dns::DnsPolicy;
 
 /// How `self.client` of a locustfile sends.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

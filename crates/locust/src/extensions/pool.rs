@@ -4,9 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_actors::clock::PlanClock;
 use akrida_actors::engine::user_pool::{Taken, UserPool};
-use akrida_actors::user::context::{StopMode, UserSpec};
 use akrida_cluster::worker::Sealed;
 use akrida_feeders::RunFeeders;
 use akrida_model::ids::UserIndex;
@@ -14,6 +12,8 @@ use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_state::rows::exchange::RowReply;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
 use futures_util::future::{LocalBoxFuture, OptionFuture, join};
 
 use super::processes::Processes;

@@ -5,8 +5,8 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use akrida_actors::clock::monotonic_now;
-use akrida_actors::user::remote::{RemoteStatus, RemoteUser, RemoteUsers};
+use akrida_users::clock::monotonic_now;
+use akrida_users::shared::remote::{RemoteStatus, RemoteUser, RemoteUsers};
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::{Notify, mpsc};
 

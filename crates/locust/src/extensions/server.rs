@@ -7,8 +7,8 @@ use std::os::unix::net as blocking;
 use std::sync::Arc;
 
 use actix::ArbiterHandle;
-use akrida_actors::user::remote::RemoteStatus;
 use akrida_feeders::{NoRow, RowHolder, RunFeeders};
+use akrida_users::shared::remote::RemoteStatus;
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};

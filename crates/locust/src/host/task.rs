@@ -7,11 +7,12 @@ use std::future::pending;
 use std::time::{Duration, Instant};
 
 use akrida_cluster::master_side::host::HostSession;
-use akrida_cluster::wire::master_side::ToHost;
 use akrida_model::ids::Incarnation;
 use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
 use akrida_state::master_side::{HostAction, HostId};
+use akrida_wire::master_side::ToHost;
+use ending::Waiter;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 
@@ -24,7 +25,6 @@ use crate::limits;
 use crate::message::from_worker;
 use crate::python::controller::{Controller, LoadRequest};
 use crate::python::frames;
-use ending::Waiter;
 
 struct Task {
     options: HostOptions,

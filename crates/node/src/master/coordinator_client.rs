@@ -8,7 +8,7 @@ use akrida_web::ControlError;
 use tokio::time::timeout;
 
 /// Waits for an answer of the coordinator, but not without end. It fails when the coordinator has ended.
-pub(super) async fn answered<T, E>(asked: impl Future<Output = Result<T, E>>) -> Result<T, ControlError> {
+pub(crate) async fn answered<T, E>(asked: impl Future<Output = Result<T, E>>) -> Result<T, ControlError> {
     match timeout(limits::PROPOSAL_WAIT + Duration::from_secs(1), asked).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(_)) => Err(ControlError::Unavailable),
@@ -16,7 +16,7 @@ pub(super) async fn answered<T, E>(asked: impl Future<Output = Result<T, E>>) ->
     }
 }
 
-pub(super) fn control_error(error: CommandError) -> ControlError {
+pub(crate) fn control_error(error: CommandError) -> ControlError {
     match error {
         CommandError::Refused(refusal) => ControlError::Refused(refusal),
         CommandError::NotLeading => ControlError::NotLeader,

@@ -26,7 +26,7 @@ use crate::limits;
 const FREEZE: &str = "sleep \"$0\"; kill -STOP \"$1\"; sleep \"$2\"; kill -CONT \"$1\"";
 
 /// What a master may be ordered to suffer.
-pub(super) struct Drills {
+pub(crate) struct Drills {
     name: String,
     is_enabled: bool,
     is_supervised: bool,
@@ -36,7 +36,7 @@ pub(super) struct Drills {
 }
 
 impl Drills {
-    pub(super) fn new(
+    pub(crate) fn new(
         config: &MasterConfig,
         coordinator: Addr<CoordinatorActor>,
         partition_switch: PartitionSwitch,
@@ -51,22 +51,22 @@ impl Drills {
         }
     }
 
-    pub(super) fn is_enabled(&self) -> bool {
+    pub(crate) fn is_enabled(&self) -> bool {
         self.is_enabled
     }
 
     /// What everything goes through that reaches or leaves this master.
-    pub(super) fn partition_switch(&self) -> &PartitionSwitch {
+    pub(crate) fn partition_switch(&self) -> &PartitionSwitch {
         &self.partition_switch
     }
 
     /// Whether this master was told to end only to be started again.
-    pub(super) fn is_to_start_again(&self) -> bool {
+    pub(crate) fn is_to_start_again(&self) -> bool {
         self.is_to_start_again.load(Ordering::Relaxed)
     }
 
     /// Begins with a fault shortly after the answer.
-    pub(super) async fn suffer(&self, fault: Fault) -> Result<FaultBegins, ControlError> {
+    pub(crate) async fn suffer(&self, fault: Fault) -> Result<FaultBegins, ControlError> {
         if !self.is_enabled {
             let reason =
                 format!("{} does not allow drills: its configuration needs master.drills.enabled: true", self.name);

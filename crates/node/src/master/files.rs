@@ -8,8 +8,6 @@ use akrida_cluster::chunks::{
     self, ChunkDisk, Fetch, Gathering, Query, Replication, ReplicationError, Request, Unobtainable,
 };
 use akrida_cluster::limits::CHUNKS_COMPARED_MAX;
-use akrida_cluster::wire::body::{pack, unpack};
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_run::bundle_file::LargeFile;
 use akrida_storage::status::RaftStatus;
@@ -17,6 +15,8 @@ use akrida_transport::chunks::questions::Questions;
 use akrida_transport::chunks::store::{ChunkError, ChunkStore};
 use akrida_transport::peers::{PeerFrameKind, Peers};
 use akrida_web::ControlError;
+use akrida_wire::body::{pack, unpack};
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
 use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use serde_bytes::ByteBuf;
@@ -26,7 +26,7 @@ use tokio::task::spawn_blocking;
 use crate::limits;
 
 /// The chunks of a master, and its way to those of the others.
-pub(super) struct Files {
+pub(crate) struct Files {
     store: Arc<ChunkStore>,
     peers: Peers,
     raft: watch::Receiver<RaftStatus>,
@@ -36,18 +36,18 @@ pub(super) struct Files {
 }
 
 impl Files {
-    pub(super) fn new(store: Arc<ChunkStore>, peers: Peers, raft: watch::Receiver<RaftStatus>) -> Self {
+    pub(crate) fn new(store: Arc<ChunkStore>, peers: Peers, raft: watch::Receiver<RaftStatus>) -> Self {
         let turns = Arc::new(Semaphore::new(limits::CHUNK_QUESTIONS_MAX));
         Self { store, peers, raft, questions: Questions::default(), turns }
     }
 
     /// The content of a file whose chunks are here.
-    pub(super) fn read(&self, file: &ChunkedFile) -> io::Result<Vec<u8>> {
+    pub(crate) fn read(&self, file: &ChunkedFile) -> io::Result<Vec<u8>> {
         file_of(file, |chunk| self.store.read(chunk))
     }
 
     /// A chunk, from this disk or another master's; `None` if no master that answers has it.
-    pub(super) async fn read_chunk(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ControlError> {
+    pub(crate) async fn read_chunk(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ControlError> {
         // Reading removes a damaged chunk, so that it is fetched.
         if let Some(content) = self.read_here(chunk).await? {
             return Ok(Some(content));
@@ -66,7 +66,7 @@ impl Files {
     }
 
     /// Takes in the files of this machine that the scenario of this master names.
-    pub(super) async fn take_in(&self, files: Vec<LargeFile>) -> anyhow::Result<()> {
+    pub(crate) async fn take_in(&self, files: Vec<LargeFile>) -> anyhow::Result<()> {
         let store = Arc::clone(&self.store);
         let taken = spawn_blocking(move || -> anyhow::Result<()> {
             for file in &files {
@@ -82,7 +82,7 @@ impl Files {
     }
 
     /// Those of these chunks that no master has which answers.
-    pub(super) async fn lacking(&self, chunks: &[ChunkHash]) -> Result<Vec<ChunkHash>, ControlError> {
+    pub(crate) async fn lacking(&self, chunks: &[ChunkHash]) -> Result<Vec<ChunkHash>, ControlError> {
         let mut lacking = self.lacking_here(chunks).await?;
         let sources = chunks::sources(self.raft.borrow().group.as_ref());
         for master in sources {
@@ -97,13 +97,13 @@ impl Files {
     }
 
     /// Keeps a chunk. A majority of the masters has it on disk when this returns.
-    pub(super) async fn keep(&self, chunk: ChunkHash, content: Bytes) -> Result<(), ControlError> {
+    pub(crate) async fn keep(&self, chunk: ChunkHash, content: Bytes) -> Result<(), ControlError> {
         self.keep_here(chunk, content).await?;
         self.secure(&[chunk]).await
     }
 
     /// Has a majority of the masters, this one among them, have these chunks on disk.
-    pub(super) async fn secure(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
+    pub(crate) async fn secure(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
         if chunks.is_empty() {
             return Ok(());
         }
@@ -135,12 +135,12 @@ impl Files {
     }
 
     /// How many damaged chunks were removed here.
-    pub(super) fn damaged(&self) -> u64 {
+    pub(crate) fn damaged(&self) -> u64 {
         self.store.damaged()
     }
 
     /// Fetches those of these chunks from other masters that are not here.
-    pub(super) async fn gather(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
+    pub(crate) async fn gather(&self, chunks: &[ChunkHash]) -> Result<(), ControlError> {
         let mut gathering = Gathering::new(self.lacking_here(chunks).await?);
         let mut in_flight = FuturesUnordered::new();
         loop {
@@ -196,7 +196,7 @@ impl Files {
     }
 
     /// Removes chunks that nothing needs any more.
-    pub(super) async fn tidy(&self, needed: BTreeSet<ChunkHash>) {
+    pub(crate) async fn tidy(&self, needed: BTreeSet<ChunkHash>) {
         let store = Arc::clone(&self.store);
         match spawn_blocking(move || store.tidy(&needed)).await {
             Ok(Ok(removed)) if removed > 0 => tracing::info!(removed, "removed unused chunks of data files"),
@@ -211,7 +211,7 @@ impl Files {
     }
 
     /// Another master has asked or answered. Called from the thread of the links, on which nothing may wait.
-    pub(super) fn hear(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
+    pub(crate) fn hear(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
         let message: ChunkMessage = match unpack(body) {
             Ok(message) => message,
             Err(error) => return tracing::warn!(%from, %error, "invalid request from another master"),

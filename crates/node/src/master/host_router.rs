@@ -4,15 +4,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use actix::Recipient;
 use akrida_cluster::limits::HOST_LINK_CAPACITY;
-use akrida_cluster::wire::body::unpack;
-use akrida_cluster::wire::master_side::Forwarded;
 use akrida_coordinator::master_side::{FromHost, HostLink, HostMessage, HostRoute, HostRoutes};
 use akrida_storage::status::RaftStatus;
 use akrida_transport::peers::Peers;
+use akrida_wire::body::unpack;
+use akrida_wire::master_side::Forwarded;
 use tokio::sync::{mpsc, watch};
 
 /// One master's part in the routing. A message makes at most one hop, and is dropped while there is no leader.
-pub(super) struct HostRouter {
+pub(crate) struct HostRouter {
     coordinator: Recipient<HostMessage>,
     peers: Peers,
     raft: watch::Receiver<RaftStatus>,
@@ -24,7 +24,7 @@ pub(super) struct HostRouter {
 
 impl HostRouter {
     /// Starts on the calling thread's runtime.
-    pub(super) fn start(coordinator: Recipient<HostMessage>, peers: Peers, raft: watch::Receiver<RaftStatus>) -> Self {
+    pub(crate) fn start(coordinator: Recipient<HostMessage>, peers: Peers, raft: watch::Receiver<RaftStatus>) -> Self {
         let (forwarded, mut requests) = mpsc::channel(HOST_LINK_CAPACITY);
         let recipient = coordinator.clone();
         actix_rt::spawn(async move {
@@ -36,7 +36,7 @@ impl HostRouter {
     }
 
     /// Attaches a host to this master, on the calling thread's runtime.
-    pub(super) fn link(self: &Arc<Self>) -> HostLink {
+    pub(crate) fn link(self: &Arc<Self>) -> HostLink {
         let (link, mut requests, route) = HostLink::open();
         let router = Arc::clone(self);
         actix_rt::spawn(async move {
@@ -58,7 +58,7 @@ impl HostRouter {
     }
 
     /// Handles a frame of another master. Never waits.
-    pub(super) fn receive(&self, from: &Arc<str>, body: &[u8]) {
+    pub(crate) fn receive(&self, from: &Arc<str>, body: &[u8]) {
         match unpack(body) {
             Ok(Forwarded::ToLeader(message)) => {
                 let (peers, follower) = (self.peers.clone(), Arc::clone(from));

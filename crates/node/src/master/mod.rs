@@ -1,41 +1,16 @@
 //! A master: the Raft group, the links, the coordinator and the web port, joined. For a run on one machine there is only
 //! one, and a worker in the same process.
 
-mod access;
-mod autostart;
-mod autostart_run;
-mod browser_runs;
-mod changes;
 mod control;
-mod coordinator;
 mod coordinator_client;
-mod data_in_place;
-mod disk;
 mod drills;
-mod elections;
-mod embedded_worker;
-mod event_log;
+mod duties;
 mod files;
-mod files_reconciler;
-mod followed;
 mod host_router;
-mod huge_pages;
-mod intent;
-mod links;
-mod master_side;
-mod members;
-mod offer;
-mod ordered_shutdown;
-mod placement;
-mod quorum;
-mod reconciler;
-mod resource_usage;
+mod membership;
+mod runs;
+mod startup;
 mod status;
-mod steady_clock;
-mod warnings;
-mod watched;
-mod webhooks;
-mod welcome;
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -49,8 +24,7 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_report::live::LogLines;
-use akrida_run::runnable::{Origin, ReadLarge};
-use akrida_state::command::WorkerPolicy;
+use akrida_run::runnable::Origin;
 use akrida_storage::status::Phase;
 use akrida_storage::store::{Identity, LogStore};
 use akrida_storage::{RaftHandle, RaftThread};
@@ -63,20 +37,23 @@ use akrida_transport::session::Attachments;
 use akrida_web::{BuildSpec, ClusterHandle, Https, WebServer, WebSetup};
 use anyhow::{Context, bail};
 
-use self::autostart_run::RunMode;
-pub use self::autostart_run::purpose;
 use self::control::{Control, PeerStatus};
-use self::embedded_worker::EmbeddedWorker;
+use self::duties::files_reconciler::FilesReconciler;
+use self::duties::reconciler::Reconciler;
+use self::duties::watched::Watching;
+use self::duties::webhooks::{WebhookSender, Webhooks};
 use self::files::Files;
-use self::files_reconciler::FilesReconciler;
 use self::host_router::HostRouter;
-use self::links::{RaftInbound, RaftOutbound};
-pub use self::members::member_of;
-pub use self::placement::FILES;
-use self::placement::Placement;
-use self::reconciler::Reconciler;
-use self::watched::Watching;
-use self::webhooks::{WebhookSender, Webhooks};
+use self::membership::members;
+pub use self::membership::members::member_of;
+use self::runs::autostart_run::RunMode;
+pub use self::runs::autostart_run::purpose;
+use self::runs::{distribution, large_files};
+use self::startup::embedded_worker::EmbeddedWorker;
+use self::startup::links::{self, RaftInbound, RaftOutbound};
+pub use self::startup::placement::FILES;
+use self::startup::placement::Placement;
+use self::startup::{coordinator, huge_pages, welcome};
 use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
@@ -368,15 +345,4 @@ fn build_spec(config: &MasterConfig, control: &Arc<Control>, part: &RunMode) -> 
         spec.capture = spec.capture.or(&defaults);
         Ok(spec)
     })
-}
-
-/// Reads large files of scenarios from this master's disk.
-fn large_files(control: &Arc<Control>) -> ReadLarge {
-    let files = Arc::clone(control.files());
-    Arc::new(move |file| files.read(file))
-}
-
-/// How runs use workers that do not say so themselves.
-fn distribution(config: &MasterConfig) -> WorkerPolicy {
-    WorkerPolicy { strategy: config.strategy, on_loss: config.on_loss, ..WorkerPolicy::default() }
 }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use akrida_criteria::threshold::quantity::{Quantity, Unit};
+use akrida_criteria::threshold::result::Verdict;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics, StreamMetric};
-use akrida_model::threshold::quantity::{Quantity, Unit};
-use akrida_model::threshold::result::Verdict;
 use akrida_state::view::{EndpointView, RunView, Status, validity};
 
 use super::proto::{self, CUMULATIVE, Metric};

@@ -1,9 +1,9 @@
 //! The bodies of webhooks.
 
+use akrida_criteria::threshold::quantity::Unit;
+use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
-use akrida_model::threshold::quantity::Unit;
-use akrida_model::threshold::result::ThresholdResult;
 use akrida_report::numbers::grouped;
 use akrida_report::{summary, utc};
 use akrida_state::view::{RunView, Status};
@@ -90,7 +90,7 @@ fn escape_for_slack(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::threshold::result::{Verdict, Violation};
+    use akrida_criteria::threshold::result::{Verdict, Violation};
 
     use super::*;
 

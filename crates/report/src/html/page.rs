@@ -1,9 +1,9 @@
 //! The texts that the template of the report shows, ready to print.
 
+use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
-use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use akrida_state::view::{ArrivalsView, EndpointView, ErrorView, ExceptionView, RunView};
 use serde::Serialize;
 

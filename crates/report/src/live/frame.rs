@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::limits::CURRENT_WINDOW;
-use akrida_model::threshold::result::{ThresholdResult, Verdict};
 use akrida_state::view::{EndpointView, RunView, Status, validity};
 
 use super::figures::{clock, count, max_ms, percent, quantile_ms, rate, sparkline};

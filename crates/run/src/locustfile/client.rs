@@ -6,11 +6,11 @@ use std::sync::Arc;
 use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
-use akrida_cluster::wire::Assignment;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_locust::client::ClientOptions;
 use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
+use akrida_wire::Assignment;
 use anyhow::ensure;
 use url::Url;
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use akrida_actors::user::functions;
 use akrida_locust::python::outline::{DataFile, Outline};
 use akrida_model::bundle::Bundle;
 use akrida_scenario::data::Feeder;
 use akrida_scenario::{Format, Problem, Source, native};
+use akrida_users::session::functions;
 use anyhow::{Context, anyhow};
 use serde_json::Value;
 

@@ -22,7 +22,6 @@ use std::time::Duration;
 
 use actix::Addr;
 use akrida_actors::engine::user_pool::ExternalRunner;
-use akrida_actors::user::functions;
 use akrida_api::RunParams;
 use akrida_locust::bridge::Bridge;
 use akrida_locust::external_runner::{self, LocustRunner, Processes};
@@ -35,6 +34,7 @@ use akrida_scenario::data::Feeder;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_scenario::select::{Selected, select};
+use akrida_users::session::functions;
 use anyhow::{Context, anyhow, bail, ensure};
 
 pub use self::loading::read;

@@ -58,7 +58,7 @@ impl Table {
         let cell = self.cell(row, column)?;
         match self.kind {
             CellKind::Text => Some(Value::from(cell)),
-            CellKind::Json => crate::value::json::read(cell),
+            CellKind::Json => akrida_template::value::json::read(cell),
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
+use akrida_template::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
@@ -13,7 +14,6 @@ use super::cursor::{Cursor, Object};
 use super::keys::{BODY_FILE, PART};
 use crate::limits::SENT_FILE_BYTES_MAX;
 use crate::model::{Body, Part, PartContent, ValueTemplate};
-use crate::template::Template;
 
 const KINDS: &[&str] = &["json", "form", "multipart", "body"];
 

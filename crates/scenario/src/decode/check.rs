@@ -2,6 +2,7 @@
 
 use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::document::problem::shown;
+use akrida_template::Template;
 use regex::Regex;
 
 use super::Decoder;
@@ -11,7 +12,6 @@ use crate::check::{Check, Comparison, HeaderExpectation, JsonExpectation, Status
 use crate::json_query::JsonQuery;
 use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
 use crate::model::ValueTemplate;
-use crate::template::Template;
 
 const STATUS: &str = "a status such as `404`, a class such as `2xx` or a range such as `200..299`";
 

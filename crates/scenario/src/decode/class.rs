@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::threshold::Threshold;
 use akrida_model::class_change::weight_milli;
 use akrida_model::document::node::{Entry, NodeValue};
+use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{USERS_MAX, WEIGHT_MAX};
-use akrida_model::threshold::Threshold;
 use akrida_model::validity_limits::ValidityLimits;
 
 use super::Decoder;
@@ -14,7 +15,6 @@ use super::cursor::{Cursor, Object};
 use super::data::InReach;
 use super::keys::{CLASS, SCENARIO, SETTINGS};
 use super::values::{Named, overridden};
-use crate::connection::ConnectionRules;
 use crate::hooks::Hooks;
 use crate::model::{Iterations, Load, RequestDefaults, Task, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime};
 use crate::native::Settings;

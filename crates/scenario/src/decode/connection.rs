@@ -4,13 +4,14 @@ use core::net::IpAddr;
 use std::sync::Arc;
 
 use akrida_model::document::problem::shown;
+use akrida_model::http::connection::{ConnectionRules, HttpClient, Proxy, check_socket_path};
+use akrida_model::http::dns::DnsPolicy;
+use akrida_model::limits::CONNECTION_AGE_MAX;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::keys::CONNECTION;
-use crate::connection::{ConnectionRules, HttpClient, Proxy, check_socket_path};
-use crate::dns::DnsPolicy;
-use crate::limits::{CONNECTION_AGE_MAX, SOURCES_MAX};
+use crate::limits::SOURCES_MAX;
 
 const CLIENT: &str = "`builtin` or `awc`";
 

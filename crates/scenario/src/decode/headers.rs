@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use akrida_model::document::node::NodeValue;
+use akrida_template::Template;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::values::{Named, overridden};
 use crate::model::RequestDefaults;
-use crate::template::Template;
 
 /// Headers by name, each with the values of its lines.
 #[derive(Default)]

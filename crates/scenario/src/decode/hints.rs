@@ -1,10 +1,10 @@
 //! Finds what templates need to know of variables, which may be set further down in the file than they are used.
 
 use akrida_model::document::node::{Entry, Node, NodeValue};
+use akrida_template::VariableHints;
+use akrida_template::value::number;
 
 use crate::json_query::JsonQuery;
-use crate::template::VariableHints;
-use crate::value::number;
 
 /// Looks through a document that is not yet decoded.
 pub(super) fn collect(document: &Node) -> VariableHints {

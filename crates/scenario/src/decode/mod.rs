@@ -40,6 +40,12 @@ use std::sync::Arc;
 use akrida_model::bundle::FileContent;
 use akrida_model::document::node::Node;
 use akrida_model::stats::metrics::MetricKinds;
+use akrida_template::Templates;
+use cursor::Cursor;
+use data::Tables;
+use default_steps::DefaultSteps;
+use names::Names;
+use tasks::NamedSets;
 
 use crate::ReadFile;
 use crate::data::Feeder;
@@ -48,12 +54,6 @@ use crate::model::Scenario;
 use crate::native::Settings;
 use crate::problem::{Problem, Problems};
 use crate::step_kind::{SharedByType, StepRegistration};
-use crate::template::Templates;
-use cursor::Cursor;
-use data::Tables;
-use default_steps::DefaultSteps;
-use names::Names;
-use tasks::NamedSets;
 
 /// What decoding needs at hand.
 struct Decoder<'n> {

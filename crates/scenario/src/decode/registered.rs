@@ -6,6 +6,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_template::Template;
+
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{Keys, StepKeys};
@@ -15,7 +17,6 @@ use crate::extract::Extract;
 use crate::model::{Method, Request, Step, ValueTemplate};
 use crate::problem::{Position, Problems};
 use crate::step_kind::StepRegistration;
-use crate::template::Template;
 
 impl<'n> Decoder<'n> {
     /// These kinds of steps and the registered ones.

@@ -7,13 +7,13 @@ use akrida_model::document::problem::shown;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::http_token::is_token;
 use akrida_model::url_credentials::url_without_login;
+use akrida_template::Template;
 use url::Url;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{REQUEST_LINE, REQUEST_STEP};
 use crate::model::{Body, Method, Request};
-use crate::template::Template;
 
 const REQUEST_TEXT: &str = "`/path`, a URL, or `METHOD /path`";
 

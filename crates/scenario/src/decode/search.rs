@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use akrida_model::search::spec::SearchSpec;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::ratio_ppm;
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::parse::ratio_ppm;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use akrida_model::document::node::{Entry, NodeValue};
+use akrida_template::{Condition, Template};
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use super::keys::{STEPS, StepKeys};
 use crate::limits::REPEAT_MAX;
 use crate::model::Step;
-use crate::template::{Condition, Template};
 
 impl<'n> Decoder<'n> {
     /// A list of steps that may be empty.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_model::document::node::NodeValue;
+use akrida_model::http::StreamFormat;
 use akrida_model::limits::WAIT_MAX;
 use akrida_model::stats::metrics::StreamMetric;
 
@@ -12,7 +13,7 @@ use super::keys::{EVENT_MATCH, STREAM};
 use crate::check::Check;
 use crate::limits::STREAM_EVENTS_MAX;
 use crate::model::Step;
-use crate::stream::{EventMatch, StreamFormat, StreamRules, StreamedRequest};
+use crate::stream::{EventMatch, StreamRules, StreamedRequest};
 
 const FORMATS: &[(&str, StreamFormat)] = &[("sse", StreamFormat::Sse), ("ndjson", StreamFormat::Ndjson)];
 

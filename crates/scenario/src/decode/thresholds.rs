@@ -1,9 +1,9 @@
 //! `thresholds`: texts, or objects that also say when to judge and whether to stop the run.
 
+use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::document::node::NodeValue;
 use akrida_model::limits::THRESHOLD_SPAN_MAX;
-use akrida_model::threshold::Threshold;
-use akrida_model::threshold::parse::{Options, parse};
 
 use super::Decoder;
 use super::cursor::Cursor;

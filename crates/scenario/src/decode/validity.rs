@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::threshold::parse::ratio_ppm;
+use akrida_criteria::threshold::parse::ratio_ppm;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
 
 use super::Decoder;

@@ -7,14 +7,14 @@ use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::http_token::is_token;
+use akrida_template::value::number;
+use akrida_template::{Parsed, Template, TemplateError};
 use minijinja::Value;
 use minijinja::value::Serde;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use crate::model::ValueTemplate;
-use crate::template::{Parsed, Template, TemplateError};
-use crate::value::number;
 
 /// Values with names, in the order of the file.
 pub(super) type Named<T> = Vec<(Arc<str>, T)>;

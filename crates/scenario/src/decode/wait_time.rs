@@ -5,13 +5,13 @@ use std::time::Duration;
 use akrida_model::document::duration_of;
 use akrida_model::document::problem::shown;
 use akrida_model::limits::WAIT_MAX;
+use akrida_template::Template;
 
 use super::Decoder;
 use super::cursor::Cursor;
 use super::load::rate_per_s;
 use crate::limits::USER_RATE_MAX_PER_S;
 use crate::model::{Step, WaitTime};
-use crate::template::Template;
 
 const ALLOWED: &str = "`2s`, `1s..5s`, `pacing 5s`, `throughput 10/s` or `poisson 2/s`";
 const ALLOWED_IN_STEP: &str = "`2s`, `1s..5s` or `poisson 2/s`";

@@ -1,6 +1,7 @@
 //! WebSocket steps.
 
 use akrida_model::document::node::NodeValue;
+use akrida_template::Template;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
@@ -8,7 +9,6 @@ use super::keys::{WEBSOCKET_MATCH, WEBSOCKET_ONLY_STEPS, WEBSOCKET_STEP, websock
 use super::request::{as_written, empty_request};
 use crate::check::Check;
 use crate::model::{Method, Request};
-use crate::template::Template;
 use crate::websocket::{Expectation, METHOD, WebSocket, WebSocketStep, bytes_of};
 
 impl<'n> Decoder<'n> {

@@ -1,12 +1,13 @@
 //! Compares the outline with the full parse.
 
+use akrida_model::http::headers::Headers;
 use proptest::prelude::*;
 use serde_json::Value;
 
 use super::*;
 use crate::body::ParsedBody;
 use crate::json_query::JsonQuery;
-use crate::response::{Headers, ResponseView};
+use crate::response::ResponseView;
 
 struct NoHeaders;
 
@@ -28,7 +29,7 @@ fn view(body: &[u8]) -> ResponseView<'_> {
 fn both(body: &[u8], query: &str) -> [Result<Option<String>, String>; 2] {
     let query = JsonQuery::parse(query).expect("valid");
     let parsed_whole = ParsedBody::of(&view(body)).json().map(|document| query.find(document));
-    let as_json = |found: Option<minijinja::Value>| found.map(|value| crate::value::json::to_string(&value));
+    let as_json = |found: Option<minijinja::Value>| found.map(|value| akrida_template::value::json::to_string(&value));
     [ParsedBody::of(&view(body)).find(&query).map(as_json), parsed_whole.map(as_json)]
 }
 

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::master_side::HostStatus;
 use akrida_model::ids::RunId;
 use akrida_state::command::Command;
 use akrida_state::master_side::{HostAction, HostId};
 use akrida_state::run::Run;
+use akrida_wire::master_side::HostStatus;
 
 use super::{Counts, Invariant};
 

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_cluster::wire::ToWorker;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_state::ClusterState;
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::ToWorker;
 
 use super::{Counts, Invariant};
 use crate::worker::engine::Open;

@@ -23,16 +23,13 @@ pub(crate) mod verdicts;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use actions::ActionWatch;
 use akrida_cluster::master::Done;
-use akrida_cluster::wire::ToWorker;
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
-
-use crate::clock::SECOND;
-use crate::master::host::Asker;
-use actions::ActionWatch;
+use akrida_wire::ToWorker;
 use arrivals::ArrivalWatch;
 use autostart::AutostartWatch;
 use chunks::ChunkWatch;
@@ -47,6 +44,9 @@ use sharing::SharingWatch;
 use slots::SlotWatch;
 use terms::TermWatch;
 use verdicts::VerdictWatch;
+
+use crate::clock::SECOND;
+use crate::master::host::Asker;
 
 /// A rule of the whole cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,11 +8,11 @@ use akrida_cluster::autostart::{
 };
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::master::{CommandError, Outcome};
-use akrida_cluster::wire::handshake::PeerHello;
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_replica::status::ReplicaStatus;
 use akrida_state::cluster_version;
 use akrida_state::command::{Command, RunSpec};
+use akrida_wire::handshake::PeerHello;
 
 use super::Master;
 use super::host::Asker;

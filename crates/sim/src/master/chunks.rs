@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use akrida_cluster::chunks::{ChunkDisk, Fetch, Gathering, Inventory, Query, Reconciler, Replication, Request, answer};
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_model::chunks::ChunkHash;
 use akrida_replica::status::ReplicaStatus;
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
 
 use crate::bugs::Bug;
 use crate::clock::SECOND;

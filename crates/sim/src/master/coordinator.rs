@@ -2,13 +2,13 @@
 
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::master::{Master, Outcome};
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::wiring::Wiring;
 use akrida_model::ids::Incarnation;
 use akrida_replica::event::{Committed, LogEvent};
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch};
 use akrida_state::record::Record;
+use akrida_wire::{FromWorker, ToWorker};
 use bytes::Bytes;
 
 use super::Process;

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::master::{Master, Outcome};
-use akrida_cluster::wire::master_side::ToHost;
 use akrida_cluster::wiring::{Downstream, Host, Notice};
 use akrida_model::ids::{LogIndex, ProposalId, RunId, WorkerId};
 use akrida_state::master_side::HostId;
 use akrida_state::run::RunPhase;
+use akrida_wire::master_side::ToHost;
 use bytes::Bytes;
 
 use super::raft::Inbox;

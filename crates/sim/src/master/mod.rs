@@ -16,7 +16,6 @@ use std::sync::Arc;
 
 use akrida_cluster::coordinator::Now;
 use akrida_cluster::membership::roster::NOT_JOINED;
-use akrida_cluster::wire::Leadership;
 use akrida_cluster::wiring::Wiring;
 use akrida_model::ids::{RaftId, RunId};
 use akrida_replica::event::LogEvent;
@@ -24,6 +23,7 @@ use akrida_replica::stored::{NamedMember, Stored};
 use akrida_replica::ticks::TickClock;
 use akrida_replica::{Replica, ReplicaConfig, limits};
 use akrida_state::member::Member;
+use akrida_wire::Leadership;
 
 use self::autostart::Autostart;
 use self::chunks::Transfers;

@@ -1,9 +1,9 @@
 //! A worker's setups, refreshes and teardowns: each takes a while, and some fail.
 
-use akrida_cluster::wire::ToWorker;
-use akrida_cluster::wire::hooks::{HookMessage, HookOrder, JobId};
 use akrida_cluster::worker::{HookAction, Input};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
+use akrida_wire::ToWorker;
+use akrida_wire::hooks::{HookMessage, HookOrder, JobId};
 
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::{LoadOrder, RunEvent};
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::rows::iterations::{IterationPool, IterationStock, IterationTally, Turn};
+use akrida_wire::Assignment;
 
 use crate::bugs::Bug;
 use crate::event::WorkerEvent;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::Leadership;
 use akrida_cluster::worker::Input;
 use akrida_cluster::worker::leader::Leader;
+use akrida_wire::Leadership;
 
 use crate::links::{ConnectionId, Down};
 

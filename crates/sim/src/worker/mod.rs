@@ -13,11 +13,13 @@ mod open_model;
 mod rows;
 mod users;
 
-use akrida_cluster::wire::hooks::JobId;
-use akrida_cluster::wire::{FromWorker, ToWorker};
 use akrida_cluster::worker::{Input, Output, WorkerCore};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_wire::hooks::JobId;
+use akrida_wire::{FromWorker, ToWorker};
+use engine::Load;
+use masters::Masters;
 
 use crate::bugs::Bug;
 use crate::clock::{Clock, MS, Monotonic, SECOND};
@@ -25,8 +27,6 @@ use crate::event::{Event, Node, WorkerEvent};
 use crate::invariants::ledger::SealedBy;
 use crate::links::{ConnectionId, Up};
 use crate::world::World;
-use engine::Load;
-use masters::Masters;
 
 /// A worker by its place.
 #[derive(Debug)]

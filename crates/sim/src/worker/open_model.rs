@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad, handover_us, served_from_us};
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, LatePolicy};
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Arrivals;
+use akrida_wire::Assignment;
 
 /// Enough for arrivals to be shared within a worker.
 const ARBITERS: u64 = 2;
@@ -85,7 +85,7 @@ impl OpenModel {
     /// No arrivals yet; `None` in the closed model.
     pub(crate) fn new(assignment: &Assignment) -> Option<Self> {
         let of_load = assignment.plan.loads().iter().find(|load| load.plan().arrivals().is_some()).cloned();
-        let assignment = of_load.as_ref().map_or_else(|| assignment.clone(), |load| assignment.of_load(load));
+        let assignment = of_load.as_ref().map_or_else(|| assignment.clone(), |load| assignment.for_load(load));
         let numbered = |load: OpenLoad| if of_load.is_some() { load.numbered(0) } else { load };
         // Arrivals at even gaps need no random numbers.
         let load =

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::wire::Assignment;
 use akrida_cluster::worker::RunEvent;
 use akrida_feeders::stock::{self, Per, RowStock, Source, StockKind, StockSpec};
 use akrida_model::rows::ranges::{RowRange, RowSet};
+use akrida_wire::Assignment;
 
 use super::engine::Load;
 use crate::bugs::Bug;

@@ -1,7 +1,7 @@
+use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::result::{Verdict, Violation};
 use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::histogram::Histogram;
-use akrida_model::threshold::parse::{Options, parse};
-use akrida_model::threshold::result::{Verdict, Violation};
 
 use super::*;
 use crate::view::RunView;

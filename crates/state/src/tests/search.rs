@@ -1,15 +1,14 @@
 //! A capacity search in the log. Each entry is also applied by a replica restored from a snapshot, as by a new leader.
 
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::result::Verdict;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
-use akrida_model::search::spec::SearchSpec;
-use akrida_model::threshold::parse::{Options, parse};
-use akrida_model::threshold::result::Verdict;
 
 use super::*;
 use crate::command::StopReason;
-use crate::view::RunView;
 use crate::view::search::Outcome;
-use crate::view::validity;
+use crate::view::{RunView, validity};
 
 const SECOND: u64 = 1_000_000;
 

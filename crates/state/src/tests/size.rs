@@ -1,9 +1,9 @@
 //! The state is sent to other masters as one message, so it must never outgrow one.
 
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::limits::{CURRENT_WINDOW, ENDPOINTS_LEGACY, LATENCY_DIGITS, PHASE_DIGITS, WATERMARK_WAIT};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::EndpointMeasurements;
-use akrida_model::threshold::parse::{Options, parse};
 
 use super::*;
 use crate::limits::{FRAME_BYTES_MAX, HISTORY_BYTES_MAX};

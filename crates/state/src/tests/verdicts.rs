@@ -1,9 +1,9 @@
 //! Verdicts from the statistics of a run of 60 s, in which `/` is answered every second.
 
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting, WithinTimeout};
-use akrida_model::threshold::parse::{Options, parse};
 
 use super::*;
 use crate::command::StopReason;

@@ -1,9 +1,9 @@
-use akrida_model::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::parse::{Options, parse};
 
 use super::*;
 use crate::command::StopReason;
-use crate::webhooks::WebhookEvent::{RunEnded, ThresholdMissed};
-use crate::webhooks::{AttemptOutcome, DeliveryCounts, Subscription, WebhookChange, WebhookEvent};
+use crate::webhooks::WebhookEvent::{self, RunEnded, ThresholdMissed};
+use crate::webhooks::{AttemptOutcome, DeliveryCounts, Subscription, WebhookChange};
 
 fn subscribe(log: &mut Log, wanted: &[(&str, WebhookEvent)]) {
     let wanted = wanted.iter().map(|(name, event)| Subscription { webhook: (*name).into(), event: *event });

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
-use akrida_model::threshold::parse::{Options, parse};
-use akrida_model::threshold::result::ThresholdResult;
 
 use super::{Gate, is_of_listener, list};
 use crate::command::StopReason;

@@ -1,9 +1,9 @@
 //! Gaps in a gate: what a run leaves unchecked. Each is a warning, and fails a strict run.
 
+use akrida_criteria::threshold::coverage::find_uncovered;
+use akrida_criteria::threshold::evaluate::Observations;
+use akrida_criteria::threshold::{Judged, Threshold};
 use akrida_model::stats::unanswered::RequestState;
-use akrida_model::threshold::coverage::find_uncovered;
-use akrida_model::threshold::evaluate::Observations;
-use akrida_model::threshold::{Judged, Threshold};
 
 use super::{Gate, flaws, list};
 use crate::command::{RunSpec, StopReason};

@@ -1,8 +1,8 @@
 //! The rules that need only a view. `crate::tests::verdicts` has those that need statistics.
 
+use akrida_criteria::threshold::result::ThresholdResult;
+use akrida_criteria::threshold::result::Verdict::{self as Outcome, Failed, NoData, Passed};
 use akrida_model::ids::WorkerId;
-use akrida_model::threshold::result::ThresholdResult;
-use akrida_model::threshold::result::Verdict::{self as Outcome, Failed, NoData, Passed};
 
 use super::*;
 use crate::command::StopReason;

@@ -1,6 +1,6 @@
 //! The line of a run in a list.
 
-use akrida_model::threshold::result::ThresholdResult;
+use akrida_criteria::threshold::result::ThresholdResult;
 
 use super::{RunInfo, RunView, Status, validity};
 use crate::run::Run;

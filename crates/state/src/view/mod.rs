@@ -29,6 +29,7 @@ pub mod workers;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
 use akrida_model::stats::client_paths::ClientPaths;
@@ -37,17 +38,16 @@ use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::metrics::Metrics;
 use akrida_model::stats::unanswered::Unanswered;
-use akrida_model::threshold::result::ThresholdResult;
+use hooks::HooksView;
+use master_side::{LostHostView, MasterSideView};
 use serde::{Deserialize, Serialize};
+use shortfall::Shortfall;
+use validity::Validity;
 
 use crate::command::StopReason;
 use crate::drill::DrillNote;
 use crate::verdict::{Findings, Gate, Verdict};
 use crate::worker::LossReason;
-use hooks::HooksView;
-use master_side::{LostHostView, MasterSideView};
-use shortfall::Shortfall;
-use validity::Validity;
 
 /// A run as users see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,9 +1,9 @@
 //! The view of a capacity search: its result, the causes in words, and what they mean for the validity of the run.
 
-use akrida_model::search::bracket::{ATTEMPTS_MAX, Bracket};
-use akrida_model::search::spec::SearchSpec;
-use akrida_model::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
-use akrida_model::search::{Activity, Ending};
+use akrida_criteria::search::bracket::{ATTEMPTS_MAX, Bracket};
+use akrida_criteria::search::spec::SearchSpec;
+use akrida_criteria::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
+use akrida_criteria::search::{Activity, Ending};
 use akrida_model::validity_limits::Accepted;
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use akrida_cluster::wire::chunks::{ChunkContent, ChunkMessage};
+use akrida_wire::chunks::{ChunkContent, ChunkMessage};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 

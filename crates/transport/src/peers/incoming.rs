@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::PeerHello;
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::PeerHello;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;

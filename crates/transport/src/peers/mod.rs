@@ -12,12 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use akrida_cluster::wire::body::pack;
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::PeerHello;
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::Secrets;
-use akrida_cluster::wire::master_side::Forwarded;
+use akrida_wire::body::pack;
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::PeerHello;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::Secrets;
+use akrida_wire::master_side::Forwarded;
 use bytes::Bytes;
 use rustls::pki_types::CertificateDer;
 use tokio::runtime::Handle;

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
-use akrida_cluster::wire::frame::FrameKind;
-use akrida_cluster::wire::handshake::Role;
-use akrida_cluster::wire::handshake::refusal::Refusal;
+use akrida_wire::frame::FrameKind;
+use akrida_wire::handshake::Role;
+use akrida_wire::handshake::refusal::Refusal;
 use bytes::Bytes;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
@@ -241,7 +241,7 @@ async fn call_at(
     let (tls, connect_timeout) = (options.tls.as_ref(), options.connect_timeout);
     let stream = stream::connect(candidate, &address.host, tls, connect_timeout, &options.partition_switch).await?;
     let own = options.own.borrow().clone();
-    let check = |grant: &akrida_cluster::wire::handshake::Grant| {
+    let check = |grant: &akrida_wire::handshake::Grant| {
         if grant.master.name != address.name {
             let answered = Arc::clone(&grant.master.name);
             return Err(Refusal::OtherMaster { called: Arc::clone(&address.name), answered });
@@ -269,8 +269,8 @@ async fn carry(mut reader: FrameReader, writer: FrameWriter, slot: &Slot) -> Lin
 
 #[cfg(test)]
 mod tests {
-    use akrida_cluster::wire::handshake::PeerHello;
     use akrida_model::ids::{Incarnation, RaftId};
+    use akrida_wire::handshake::PeerHello;
     use tokio::net::TcpListener;
     use tokio::sync::watch;
 

@@ -7,14 +7,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix::{Actor, Arbiter, Context, Handler, Recipient};
-use akrida_cluster::wire::frame::{Decoder, Frame, FrameKind};
-use akrida_cluster::wire::handshake::acceptor::{self, Acceptor, Policy};
-use akrida_cluster::wire::handshake::initiator::{self, Initiator};
-use akrida_cluster::wire::handshake::refusal::Refusal;
-use akrida_cluster::wire::handshake::secret::{Secret, Secrets};
-use akrida_cluster::wire::handshake::{
-    Grant, HandshakeError, Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello,
-};
 use akrida_model::ids::{Incarnation, RaftId, WorkerId};
 use akrida_state::limits;
 use akrida_transport::addresses::MasterAddress;
@@ -24,6 +16,12 @@ use akrida_transport::runtime::LinkRuntime;
 use akrida_transport::server::{LinkServer, ServerError, ServerOptions};
 use akrida_transport::session::Attachments;
 use akrida_transport::{Attach, Detach, LinkEvent, LinkMessage, SendToMaster, Uplink};
+use akrida_wire::frame::{Decoder, Frame, FrameKind};
+use akrida_wire::handshake::acceptor::{self, Acceptor, Policy};
+use akrida_wire::handshake::initiator::{self, Initiator};
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::{Secret, Secrets};
+use akrida_wire::handshake::{Grant, HandshakeError, Hello, PROTOCOL, PeerHello, ProtocolRange, Role, WorkerHello};
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

@@ -32,22 +32,22 @@ pub(super) mod tokens;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use akrida_cluster::wire::refused::RefusedCallers;
+use accounts::{Accounts, UnusableHash};
 use akrida_config::credentials::WebUser;
 use akrida_config::limits::WEB_HOLD;
 use akrida_config::network::TrustedProxy;
 use akrida_state::access::{RelayKey, Role};
-use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::timeout;
-
-use crate::failure::Failure;
-use crate::{limits, metrics};
-use accounts::{Accounts, UnusableHash};
+use akrida_wire::refused::RefusedCallers;
 use attempts::Attempts;
 pub(super) use caller::Caller;
 use client_address::Client;
 pub(super) use credential::is_session_cookie;
 pub use credential::new_secret;
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::timeout;
+
+use crate::failure::Failure;
+use crate::{limits, metrics};
 
 /// What all threads of a web port know about who may do what.
 pub(super) struct Security {

@@ -3,10 +3,9 @@
 use akrida_state::cluster_version;
 use akrida_state::master_side::{HostAction, HostKind, MasterSide};
 use akrida_state::verdict::{Gate, evaluate};
+use akrida_wire::master_side::{HostRequest, HostStatus, Segment};
 
 use super::*;
-
-use crate::wire::master_side::{HostRequest, HostStatus, Segment};
 
 const LAUNCH: HostAction =
     HostAction::Launch { users: 2, rate: SpawnRate::ONE_PER_SECOND, run_time_ms: None, has_fallback: false };

@@ -140,8 +140,8 @@ fn a_leader_that_falls_ever_further_behind_orders_wider_intervals() {
 
 #[test]
 fn widened_intervals_are_noted_and_fail_neither_a_ramp_nor_a_rate() {
+    use akrida_criteria::threshold::parse::{Options, parse};
     use akrida_model::stats::load_report::{LoadReport, LoadTime};
-    use akrida_model::threshold::parse::{Options, parse};
 
     let mut ramp = spec(Plan::new(1_000, SpawnRate::per_second(10.0).expect("valid"), None));
     ramp.thresholds =

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_wire::FromWorker;
+
 use super::{ActiveRun, Phase, Release};
 use crate::limits;
-use crate::wire::FromWorker;
 use crate::worker::Output;
 
 impl ActiveRun {

@@ -1,9 +1,9 @@
 //! Setup and teardown: at most once, whatever is repeated.
 
 use akrida_model::hooks::{Hook, HookEnd, HookValues};
+use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 use super::*;
-use crate::wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 const JOB: JobId = JobId { run: RUN, seq: 1 };
 const SETTLED: ToWorker = ToWorker::Hook(HookMessage::Settled(JOB));

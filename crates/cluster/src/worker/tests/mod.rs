@@ -21,9 +21,9 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_state::worker::Vitals;
+use akrida_wire::PlanTime;
 
 use super::*;
-use crate::wire::PlanTime;
 
 const RUN: RunId = RunId(1);
 const SECOND: u64 = 1_000_000;

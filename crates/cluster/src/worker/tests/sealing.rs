@@ -26,7 +26,7 @@ fn intervals_widen_and_narrow_from_the_second_that_the_leader_names() {
     let mut rig = Rig::running(endless(), None);
     let mut spans = Vec::new();
     for (width_s, from_s, seconds) in [(5, 2, 11), (1, 13, 6)] {
-        rig.hear(ToWorker::IntervalWidth { run: RUN, width: crate::wire::IntervalWidth { width_s, from_s } });
+        rig.hear(ToWorker::IntervalWidth { run: RUN, width: akrida_wire::IntervalWidth { width_s, from_s } });
         for _ in 0..seconds {
             rig.pass(SECOND, true);
             for Delta { seq, interval, .. } in rig.take_deltas() {
@@ -50,7 +50,7 @@ fn wider_intervals_have_fewer_digits_and_exact_totals() {
         let measured = sealed.measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default();
         (1_024..2_048).for_each(|us| measured.ok_latency.record(us));
         let mut sealing = Sealing::new(0, 0);
-        sealing.set_width(crate::wire::IntervalWidth { width_s, from_s: 0 });
+        sealing.set_width(akrida_wire::IntervalWidth { width_s, from_s: 0 });
         assert!(sealing.takes_end(10 * SECOND, Pressure::Regular));
         let of = (&akrida_model::ids::WorkerId("a".into()), akrida_model::ids::Incarnation(1), RUN);
         let latency = sealing.seal(of, sealed, false).expect("asked for").interval.measurements.total().latency();
@@ -113,7 +113,7 @@ fn no_more_deltas_than_allowed_are_on_their_way() {
 fn an_overloaded_leader_gets_two_deltas_at_a_time() {
     let mut rig = Rig::running(endless(), None);
     let order =
-        |width_s| ToWorker::IntervalWidth { run: RUN, width: crate::wire::IntervalWidth { width_s, from_s: 99 } };
+        |width_s| ToWorker::IntervalWidth { run: RUN, width: akrida_wire::IntervalWidth { width_s, from_s: 99 } };
     let sent = |rig: &mut Rig| rig.take_deltas().iter().map(|delta| delta.seq.0).collect::<Vec<_>>();
     rig.pass(10 * SECOND, true);
     assert_eq!(sent(&mut rig).last(), Some(&10));

@@ -1,7 +1,7 @@
 use akrida_cluster::master_side::host::HEARTBEAT;
-use akrida_cluster::wire::master_side::{HostRequest, Segment};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_state::master_side::{HostId, HostKind};
+use akrida_wire::master_side::{HostRequest, Segment};
 
 use super::*;
 

@@ -68,12 +68,12 @@ impl MetricValues {
     }
 
     /// Takes values out of the sum again.
-    pub(crate) fn subtract_sum(&mut self, other: &Self) {
+    pub fn subtract_sum(&mut self, other: &Self) {
         self.sum.0 = self.sum.0.saturating_sub(other.sum.0);
     }
 
     /// Drops what only percentiles need.
-    pub(crate) fn forget_distribution(&mut self) {
+    pub fn forget_distribution(&mut self) {
         (self.positive, self.negative) = (Histogram::new(LATENCY_DIGITS), Histogram::new(LATENCY_DIGITS));
     }
 

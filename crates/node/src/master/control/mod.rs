@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use actix::Addr;
 use akrida_cluster::membership::roster;
-use akrida_cluster::wire::handshake::PeerHello;
 use akrida_config::{MasterConfig, NodeConfig};
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
@@ -28,19 +27,20 @@ use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerAddress, Peers};
 use akrida_transport::rejected_peers::RejectedPeers;
 use akrida_web::{ControlError, WebAddress, WebSetup};
+use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::changes::Changes;
 use super::coordinator_client::{answered, control_error};
-use super::data_in_place::DataInPlace;
 use super::drills::Drills;
 use super::files::Files;
 use super::host_router::HostRouter;
-use super::members;
-use super::quorum::{self, QuorumWatch};
-use super::resource_usage::ResourceUsage;
-use super::steady_clock::SteadyClock;
+use super::membership::changes::Changes;
+use super::membership::members;
+use super::status::data_in_place::DataInPlace;
+use super::status::quorum::{self, QuorumWatch};
+use super::status::resource_usage::ResourceUsage;
+use super::status::steady_clock::SteadyClock;
 
 mod answers;
 mod library;
@@ -61,7 +61,7 @@ const PEER_VERSION_WAIT: Duration = Duration::from_secs(2);
 const PEER_VERSION_POLL: Duration = Duration::from_millis(20);
 
 /// A running master, as its web port and its regular work use it.
-pub(super) struct Control {
+pub(crate) struct Control {
     node: NodeConfig,
     nodes: Vec<NodeConfig>,
     expect_workers: usize,
@@ -89,16 +89,16 @@ pub(super) struct Control {
 }
 
 /// What a master knows of the links with others.
-pub(super) struct PeerStatus {
+pub(crate) struct PeerStatus {
     /// What it says of itself.
-    pub(super) own: watch::Receiver<PeerHello>,
-    pub(super) peers: Peers,
-    pub(super) rejected_peers: RejectedPeers,
+    pub(crate) own: watch::Receiver<PeerHello>,
+    pub(crate) peers: Peers,
+    pub(crate) rejected_peers: RejectedPeers,
     /// What all links go through.
-    pub(super) partition_switch: PartitionSwitch,
+    pub(crate) partition_switch: PartitionSwitch,
     /// Connections of workers.
-    pub(super) places: ConnectionPermits,
-    pub(super) hosts: Arc<HostRouter>,
+    pub(crate) places: ConnectionPermits,
+    pub(crate) hosts: Arc<HostRouter>,
 }
 
 /// Since when a master has known of no leader.
@@ -120,7 +120,7 @@ impl Since {
 }
 
 impl Control {
-    pub(super) fn new(
+    pub(crate) fn new(
         config: &MasterConfig,
         coordinator: Addr<CoordinatorActor>,
         raft: RaftHandle,
@@ -157,70 +157,70 @@ impl Control {
     }
 
     /// The large files of scenarios.
-    pub(super) fn files(&self) -> &Arc<Files> {
+    pub(crate) fn files(&self) -> &Arc<Files> {
         &self.files
     }
 
     /// A link for a host of master-side code, to whichever master leads.
-    pub(super) fn host_link(&self) -> HostLink {
+    pub(crate) fn host_link(&self) -> HostLink {
         self.peer_status.hosts.link()
     }
 
     /// What this master uses and may use.
-    pub(super) fn resource_usage(&self) -> &ResourceUsage {
+    pub(crate) fn resource_usage(&self) -> &ResourceUsage {
         &self.resource_usage
     }
 
     /// Whether its log is where it was opened.
-    pub(super) fn data_in_place(&self) -> &DataInPlace {
+    pub(crate) fn data_in_place(&self) -> &DataInPlace {
         &self.data_in_place
     }
 
     /// The group, now and from now on.
-    pub(super) fn raft_status(&self) -> watch::Receiver<RaftStatus> {
+    pub(crate) fn raft_status(&self) -> watch::Receiver<RaftStatus> {
         self.raft.status()
     }
 
     /// How long ago another master was heard; `None` if it never was.
-    pub(super) fn heard_ago(&self, master: &str) -> Option<Duration> {
+    pub(crate) fn heard_ago(&self, master: &str) -> Option<Duration> {
         self.raft.heard_ago(master)
     }
 
     /// This master, and which life of it this is.
-    pub(super) fn life(&self) -> (Arc<str>, Incarnation) {
+    pub(crate) fn life(&self) -> (Arc<str>, Incarnation) {
         let own = self.peer_status.own.borrow();
         (Arc::clone(&own.name), own.incarnation)
     }
 
     /// The masters that are there, this one among them, as they have said of themselves.
-    pub(super) fn there(&self) -> Vec<PeerHello> {
+    pub(crate) fn there(&self) -> Vec<PeerHello> {
         let own = self.peer_status.own.borrow().clone();
         self.peer_status.peers.present().into_iter().chain([own]).collect()
     }
 
     /// Whether a drill has this master end only to be started again.
-    pub(super) fn is_to_start_again(&self) -> bool {
+    pub(crate) fn is_to_start_again(&self) -> bool {
         self.drills.is_to_start_again()
     }
 
     /// Whether requests wait for the worker in this process: without it no run can be started.
-    pub(super) fn await_own_worker(&self, is_awaited: bool) {
+    pub(crate) fn await_own_worker(&self, is_awaited: bool) {
         self.awaits_own_worker.store(is_awaited, Ordering::Relaxed);
     }
 
     /// From now on this master wants no more requests.
-    pub(super) fn drain(&self) {
+    pub(crate) fn drain(&self) {
         self.is_draining.store(true, Ordering::Relaxed);
     }
 
     /// Whether the wall clock has gone steadily for some minutes until now. To be asked often.
-    pub(super) fn has_steady_clock(&self) -> bool {
+    pub(crate) fn has_steady_clock(&self) -> bool {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
         clock.is_steady(Instant::now(), now_unix_ms())
     }
 
     /// Takes note of whether there is a leader.
-    pub(super) fn note_leader(&self) {
+    pub(crate) fn note_leader(&self) {
         self.observe_quorum();
         let has_leader = self.raft.status().borrow().leader().is_some();
         let mut since = self.without_leader_since.lock().unwrap_or_else(PoisonError::into_inner);
@@ -246,7 +246,7 @@ impl Control {
     }
 
     /// Has log lines say the term, and the active run if there is only one.
-    pub(super) fn note_in_log(&self) {
+    pub(crate) fn note_in_log(&self) {
         let term = self.raft.status().borrow().group.as_ref().map(|group| group.term);
         let run = match self.published.current_runs.borrow().active[..] {
             [run] => Some(run.to_string()),
@@ -256,7 +256,7 @@ impl Control {
     }
 
     /// Gives the lead to the best other master, if this one has it, and waits until that one leads.
-    pub(super) async fn hand_over_lead(&self) {
+    pub(crate) async fn hand_over_lead(&self) {
         if !self.has_heir() || self.raft.hand_over().is_err() {
             return;
         }
@@ -275,7 +275,7 @@ impl Control {
     }
 
     /// Calls the masters that the state names, and as the leader names those of the group.
-    pub(super) async fn look_after_members(&self) {
+    pub(crate) async fn look_after_members(&self) {
         let Ok(known) = self.look(|snapshot| snapshot.state.members().to_vec()).await else { return };
         self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
         let status = self.raft.status().borrow().clone();
@@ -341,22 +341,22 @@ impl Control {
     }
 
     /// Proposes a command as the leader.
-    pub(super) async fn propose(&self, command: Command) -> Result<Reply, ControlError> {
+    pub(crate) async fn propose(&self, command: Command) -> Result<Reply, ControlError> {
         answered(self.coordinator.send(Propose { command, request: None })).await?.map_err(control_error)
     }
 
     /// Who may do what, as this master has applied it.
-    pub(super) fn access_now(&self) -> Arc<Access> {
+    pub(crate) fn access_now(&self) -> Arc<Access> {
         Arc::clone(&self.published.access.borrow())
     }
 
     /// Has the workers end that this master leads; how many are still attached.
-    pub(super) async fn dismiss(&self) -> Result<usize, ControlError> {
+    pub(crate) async fn dismiss(&self) -> Result<usize, ControlError> {
         answered(self.coordinator.send(Dismiss)).await
     }
 
     /// Looks at the state.
-    pub(super) async fn look<T: Send + 'static>(
+    pub(crate) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(CoordinatorSnapshot<'_>) -> T + Send + 'static,
     ) -> Result<T, ControlError> {

@@ -1,0 +1,284 @@
+//! Computes the figure of a metric from merged statistics, exactly.
+
+use std::cmp::Ordering;
+use std::ops::Range;
+
+use akrida_model::limits::{CURRENT_WINDOW, LATENCY_DIGITS};
+use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::{Fixed, MetricValues};
+use akrida_model::stats::run::RunStats;
+use serde::Deserialize;
+
+use super::quantity::{Quantity, Unit};
+use super::seconds::Seconds;
+use super::{Judged, Metric, Operator, Threshold};
+
+/// What thresholds are judged on.
+#[derive(Clone, Copy, Debug)]
+pub struct Observations<'a> {
+    /// The merged statistics.
+    pub stats: &'a RunStats,
+    /// Up to when the run was measured, in plan time: rates are over the time until then.
+    pub until_us: u64,
+    /// Arrivals of an open model that were planned since the start of the statistics and not started.
+    pub missed_arrivals: u64,
+}
+
+/// A figure as a fraction: a mean or a rate need not be a whole number of its unit.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Fraction {
+    numerator: i128,
+    /// Never 0.
+    denominator: i128,
+}
+
+/// What a threshold found.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Found {
+    /// A figure.
+    Figure(Fraction),
+    /// There were no requests to take it from.
+    NoRequests,
+    /// No request or transaction of that name occurred since the start of the statistics.
+    NoSuchName,
+}
+
+/// The requests, or the values of a custom metric, that a threshold looks at.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub(super) struct Sample {
+    requests: u64,
+    failures: u64,
+    latency: Histogram,
+    #[serde(default)]
+    values: Option<MetricValues>,
+}
+
+akrida_model::serialize_by_position!(Sample { requests, failures, latency } optional { values });
+
+impl Fraction {
+    /// Nothing when the denominator is 0.
+    pub(super) fn new(numerator: i128, denominator: u64) -> Option<Self> {
+        (denominator > 0).then_some(Self { numerator, denominator: denominator.into() })
+    }
+
+    fn whole(value: u64) -> Self {
+        Self { numerator: value.into(), denominator: 1 }
+    }
+
+    /// `part × scale / whole`; nothing when the whole is 0.
+    fn of(part: u64, scale: u64, whole: u64) -> Option<Self> {
+        Self::new(i128::from(part) * i128::from(scale), whole)
+    }
+
+    /// The nearest quantity in the unit of a limit.
+    pub(super) fn rounded(self, limit: Quantity) -> Quantity {
+        limit.with_signed(Fixed::quotient(self.numerator, self.denominator).0)
+    }
+
+    /// How the figure compares with a limit.
+    fn compared(self, limit: Quantity) -> Ordering {
+        self.numerator.cmp(&limit.signed().saturating_mul(self.denominator))
+    }
+
+    /// Whether the figure keeps the limit.
+    pub(super) fn keeps(self, operator: Operator, limit: Quantity) -> bool {
+        let order = self.compared(limit);
+        match operator {
+            Operator::Less => order.is_lt(),
+            Operator::LessOrEqual => order.is_le(),
+            Operator::Greater => order.is_gt(),
+            Operator::GreaterOrEqual => order.is_ge(),
+            Operator::Equal => order.is_eq(),
+        }
+    }
+
+    /// Whether a figure that can only grow may still come to keep the limit.
+    pub(super) fn may_still_keep(self, operator: Operator, limit: Quantity) -> bool {
+        let order = self.compared(limit);
+        match operator {
+            Operator::Less => order.is_lt(),
+            Operator::LessOrEqual | Operator::Equal => order.is_le(),
+            Operator::Greater | Operator::GreaterOrEqual => true,
+        }
+    }
+}
+
+impl Threshold {
+    /// The figure since the start of the statistics.
+    pub(super) fn total(&self, figures: &Observations<'_>) -> Found {
+        let stats = figures.stats;
+        if self.metric == Metric::MissedArrivals {
+            return Found::Figure(Fraction::whole(figures.missed_arrivals));
+        }
+        let Some(sample) = self.sample(stats, &stats.total) else { return Found::NoSuchName };
+        let width_us = self.active_us(stats, stats.since_us..figures.until_us);
+        sample.figure(self, width_us).map_or(Found::NoRequests, Found::Figure)
+    }
+
+    /// The figure of everything so far, in a run that goes on. A rate is that of the first `until_s` seconds of plan time: of
+    /// later ones, some workers have not reported their part.
+    pub(super) fn so_far(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
+        let mut sample = self.sample(stats, &stats.total)?;
+        if self.is_per_second() {
+            seconds.of(self, until_s..u64::MAX).for_each(|later| sample.count_less(later));
+        }
+        sample.figure(self, self.active_us(stats, stats.since_us..until_s.saturating_mul(1_000_000)))
+    }
+
+    /// The figure in the window that ends with the first `until_s` seconds of plan time.
+    pub(super) fn in_window(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
+        let from_s = until_s.saturating_sub(CURRENT_WINDOW.as_secs());
+        let from_us = stats.since_us.max(from_s * 1_000_000);
+        let mut measured = seconds.of(self, from_s..until_s);
+        let mut sample = measured.next()?.clone();
+        measured.for_each(|second| sample.merge(second));
+        sample.figure(self, self.active_us(stats, from_us..until_s * 1_000_000))
+    }
+
+    /// The part of a span in which the loads ran that have sent the target.
+    fn active_us(&self, stats: &RunStats, within_us: Range<u64>) -> u64 {
+        let sources = &stats.total.sources;
+        let loads = self.target.as_deref().filter(|_| self.is_per_second()).map_or(0, |target| {
+            let of_endpoints = sources.endpoints.iter().filter(|(key, _)| names(key, target)).map(|(_, loads)| loads);
+            of_endpoints.chain(sources.metrics.get(target)).fold(0, |all, loads| all | loads)
+        });
+        sources.active_us(loads, within_us)
+    }
+
+    /// Whether it looks at the requests of an endpoint.
+    #[must_use]
+    pub fn applies_to(&self, key: &EndpointKey) -> bool {
+        self.target.as_deref().is_none_or(|target| names(key, target))
+    }
+
+    /// Its limit in microseconds, if it is an upper bound of latencies.
+    #[must_use]
+    pub fn latency_limit_us(&self) -> Option<u64> {
+        let is_upper_bound = matches!(self.operator, Operator::Less | Operator::LessOrEqual);
+        (is_upper_bound && self.limit.unit == Unit::Microseconds && !self.is_custom()).then_some(self.limit.value)
+    }
+
+    /// The figure if the unanswered requests had ended when they were cut off, and their number, if that breaks the limit.
+    /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
+    pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
+        let Measurements { endpoints, unanswered, unfinished_timings, .. } = &stats.total;
+        let mut requests = endpoints.keys().chain(unanswered.0.keys()).filter(|key| key.kind == EndpointKind::Request);
+        let is_of_requests = self.target.is_none() || requests.any(|key| self.applies_to(key));
+        let rows = if is_of_requests { unanswered } else { unfinished_timings };
+        let rows = rows.0.iter().filter(|(key, _)| self.applies_to(key));
+        // A threshold that names a wait bounds it.
+        let ages: Vec<_> =
+            rows.map(|(_, row)| row.select(|state| self.target.is_some() || !state.may_wait())).collect();
+        let ages = Histogram::sum_of(LATENCY_DIGITS, &ages);
+        let over_limit_us = ages.max_us()?.checked_sub(self.latency_limit_us()?)?;
+        if let Judged::Sustained { violated_s } = self.judged {
+            let judged_us =
+                stats.until_us.saturating_sub(stats.since_us).saturating_sub(u64::from(self.after_s) * 1_000_000);
+            over_limit_us.min(judged_us).checked_sub(u64::from(violated_s) * 1_000_000)?;
+        }
+        let mut sample = self.sample(stats, &stats.total).unwrap_or_default();
+        if let Some(values) = sample.values.take().filter(|values| !is_of_requests && self.fits(values.kind())) {
+            sample.latency.merge(values.times());
+        }
+        sample.latency.merge(&ages);
+        let figure = sample.figure(self, 0).filter(|figure| !figure.keeps(self.operator, self.limit))?;
+        Some((figure, ages.count()))
+    }
+
+    /// What was measured at those of some endpoints that the target names: at all requests without a target, at transactions
+    /// only where no request has the name; and of the custom metric of that name. `None` if the name has not occurred since the
+    /// start of the statistics, and need not be that of a metric.
+    pub(super) fn sample(&self, stats: &RunStats, measured: &Measurements) -> Option<Sample> {
+        let is_named = |key: &EndpointKey| self.applies_to(key);
+        let occurs = |kind: &EndpointKind| stats.total.endpoints.keys().any(|key| key.kind == *kind && is_named(key));
+        let kind = match self.target {
+            None => Some(EndpointKind::Request),
+            Some(_) => [EndpointKind::Request, EndpointKind::Group].into_iter().find(occurs),
+        };
+        let name = self.target.as_deref().unwrap_or_default();
+        if kind.is_none() && !self.is_custom() && !stats.total.metrics.0.contains_key(name) {
+            return None;
+        }
+        let mut sample = Sample { values: measured.metrics.0.get(name).cloned(), ..Sample::default() };
+        let mut latencies = Vec::new();
+        for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
+            sample.requests = sample.requests.saturating_add(measured.requests());
+            sample.failures = sample.failures.saturating_add(measured.failures());
+            latencies.extend(measured.latencies());
+        }
+        sample.latency = Histogram::sum_of(LATENCY_DIGITS, latencies);
+        Some(sample)
+    }
+}
+
+impl Default for Sample {
+    fn default() -> Self {
+        Self { requests: 0, failures: 0, latency: Histogram::new(LATENCY_DIGITS), values: None }
+    }
+}
+
+impl Sample {
+    /// Takes out the counts of one of so many seconds.
+    pub(super) fn take_counts(&mut self, seconds: u64) -> Self {
+        let share = Self { requests: self.requests / seconds, failures: self.failures / seconds, ..Self::default() };
+        self.count_less(&share);
+        share
+    }
+
+    /// Adds other requests.
+    pub(super) fn merge(&mut self, other: &Self) {
+        self.requests = self.requests.saturating_add(other.requests);
+        self.failures = self.failures.saturating_add(other.failures);
+        self.latency.merge(&other.latency);
+        if let Some(values) = &other.values {
+            self.values.get_or_insert_with(|| MetricValues::new(values.kind())).merge(values);
+        }
+    }
+
+    /// Takes requests out of the counts again. Their latencies stay.
+    fn count_less(&mut self, other: &Self) {
+        self.requests = self.requests.saturating_sub(other.requests);
+        self.failures = self.failures.saturating_sub(other.failures);
+        if let (Some(values), Some(other)) = (&mut self.values, &other.values) {
+            values.subtract_sum(other);
+        }
+    }
+
+    /// Keeps the counts alone.
+    pub(super) fn forget_latencies(&mut self) {
+        self.latency = Self::default().latency;
+        self.values.iter_mut().for_each(MetricValues::forget_distribution);
+    }
+
+    /// The figure, if the requests ended in so much time; `None` if there is nothing to take it from.
+    fn figure(&self, threshold: &Threshold, width_us: u64) -> Option<Fraction> {
+        let values = self.values.as_ref().filter(|values| threshold.fits(values.kind()));
+        if threshold.is_custom() || (values.is_some() && self.requests == 0) {
+            return threshold.custom_figure(values, width_us);
+        }
+        let latency = &self.latency;
+        let per_s = |count| Fraction::of(count, 1_000_000_000_000, width_us);
+        match threshold.metric {
+            Metric::Percentile(thousandths) => {
+                latency.quantile_us(f64::from(thousandths) / 100_000.0).map(Fraction::whole)
+            }
+            Metric::Mean => Fraction::of(latency.sum_us(), 1, latency.count()),
+            Metric::Min => latency.min_us().map(Fraction::whole),
+            Metric::Max => latency.max_us().map(Fraction::whole),
+            Metric::FailRatio => Fraction::of(self.failures, 1_000_000, self.requests),
+            Metric::Rps => per_s(self.requests),
+            Metric::FailuresPerS => per_s(self.failures),
+            Metric::Requests => Some(Fraction::whole(self.requests)),
+            Metric::Failures => Some(Fraction::whole(self.failures)),
+            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate => None,
+        }
+    }
+}
+
+/// Whether a target names an endpoint: its name, or its method and its name.
+fn names(key: &EndpointKey, target: &str) -> bool {
+    let with_method = || target.strip_prefix(&*key.method).and_then(|rest| rest.strip_prefix(' '));
+    *key.name == *target || with_method() == Some(&key.name)
+}

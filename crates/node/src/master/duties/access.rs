@@ -1,0 +1,26 @@
+//! A leader's regular work on access: the key of the masters, and the end of sessions and tokens.
+
+use akrida_state::access::AccessChange;
+use akrida_state::audit::Author;
+use akrida_state::command::Command;
+use akrida_web::new_relay_key;
+
+use crate::master::control::Control;
+
+impl Control {
+    /// As the leader, gives masters something to prove themselves with to each other, and ends sessions and tokens whose time
+    /// is over, if the clock has been steady.
+    pub(crate) async fn look_after_access(&self, now_ms: u64, is_steady: bool) {
+        if !self.raft_status().borrow().leads() {
+            return;
+        }
+        let access = self.access_now();
+        let change = match access.relay_key() {
+            None => AccessChange::SetRelayKey(new_relay_key()),
+            Some(_) if is_steady && access.has_expired_at(now_ms) => AccessChange::Expire,
+            Some(_) => return,
+        };
+        // If it fails, the next look finds the same.
+        let _ = self.propose(Command::Access { change, author: Author::default() }).await;
+    }
+}

@@ -1,0 +1,73 @@
+//! The regular work of a master: it says who it is, connects to the others, and has the state list the masters.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_model::ids::RaftId;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_wire::handshake::PeerHello;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+use super::event_log::EventLog;
+use crate::master::control::Control;
+
+/// How often it looks when nothing happens.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+/// Looks after a master until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Reconciler([JoinHandle<()>; 2]);
+
+impl Reconciler {
+    /// Starts on the calling thread's runtime.
+    pub(crate) fn start(control: Arc<Control>, own: watch::Sender<PeerHello>) -> Self {
+        let watched = Arc::clone(&control);
+        let watching = actix_rt::spawn(async move { watched.data_in_place().watch().await });
+        Self([actix_rt::spawn(look_after(control, own)), watching])
+    }
+}
+
+impl Drop for Reconciler {
+    fn drop(&mut self) {
+        self.0.iter().for_each(JoinHandle::abort);
+    }
+}
+
+async fn look_after(control: Arc<Control>, own: watch::Sender<PeerHello>) {
+    let mut status = control.raft_status();
+    let mut event_log = EventLog::begin();
+    loop {
+        introduce(&control, &own);
+        control.note_leader();
+        control.resource_usage().look();
+        control.note_in_log();
+        event_log.write(&control).await;
+        control.look_after_members().await;
+        control.note_own_term().await;
+        let now_ms = now_unix_ms();
+        control.look_after_access(now_ms, control.has_steady_clock()).await;
+        // It is enough to look again when something has changed, or now and then.
+        if let Ok(Err(_)) = timeout(LOOK_EVERY, status.changed()).await {
+            return;
+        }
+    }
+}
+
+/// Says who this master is, once that is written, and which cluster it belongs to, once it does.
+fn introduce(control: &Control, own: &watch::Sender<PeerHello>) {
+    let status = control.raft_status();
+    let (id, cluster) = {
+        let status = status.borrow();
+        (status.id, status.cluster.map(|cluster| cluster.0))
+    };
+    own.send_if_modified(|hello| {
+        // Until the raft thread has begun, what the data folder says is known better.
+        let id = if id == RaftId(0) { hello.raft_id } else { id };
+        let cluster = cluster.or(hello.cluster);
+        let changed = hello.raft_id != id || hello.cluster != cluster;
+        (hello.raft_id, hello.cluster) = (id, cluster);
+        changed
+    });
+}

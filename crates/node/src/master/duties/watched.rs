@@ -1,0 +1,190 @@
+//! Metrics and health of a master.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use akrida_cluster::coordinator::Now;
+use akrida_config::MasterConfig;
+use akrida_coordinator::Published;
+use akrida_model::ids::RaftId;
+use akrida_storage::status::RaftStatus;
+use akrida_telemetry::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerObservation};
+use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
+use akrida_web::{ClusterHandle, Https, MasterControl, Role, WebSetup};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use crate::master::control::Control;
+use crate::master::status;
+use crate::master::status::disk::Disk;
+use crate::monitoring::{links_expire_unix_s, process_figures};
+
+/// Watches a master; what it counts for that ends when this is dropped.
+pub(crate) struct Watching {
+    watched: Arc<dyn Watched>,
+    counting: JoinHandle<()>,
+}
+
+impl Watching {
+    /// Starts on the calling thread's runtime. `https` is what the web port speaks it with.
+    pub(crate) fn start(
+        config: &MasterConfig,
+        https: Option<Https>,
+        control: Arc<Control>,
+        published: Published,
+    ) -> Self {
+        let leader_changes = Arc::new(AtomicU64::new(0));
+        let counting = actix_rt::spawn(count_changes(control.raft_status(), Arc::clone(&leader_changes)));
+        let watched = WatchedMaster {
+            control,
+            published,
+            leader_changes,
+            workers_expected: config.workers.expect_workers as u64,
+            disk: Disk::under(&config.data_dir),
+            links_expire_unix_s: links_expire_unix_s(config.tls.as_ref()),
+            https,
+            ready_grace: WebSetup::ready_grace_for(config.election.timeout),
+        };
+        Self { watched: Arc::new(watched), counting }
+    }
+
+    /// The part that answers for metrics and health checks.
+    pub(crate) fn watched(&self) -> &Arc<dyn Watched> {
+        &self.watched
+    }
+}
+
+impl Drop for Watching {
+    fn drop(&mut self) {
+        self.counting.abort();
+    }
+}
+
+/// Counts how often another one leads than before, or the same in a later term.
+async fn count_changes(mut status: watch::Receiver<RaftStatus>, changes: Arc<AtomicU64>) {
+    let mut known: Option<(RaftId, u64)> = None;
+    loop {
+        let now = {
+            let status = status.borrow_and_update();
+            let term = status.group.as_ref().map_or(0, |group| group.term);
+            status.leader().map(|leader| (leader.id, term))
+        };
+        if now.is_some() && now != known {
+            let first = known.is_none();
+            known = now;
+            if !first {
+                changes.fetch_add(1, Ordering::Relaxed);
+            }
+        }
+        if status.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+struct WatchedMaster {
+    control: Arc<Control>,
+    published: Published,
+    leader_changes: Arc<AtomicU64>,
+    workers_expected: u64,
+    disk: Disk,
+    links_expire_unix_s: Option<i64>,
+    https: Option<Https>,
+    ready_grace: Duration,
+}
+
+impl WatchedMaster {
+    /// Of the certificates for other masters and workers, and for browsers, the first to expire.
+    fn certificate_expires_unix_s(&self) -> Option<i64> {
+        let for_browsers = self.https.as_ref().and_then(Https::expires_unix_s);
+        self.links_expire_unix_s.into_iter().chain(for_browsers).min()
+    }
+
+    async fn master(&self) -> MasterMetrics {
+        let raft = self.control.raft_status().borrow().clone();
+        let group = raft.group.as_ref();
+        let leads = matches!(self.control.leadership().role, Role::Leading { is_ready: true });
+        let resource_usage = self.control.resource_usage();
+        MasterMetrics {
+            is_leader: leads,
+            has_leader: raft.leader().is_some(),
+            term: group.map_or(0, |group| group.term),
+            last_index: group.map_or(0, |group| group.last_index),
+            commit_index: group.map_or(0, |group| group.commit),
+            applied_index: group.map_or(0, |group| group.applied),
+            leader_changes: self.leader_changes.load(Ordering::Relaxed),
+            connections: resource_usage.places().taken() as u64,
+            connections_max: resource_usage.places().connections_max() as u64,
+            disk: self.disk.figures().await,
+            process: process_figures(
+                resource_usage.memory_bytes(),
+                resource_usage.near(),
+                self.certificate_expires_unix_s(),
+            ),
+            leader: if leads { self.leader(&raft).await } else { None },
+        }
+    }
+
+    /// What it knows as the leader; nothing if it does not say so in time.
+    async fn leader(&self, raft: &RaftStatus) -> Option<LeaderMetrics> {
+        let seen = self.control.look(|sight| {
+            let now = Now { mono_us: sight.now_us, unix_ms: 0 };
+            let of_core = sight.core.map(|core| (core.workers_view(now, sight.state), core.work(now, sight.state)));
+            (of_core.unwrap_or_default(), sight.pending, sight.state.audit().noted())
+        });
+        let ((workers, work), pending, audited) = seen.await.ok()?;
+        let workers = workers.into_iter().map(|worker| {
+            let worker = status::worker_status(worker);
+            WorkerObservation {
+                users: worker.users,
+                is_present: worker.is_present(),
+                name: worker.name,
+                state: worker.state,
+            }
+        });
+        let others = raft.group.iter().flat_map(|group| &group.members).filter(|member| member.id != raft.id);
+        let peer = |member: &akrida_storage::status::MemberStatus| PeerObservation {
+            name: member.name.as_deref().map_or_else(|| member.id.to_string(), str::to_owned),
+            match_index: member.matched,
+            lag: member.lag,
+            is_healthy: member.is_healthy,
+            heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
+        };
+        let (cluster, current) = (ClusterHandle::from(Arc::clone(&self.control)), self.control.current_runs());
+        let mut active_runs = Vec::new();
+        for run in current.active {
+            active_runs.extend(cluster.latest_view(run).await.ok()?);
+        }
+        let webhooks = self.control.look(|sight| sight.state.webhook_statuses()).await.ok()?;
+        Some(LeaderMetrics {
+            active_runs,
+            queued_runs: current.queued.len() as u64,
+            workers_expected: self.workers_expected,
+            workers: workers.collect(),
+            peers: others.map(peer).collect(),
+            run: self.published.views.borrow().clone(),
+            proposals_pending: pending as u64,
+            merge_lag_us: work.merge_lag_us,
+            repeated_deltas: work.repeated_deltas,
+            rebalances: work.rebalances,
+            audited,
+            webhooks,
+        })
+    }
+}
+
+impl Watched for WatchedMaster {
+    fn figures(&self) -> Answering<'_, Option<NodeMetrics>> {
+        Box::pin(async { Some(NodeMetrics::Master(Box::new(self.master().await))) })
+    }
+
+    fn is_alive(&self) -> Answering<'_, bool> {
+        Box::pin(async { self.control.health().is_alive })
+    }
+
+    fn is_ready(&self) -> Answering<'_, bool> {
+        let (health, leadership) = (self.control.health(), self.control.leadership());
+        Box::pin(async move { akrida_web::is_ready(health, &leadership, self.ready_grace) })
+    }
+}

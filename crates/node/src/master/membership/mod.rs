@@ -1,0 +1,4 @@
+//! Who the masters are, and how that changes.
+
+pub(crate) mod changes;
+pub(crate) mod members;

@@ -1,0 +1,72 @@
+//! Polls the [`Starter`] of a master that was told to start a run, and starts or cancels the run when it says so.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_cluster::autostart::{Observation, StartOutcome, StartStep, Starter, may_retry};
+use akrida_cluster::coordinator::OperatorCommand;
+use akrida_model::ids::RunId;
+use akrida_run::awaited_workers;
+use akrida_state::command::{Command, RunSpec};
+use akrida_web::{ControlError, MasterControl};
+use tokio::time::{Instant, sleep};
+
+use crate::master::control::Control;
+
+const POLL_EVERY: Duration = Duration::from_millis(100);
+
+/// What a master was told to start.
+#[derive(Debug)]
+pub(crate) struct AutostartRequest {
+    pub(crate) spec: RunSpec,
+    /// A hash of it.
+    pub(crate) command: u64,
+    pub(crate) expect_workers: usize,
+    /// How long to wait for them; without end if `None`.
+    pub(crate) max_wait: Option<Duration>,
+}
+
+/// Waits until the run is started or given up, and does its part for that.
+pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Control>) -> StartOutcome {
+    let (master, incarnation) = control.life();
+    let mut starter = Starter::new(request.command, master, incarnation, request.expect_workers, request.max_wait);
+    let (since, mut logged) = (Instant::now(), None);
+    loop {
+        // A coordinator that does not answer is asked again.
+        let observation = control.look(|snapshot| Observation::of(snapshot.state, snapshot.core)).await;
+        match observation.map_or(StartStep::Idle, |observation| starter.poll(&observation, since.elapsed())) {
+            StartStep::Idle => {}
+            StartStep::AwaitWorkers { connected, cancel: overdue } => {
+                let (connected, expected) = (connected as u64, request.expect_workers as u64);
+                if logged.replace(connected) != Some(connected) {
+                    tracing::info!("{}", awaited_workers::waiting(connected, expected, &[]));
+                }
+                if let Some(run) = overdue {
+                    cancel(run, awaited_workers::given_up(connected, expected, &[]), control).await;
+                }
+            }
+            StartStep::Start(run) => start(run, &request.spec, control).await,
+            StartStep::Finish(outcome) => return outcome,
+        }
+        if let Some(outcome) = starter.check_timeout(since.elapsed()) {
+            return outcome;
+        }
+        sleep(POLL_EVERY).await;
+    }
+}
+
+async fn start(run: RunId, spec: &RunSpec, control: &Control) {
+    match control.order(OperatorCommand::Start(run, Box::new(spec.clone())), None).await {
+        Ok(_) => tracing::info!(%run, "the run starts"),
+        Err(ControlError::Refused(refusal)) if may_retry(&refusal) => {}
+        Err(error) if error.may_pass() => {}
+        Err(error) => cancel(run, error.to_string(), control).await,
+    }
+}
+
+async fn cancel(run: RunId, reason: String, control: &Control) {
+    // The next poll shows what has become of it.
+    if let Err(error) = control.propose(Command::CancelIntended { run, reason: reason.into() }).await {
+        tracing::debug!(%error, "retrying");
+    }
+}

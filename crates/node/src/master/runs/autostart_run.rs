@@ -1,0 +1,349 @@
+//! The run and the scenario that a master brings: it offers the scenario, starts the run, and follows it to its end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_api::RunParams;
+use akrida_cluster::autostart::StartOutcome;
+use akrida_cluster::exit::Exit;
+use akrida_config::MasterConfig;
+use akrida_locust::host::protocol::Load;
+use akrida_locust::host::{Ending, Host};
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::RunId;
+use akrida_os::shutdown::Signals;
+use akrida_os::stdio::print_to_stderr;
+use akrida_os::transient_error::TransientError;
+use akrida_run::bundle_file::Packed;
+use akrida_run::follow::{Display, follow};
+use akrida_run::local_run::{conclude, display};
+use akrida_run::locustfile;
+use akrida_run::locustfile::hosting::{Hosting, judge};
+use akrida_run::locustfile::loading::{self, Loaded, Purpose};
+use akrida_run::locustfile::own_file::OwnFile;
+use akrida_run::options::{RunOptions, StartMode};
+use akrida_run::outputs::Outputs;
+use akrida_run::run_group::RunGroup;
+use akrida_run::run_spec;
+use akrida_run::runnable::Origin;
+use akrida_scenario::model::Scenario;
+use akrida_state::command::{RunSpec, WorkerPolicy};
+use akrida_state::master_side::HostKind;
+use akrida_state::provenance::Source;
+use akrida_state::view::RunView;
+use akrida_web::{BuildSpec, CustomRoutes};
+use anyhow::Context;
+use sha2::{Digest, Sha256};
+use tokio::sync::mpsc;
+
+use super::autostart::{AutostartRequest, await_start};
+use super::browser_runs::BrowserRuns;
+use super::followed::Followed;
+use super::intent::Intent;
+use super::master_side::{self, host_requested_runs};
+use super::{distribution, offer, ordered_shutdown};
+use crate::hangup;
+use crate::master::control::Control;
+use crate::role::MasterRole;
+
+/// What a master does beside being one.
+pub(crate) struct RunMode {
+    options: RunOptions,
+    is_alone: bool,
+    /// Whether the users run in this process.
+    runs_users: bool,
+    /// The process of its locustfile, until a host takes it over.
+    loaded: Option<Loaded>,
+    hosting: Option<Hosting>,
+    own_file: OwnFile,
+    /// The runs that the code of that file asks for.
+    start_requests: Option<mpsc::Receiver<Load>>,
+    packed: Option<Packed>,
+    own: Option<AutostartRun>,
+    /// On one machine, where it starts none.
+    of_others: Option<BrowserRuns>,
+}
+
+/// A run that the master starts by itself.
+struct AutostartRun {
+    scenario: Arc<Scenario>,
+    wish: AutostartRequest,
+    outputs: Outputs,
+    warnings: Vec<String>,
+}
+
+impl RunMode {
+    /// What the options ask for. The scenario is read here, so that what is wrong with it is said before anything starts.
+    pub(crate) fn of(origin: &Origin, role: &MasterRole) -> anyhow::Result<Self> {
+        let node_options = master_side::options_of(&role.config);
+        let (options, loaded) = loading::open(origin, &role.options, purpose(role), &node_options)?;
+        let packed = origin.packed(&options)?;
+        let own_file = loaded.as_ref().zip(packed.as_ref());
+        let own_file = own_file.map(|(loaded, packed)| OwnFile::new(Arc::clone(&packed.bundle), loaded.is_local()));
+        let own = match options.mode {
+            StartMode::WebUi => None,
+            StartMode::Headless | StartMode::Autostart { .. } => {
+                let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
+                Some(AutostartRun::of(&role.config, &options, packed, loaded.is_some())?)
+            }
+        };
+        let of_others = match &packed {
+            Some(packed) if role.runs_users && own.is_none() => Some(BrowserRuns::of(&packed.scenario, &options)?),
+            _ => None,
+        };
+        let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
+        let (hosting, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
+        Ok(Self { options, is_alone, runs_users, loaded, hosting, own_file, start_requests, packed, own, of_others })
+    }
+
+    /// Starts the host of its locustfile, if that needs one. Needs a running actix system.
+    pub(crate) fn start_host(&mut self, name: &str) {
+        let (sender, requests) = mpsc::channel(1);
+        let start = |loaded| Hosting::start(loaded, &self.options, (HostKind::Master, name), Some(sender));
+        (self.hosting, self.start_requests) = (self.loaded.take().map(start), Some(requests));
+    }
+
+    /// Whether the master has a worker in its own process, and no others.
+    pub(crate) fn runs_users(&self) -> bool {
+        self.runs_users
+    }
+
+    /// Its options, with what the `init` of its locustfile has changed.
+    pub(crate) fn options(&self) -> &RunOptions {
+        &self.options
+    }
+
+    /// The host of a locustfile whose `LocalRunner` has all users.
+    pub(crate) fn local_host(&self) -> Option<Host> {
+        self.hosting.as_ref().filter(|hosting| hosting.is_local()).map(|hosting| hosting.host.clone())
+    }
+
+    /// The web routes that its locustfile may add.
+    pub(crate) fn custom_routes(&self) -> Option<CustomRoutes> {
+        self.hosting.as_ref().map(|hosting| master_side::custom_routes(hosting.host.clone()))
+    }
+
+    /// A hash of the run that this master starts by itself, if it does.
+    pub(crate) fn command(&self) -> Option<u64> {
+        self.own.as_ref().map(|own| own.wish.command)
+    }
+
+    /// The load that pages offer for runs.
+    pub(crate) fn load(&self) -> RunParams {
+        self.options.params.clone()
+    }
+
+    /// The scenario that the cluster is offered for runs that name none.
+    pub(crate) fn brings(&self) -> Option<&Arc<Bundle>> {
+        self.packed.as_ref().map(|packed| &packed.bundle)
+    }
+
+    /// The locustfile that this master can host.
+    pub(crate) fn own_file(&self) -> OwnFile {
+        self.own_file.clone()
+    }
+
+    /// Offers the scenario.
+    pub(crate) async fn bring(&mut self, control: &Arc<Control>, build_spec: BuildSpec) -> anyhow::Result<()> {
+        if let Some((hosting, requests)) = self.hosting.as_ref().zip(self.start_requests.take()) {
+            actix_rt::spawn(master_side::start_runs(requests, Arc::clone(control), build_spec, self.load()));
+            if self.options.mode == StartMode::WebUi {
+                actix_rt::spawn(master_side::init_on_first_leader(hosting.host.clone(), Arc::clone(control)));
+            }
+        }
+        if let Some(Packed { bundle, large, notes, .. }) = self.packed.take() {
+            notes.log();
+            let taken = control.files().take_in(large).await;
+            taken.context(TransientError::new("the data files of the scenario cannot be kept"))?;
+            actix_rt::spawn(offer::offer(bundle, self.is_alone, Arc::clone(control)));
+        }
+        Ok(())
+    }
+
+    /// How the process ends if it is told to before a run can be started.
+    pub(crate) fn left(&self) -> Exit {
+        if self.own.is_some() { left_early() } else { Exit::Passed }
+    }
+
+    /// Does the rest, until the master is to end. On one machine, the run of an earlier life is nobody's any more.
+    pub(crate) async fn play(
+        &mut self,
+        control: &Arc<Control>,
+        signals: &mut Signals,
+        earlier_run: Option<RunId>,
+    ) -> anyhow::Result<Exit> {
+        let (hosting, file) = (self.hosting.clone(), self.own_file());
+        tokio::select! {
+            never = host_requested_runs(hosting.as_ref(), &file, control, self.own.is_some()) => match never {},
+            exit = self.follow_runs(control, signals, earlier_run) => exit,
+        }
+    }
+
+    async fn follow_runs(
+        &mut self,
+        control: &Arc<Control>,
+        signals: &mut Signals,
+        earlier_run: Option<RunId>,
+    ) -> anyhow::Result<Exit> {
+        let (hosting, options) = (self.hosting.as_ref(), &self.options);
+        if let Some(of_others) = &mut self.of_others {
+            return of_others.follow(control, signals, options, earlier_run, hosting).await;
+        }
+        let Some(own) = &mut self.own else {
+            signals.next().await;
+            return Ok(Exit::from_code(master_side::quit(hosting, control).await.unwrap_or(0)));
+        };
+        let _intent = Intent::keep(own.wish.command, control);
+        own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+        let begun = tokio::select! {
+            begun = await_start(&own.wish, control) => begun,
+            () = signals.next() => return Ok(left_early()),
+        };
+        // As in Locust, the file's process lasts as long as the web UI. Other masters need its exit code at once.
+        let outlives_run = self.is_alone && options.mode == StartMode::Autostart { autoquit: None };
+        let (mut exit, quits_after, result) = match begun {
+            StartOutcome::GivenUp(reason) => {
+                print_to_stderr(&format!("akrida: the run was not started: {reason}\n"));
+                (Exit::Failed { code: 1 }, None, None)
+            }
+            StartOutcome::Run(run) => {
+                let followed = own.followed(run, control, signals, (options, hosting), self.is_alone).await?;
+                let Some((view, is_stopped_from_here)) = followed else { return Ok(Exit::Failed { code: 1 }) };
+                if options.mode == StartMode::Headless {
+                    ordered_shutdown::dismiss(control).await;
+                }
+                let said = match hosting {
+                    Some(hosting) if outlives_run => hosting.host.finish(Ending::Stay).await,
+                    _ => judge(hosting, &view).await,
+                };
+                let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, options)?;
+                (exit, autoquit(options.mode), Some(view))
+            }
+        };
+        let is_told = options.mode != StartMode::Headless && stays(quits_after, signals).await;
+        if let Some(view) = result.filter(|_| outlives_run)
+            && let Some(said) = master_side::quit(hosting, control).await
+        {
+            // The reports must have this verdict, too.
+            exit = conclude(&view, &own.scenario, Some(said), true, &mut own.outputs, options)?;
+        }
+        if !is_told {
+            ordered_shutdown::farewell(control).await;
+        }
+        Ok(exit)
+    }
+}
+
+/// What a master does with its locustfile.
+#[must_use]
+pub fn purpose(role: &MasterRole) -> Purpose {
+    match (role.runs_users, role.config.is_alone()) {
+        (true, _) => Purpose::RunHere,
+        (false, true) => Purpose::Host,
+        (false, false) => Purpose::Standby,
+    }
+}
+
+fn left_early() -> Exit {
+    print_to_stderr("akrida: interrupted before the run started\n");
+    Exit::Failed { code: 1 }
+}
+
+/// With `--autostart`, the master stays after the run; whether it was a signal that ended that.
+async fn stays(quits_after: Option<Duration>, signals: &mut Signals) -> bool {
+    let over = async {
+        match quits_after {
+            Some(delay) => tokio::time::sleep(delay).await,
+            None => std::future::pending().await,
+        }
+    };
+    tokio::select! {
+        () = over => false,
+        () = signals.next() => true,
+    }
+}
+
+fn autoquit(mode: StartMode) -> Option<Duration> {
+    match mode {
+        StartMode::Autostart { autoquit } => autoquit,
+        StartMode::WebUi | StartMode::Headless => None,
+    }
+}
+
+impl AutostartRun {
+    fn of(config: &MasterConfig, options: &RunOptions, packed: &Packed, is_hosted: bool) -> anyhow::Result<Self> {
+        let scenario = Arc::clone(&packed.scenario);
+        let bundle = Arc::clone(&packed.bundle);
+        let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
+        let mut spec = run_spec::for_cluster(&scenario, &options.params, bundle, policy)?;
+        spec.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Masters);
+        let wish = AutostartRequest {
+            command: fingerprint(&spec),
+            spec,
+            expect_workers: config.workers.expect_workers,
+            max_wait: config.workers.expect_wait,
+        };
+        let mut warnings = locustfile::advice::of_sent(&packed.bundle, &scenario)?;
+        warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&packed.bundle)));
+        Ok(Self { scenario, wish, outputs: Outputs::open(options)?, warnings })
+    }
+
+    /// Follows the run to its end, and says whether it was stopped from here; `None` if this master left before. The only
+    /// master stops the run when it is told to end, as without a cluster; of several, one that is told to end leaves the
+    /// run to the others. With `--autostart`, whoever ended the run from here wants the end of the process, too: `signals`
+    /// reports that.
+    async fn followed(
+        &mut self,
+        run: RunId,
+        control: &Arc<Control>,
+        signals: &mut Signals,
+        (options, hosting): (&RunOptions, Option<&Hosting>),
+        is_alone: bool,
+    ) -> anyhow::Result<Option<(Arc<RunView>, bool)>> {
+        let group = Followed::of(run, control);
+        if let Some(hosting) = hosting {
+            hosting.attach_own(&group, run).await;
+        }
+        let shape = self.wish.spec.bundle.as_deref().and_then(locustfile::shapes::followed);
+        let display = display(options, group.views(), shape)?;
+        let is_live = matches!(display, Display::Live { .. });
+        if is_live && hangup::is_loss_of_terminal() {
+            // The live view takes the default action away for good.
+            signals.heed_hangup()?;
+        }
+        let ended = if is_alone || is_live {
+            let ended = follow(&group, Signals::listen()?, &mut self.outputs, display).await?;
+            if options.mode == StartMode::Headless {
+                // It ends anyway, and those that stopped the run are no wish that it end at once.
+                *signals = Signals::listen()?;
+            } else if ended.as_ref().is_none_or(|view| group.is_stopped_from_here(view)) {
+                // A live view hears keys, which are no signals.
+                *signals = Signals::after_wish()?;
+            }
+            ended
+        } else {
+            tokio::select! {
+                ended = follow(&group, Signals::ignored(), &mut self.outputs, display) => ended?,
+                () = signals.next() => None,
+            }
+        };
+        if ended.is_none() {
+            print_to_stderr(&format!(
+                "akrida: exiting; 'akrida runs stop {run}' stops the run if it is still active\n"
+            ));
+        }
+        Ok(ended.map(|view| {
+            let is_stopped_from_here = group.is_stopped_from_here(&view);
+            (view, is_stopped_from_here)
+        }))
+    }
+}
+
+/// The same for all masters that were told the same.
+fn fingerprint(spec: &RunSpec) -> u64 {
+    // Masters of earlier versions must get the same.
+    let spec = RunSpec { provenance: None, gate: spec.gate.clone().filter(|gate| gate.is_strict), ..spec.clone() };
+    let bytes = rmp_serde::to_vec(&spec).expect("writing to memory does not fail");
+    let digest = Sha256::digest(bytes);
+    u64::from_be_bytes(digest.first_chunk().copied().expect("a digest of 32 bytes"))
+}

@@ -1,0 +1,96 @@
+//! The runs that people start in the browser on one machine. As in Locust, the files that were asked for follow them, and
+//! when the program is told to end, the last run is printed, written and judged.
+
+use std::sync::Arc;
+
+use akrida_cluster::exit::Exit;
+use akrida_coordinator::ViewReceiver;
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::RunId;
+use akrida_os::shutdown::Signals;
+use akrida_run::follow::{Display, follow};
+use akrida_run::local_run::conclude;
+use akrida_run::locustfile::hosting::Hosting;
+use akrida_run::options::RunOptions;
+use akrida_run::outputs::Outputs;
+use akrida_run::runnable::bundled;
+use akrida_scenario::model::Scenario;
+use akrida_state::view::RunView;
+use akrida_web::MasterControl;
+use anyhow::Context;
+
+use super::followed::Followed;
+use super::{large_files, master_side};
+use crate::master::control::Control;
+
+/// What is written of runs that others start.
+pub(crate) struct BrowserRuns {
+    /// That of the last run, as far as it is known.
+    scenario: Arc<Scenario>,
+    outputs: Outputs,
+}
+
+impl BrowserRuns {
+    /// Creates the files that grow with the runs, which are of this scenario unless somebody edits it.
+    pub(crate) fn of(scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
+        Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(options)? })
+    }
+
+    /// Follows all but the earlier one until the process is told to end. A run that goes on is stopped then; told once more,
+    /// the process does not wait for its result.
+    pub(crate) async fn follow(
+        &mut self,
+        control: &Arc<Control>,
+        signals: &mut Signals,
+        options: &RunOptions,
+        earlier: Option<RunId>,
+        hosting: Option<&Hosting>,
+    ) -> anyhow::Result<Exit> {
+        self.scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
+        let mut views = control.views();
+        let mut known = earlier;
+        let mut last = None;
+        let mut bundle = None;
+        loop {
+            let run = tokio::select! {
+                biased;
+                () = signals.next() => break,
+                run = another_run(&mut views, known) => run?,
+            };
+            known = Some(run);
+            // Once the run is over, what somebody has edited of it is gone.
+            bundle = control.scenario_of(run).await.ok().flatten();
+            let display = if options.console.print_stats { Display::Tables } else { Display::Nothing };
+            let followed = Followed::of(run, control);
+            let ended = follow(&followed, Signals::listen()?, &mut self.outputs, display).await?;
+            let Some(view) = ended else { return Ok(Exit::Failed { code: 1 }) };
+            self.outputs.update(&view);
+            last = Some(view);
+        }
+        if options.outputs.html.is_some() {
+            self.take_over(bundle.as_deref(), control);
+        }
+        let said = master_side::quit(hosting, control).await;
+        match last {
+            Some(view) => conclude(&view, &self.scenario, said, true, &mut self.outputs, options),
+            None => Ok(Exit::from_code(said.unwrap_or(0))),
+        }
+    }
+
+    /// Looks at the scenario of the last run, which may have other classes and tasks than that of the options.
+    fn take_over(&mut self, bundle: Option<&Bundle>, control: &Arc<Control>) {
+        let scenario = bundle.map(|bundle| bundled(bundle, &large_files(control)));
+        match scenario {
+            Some(Ok(scenario)) => self.scenario = scenario,
+            Some(Err(error)) => tracing::warn!("the scenario of the last run is no longer valid: {error:#}"),
+            None => {}
+        }
+    }
+}
+
+/// Waits for a run that is not the known one.
+async fn another_run(views: &mut ViewReceiver, known: Option<RunId>) -> anyhow::Result<RunId> {
+    let is_another = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| Some(view.run.id) != known);
+    let view = views.wait_for(is_another).await.context("the coordinator has stopped")?;
+    Ok(view.as_ref().context("a run has a view")?.run.id)
+}

@@ -1,0 +1,8 @@
+//! The parts that a master starts with.
+
+pub(crate) mod coordinator;
+pub(crate) mod embedded_worker;
+pub(crate) mod huge_pages;
+pub(crate) mod links;
+pub(crate) mod placement;
+pub(crate) mod welcome;

@@ -1,0 +1,65 @@
+//! Where a master has its data, and who may come in: of a run on one machine nothing needs to outlive the process, and
+//! nobody else takes part.
+
+use std::sync::Arc;
+
+use akrida_config::MasterConfig;
+use akrida_config::secret::Secret;
+use akrida_os::transient_error::TransientError;
+use akrida_storage::store::{LogStore, MemoryStore, RedbStore, StoreError};
+use akrida_transport::chunks::store::ChunkStore;
+use anyhow::Context;
+use tempfile::TempDir;
+
+use crate::role::MasterRole;
+
+/// The folder of large files of scenarios in the data folder.
+pub const FILES: &str = "files";
+
+/// A configuration as this process follows it.
+pub(crate) struct Placement {
+    pub(crate) config: MasterConfig,
+    /// The folder of data files if they go with the process; the log is in memory then.
+    folder: Option<TempDir>,
+}
+
+impl Placement {
+    pub(crate) fn of(role: &MasterRole) -> anyhow::Result<Self> {
+        let mut config = role.config.clone();
+        if role.runs_users {
+            config.secret = Some(Secret::new(akrida_web::new_secret()));
+            config.worker_secret = None;
+        }
+        if role.keeps_data {
+            return Ok(Self { config, folder: None });
+        }
+        let folder = tempfile::Builder::new().prefix("akrida-").tempdir();
+        let folder =
+            folder.context("cannot create a temporary directory for data files; --data-dir names another one")?;
+        config.data_dir = folder.path().to_owned();
+        Ok(Self { config, folder: Some(folder) })
+    }
+
+    /// Its log.
+    pub(crate) fn log(&self) -> anyhow::Result<Box<dyn LogStore>> {
+        if self.folder.is_some() {
+            return Ok(Box::new(MemoryStore::default()));
+        }
+        Ok(Box::new(RedbStore::open(&self.config.data_dir).map_err(unusable)?))
+    }
+
+    /// Its large files of scenarios.
+    pub(crate) fn files(&self) -> anyhow::Result<Arc<ChunkStore>> {
+        let folder = self.config.data_dir.join(FILES);
+        let unusable = || TransientError::new(format!("{} cannot be used", folder.display()));
+        Ok(Arc::new(ChunkStore::open(&folder).with_context(unusable)?))
+    }
+}
+
+/// A data folder that the system refuses, or that another process has, may be free a moment later. What is in it stays
+/// as it is.
+fn unusable(error: StoreError) -> anyhow::Error {
+    let (may_pass, what) = (error.may_pass(), "the data directory cannot be used");
+    let error = anyhow::Error::new(error);
+    if may_pass { error.context(TransientError::new(what)) } else { error.context(what) }
+}

@@ -1,0 +1,123 @@
+//! Notices that the data of a running master was deleted, moved away or covered by something else. The master can go on
+//! with the files that it has open, and would say nothing until it is started again, with an empty folder.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use akrida_config::MasterConfig;
+use akrida_storage::store::LOG;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+/// How often it looks.
+const LOOK_EVERY: Duration = Duration::from_secs(5);
+
+/// Which file it is, whatever it is called: its device and its number there.
+type Identity = (u64, u64);
+
+/// The log of a master, and whether it is still where the next start will look for it.
+#[derive(Debug)]
+pub(crate) struct DataInPlace {
+    master: String,
+    log: PathBuf,
+    /// The file that the master has open; `None` if it keeps its log in memory.
+    open: Option<Identity>,
+    warning: Mutex<Option<String>>,
+}
+
+impl DataInPlace {
+    /// That of a master which has just opened its log.
+    pub(crate) fn of(config: &MasterConfig) -> Self {
+        Self::new(&config.node.name, &config.data_dir)
+    }
+
+    fn new(master: &str, folder: &Path) -> Self {
+        let log = folder.join(LOG);
+        let open = found(&log).flatten();
+        Self { master: master.to_owned(), log, open, warning: Mutex::default() }
+    }
+
+    /// What an operator should do, if the log is not in its place.
+    pub(crate) fn warning(&self) -> Option<String> {
+        self.warning.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Looks now and then. A disk that does not answer keeps one thread, and nobody else.
+    pub(crate) async fn watch(&self) {
+        while self.open.is_some() {
+            let log = self.log.clone();
+            let Ok(found) = spawn_blocking(move || found(&log)).await else { return };
+            self.note(found);
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    fn note(&self, found: Option<Option<Identity>>) {
+        let Some(found) = found else { return };
+        let is_lost = self.open.is_some() && found != self.open;
+        let master = &self.master;
+        let mut warning = self.warning.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_lost == warning.is_some() {
+            return;
+        }
+        *warning = is_lost.then(|| {
+            format!(
+                "{} was deleted or replaced while {master} uses it, and the state of {master} is lost when it exits: \
+                 if the other masters are healthy, restart it with an empty data directory and run 'akrida cluster \
+                 replace {master}'; otherwise save the state first, with 'akrida cluster snapshot FILE'",
+                self.log.display()
+            )
+        });
+        if let Some(warning) = &*warning {
+            tracing::error!("{warning}");
+        }
+    }
+}
+
+/// The file of this name; `None` within if there is none, and `None` if nobody knows.
+fn found(log: &Path) -> Option<Option<Identity>> {
+    match fs::metadata(log) {
+        Ok(data) => Some(Some((data.dev(), data.ino()))),
+        Err(error) if error.kind() == ErrorKind::NotFound => Some(None),
+        Err(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_that_is_deleted_moved_or_replaced_under_a_master_is_told_until_it_is_back() {
+        let outer = tempfile::tempdir().expect("a folder");
+        let (folder, aside) = (outer.path().join("a"), outer.path().join("aside"));
+        fs::create_dir(&folder).expect("a folder");
+        fs::write(folder.join(LOG), "x").expect("a file");
+        let data = DataInPlace::new("a", &folder);
+        let told = || {
+            data.note(found(&data.log));
+            data.warning().is_some_and(|warning| warning.contains("'akrida cluster replace a'"))
+        };
+        assert!(!told());
+        fs::rename(&folder, &aside).expect("a folder");
+        assert!(told(), "moved");
+        fs::create_dir(&folder).expect("a folder");
+        fs::write(folder.join(LOG), "x").expect("a file");
+        assert!(told(), "another one is there");
+        fs::remove_dir_all(&folder).expect("a folder");
+        fs::rename(&aside, &folder).expect("a folder");
+        assert!(!told(), "back");
+    }
+
+    #[test]
+    fn a_master_with_its_log_in_memory_misses_no_file() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let data = DataInPlace::new("a", folder.path());
+        data.note(found(&data.log));
+        assert_eq!(data.warning(), None);
+    }
+}

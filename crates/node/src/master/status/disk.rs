@@ -1,0 +1,110 @@
+//! The disk under the data folder of a master.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use akrida_telemetry::monitoring::metrics::DiskMetrics;
+use nix::sys::statvfs::statvfs;
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+/// How long a disk may take to answer. Whoever asks has other figures to tell, and little time.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// The disk under a folder.
+pub(crate) struct Disk {
+    folder: PathBuf,
+    patience: Duration,
+    /// One thread waits for it at a time. If it does not answer, each question would keep another one.
+    turn: Arc<Semaphore>,
+}
+
+impl Disk {
+    pub(crate) fn under(folder: &Path) -> Self {
+        Self { folder: folder.to_owned(), patience: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
+    }
+
+    /// What the folder takes and what is left for it; `None` where the system does not tell, or not in time. The calling
+    /// thread is not kept: there may be many files, or a disk that does not answer.
+    pub(crate) async fn figures(&self) -> Option<DiskMetrics> {
+        self.told_by(measured).await
+    }
+
+    async fn told_by(
+        &self,
+        measure: impl FnOnce(&Path) -> Option<DiskMetrics> + Send + 'static,
+    ) -> Option<DiskMetrics> {
+        let (folder, turn) = (self.folder.clone(), Arc::clone(&self.turn));
+        let told = async {
+            let turn = turn.acquire_owned().await.ok()?;
+            let measuring = spawn_blocking(move || {
+                let _turn = turn;
+                measure(&folder)
+            });
+            measuring.await.ok()?
+        };
+        timeout(self.patience, told).await.ok()?
+    }
+}
+
+fn measured(folder: &Path) -> Option<DiskMetrics> {
+    let disk = statvfs(folder).ok()?;
+    let block = disk.fragment_size();
+    Some(DiskMetrics {
+        data_bytes: size_of(folder),
+        free_bytes: disk.blocks_available().saturating_mul(block),
+        size_bytes: disk.blocks().saturating_mul(block),
+    })
+}
+
+/// The files of a folder and of those in it. What goes away meanwhile does not count.
+fn size_of(folder: &Path) -> u64 {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let size = |entry: fs::DirEntry| match entry.metadata() {
+        Ok(data) if data.is_dir() => size_of(&entry.path()),
+        Ok(data) => data.len(),
+        Err(_) => 0,
+    };
+    entries.map(size).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::channel;
+
+    use super::*;
+
+    #[test]
+    fn files_of_all_folders_count() {
+        let folder = tempfile::tempdir().expect("a folder");
+        fs::create_dir(folder.path().join("inside")).expect("a folder");
+        fs::write(folder.path().join("a"), [0; 10]).expect("a file");
+        fs::write(folder.path().join("inside/b"), [0; 5]).expect("a file");
+        let disk = measured(folder.path()).expect("a disk");
+        assert_eq!(disk.data_bytes, 15);
+        assert!(disk.free_bytes <= disk.size_bytes && disk.size_bytes > 0);
+        assert_eq!(measured(&folder.path().join("none")), None);
+    }
+
+    #[actix_rt::test]
+    async fn a_disk_that_does_not_answer_keeps_one_thread_and_nobody_who_asks() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let mut disk = Disk { patience: Duration::ZERO, ..Disk::under(folder.path()) };
+        let (answer, answered) = channel::<()>();
+        let silent = move |_: &Path| {
+            // Until the test lets go of the other end.
+            let _ = answered.recv();
+            None
+        };
+        assert_eq!(disk.told_by(silent).await, None);
+        let (ask, asked) = channel();
+        assert_eq!(disk.told_by(move |folder| ask.send(()).ok().and(measured(folder))).await, None);
+        assert!(asked.recv().is_err(), "another thread waits for the disk");
+        drop(answer);
+        disk.patience = Duration::from_secs(60);
+        assert!(disk.figures().await.is_some());
+    }
+}

@@ -1,0 +1,70 @@
+//! Decides whether the wall clock can be trusted: one that jumped may be wrong, and jump back.
+
+use std::time::{Duration, Instant};
+
+/// How long it must have gone as the monotonic clock does.
+const STEADY_FOR: Duration = Duration::from_secs(5 * 60);
+
+/// How far both may drift apart meanwhile.
+const DRIFT_MS_MAX: u64 = 10_000;
+
+/// What is known of the wall clock of this machine.
+#[derive(Debug)]
+pub(crate) struct SteadyClock {
+    started: Instant,
+    /// What the wall clock would have said at the start, in milliseconds since the Unix epoch.
+    start_unix_ms: u64,
+    /// Since when it would have said so.
+    since: Instant,
+}
+
+impl SteadyClock {
+    pub(crate) fn new(now: Instant, unix_ms: u64) -> Self {
+        Self { started: now, start_unix_ms: unix_ms, since: now }
+    }
+
+    /// Whether it has gone steadily for some minutes until now. To be asked often.
+    pub(crate) fn is_steady(&mut self, now: Instant, unix_ms: u64) -> bool {
+        let start_unix_ms = unix_ms.saturating_sub((now - self.started).as_millis() as u64);
+        if start_unix_ms.abs_diff(self.start_unix_ms) > DRIFT_MS_MAX {
+            (self.start_unix_ms, self.since) = (start_unix_ms, now);
+        }
+        now - self.since >= STEADY_FOR
+    }
+
+    /// Whether it has jumped in the last minutes, as far as it was looked at. To be asked often.
+    pub(crate) fn has_jumped_lately(&mut self, now: Instant, unix_ms: u64) -> bool {
+        !self.is_steady(now, unix_ms) && self.since != self.started
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_jumps_is_not_believed_for_some_minutes() {
+        let (start, start_ms) = (Instant::now(), 1_700_000_000_000);
+        let mut clock = SteadyClock::new(start, start_ms);
+        let mut is_steady = |second: u64, ahead_s: u64| {
+            let unix_ms = start_ms + (second + ahead_s) * 1_000;
+            clock.is_steady(start + Duration::from_secs(second), unix_ms)
+        };
+        assert_eq!([is_steady(299, 0), is_steady(300, 0), is_steady(301, 2)], [false, true, true]);
+        let year_s = 365 * 86_400;
+        assert_eq!([is_steady(302, year_s), is_steady(600, year_s)], [false, false]);
+        assert_eq!([is_steady(601, 0), is_steady(900, 0), is_steady(901, 0)], [false, false, true]);
+    }
+
+    #[test]
+    fn a_clock_that_is_new_has_not_jumped() {
+        let (start, start_ms) = (Instant::now(), 1_700_000_000_000);
+        let mut clock = SteadyClock::new(start, start_ms);
+        let mut has_jumped = |second: u64, ahead_s: u64| {
+            let unix_ms = start_ms + (second + ahead_s) * 1_000;
+            clock.has_jumped_lately(start + Duration::from_secs(second), unix_ms)
+        };
+        assert_eq!([has_jumped(0, 0), has_jumped(1, 0), has_jumped(2, 60)], [false, false, true]);
+        assert_eq!([has_jumped(301, 60), has_jumped(302, 60)], [true, false]);
+    }
+}

@@ -1,0 +1,5 @@
+//! A user or a hook from its start to its end.
+
+pub mod actor;
+pub mod hook;
+pub mod watched;

@@ -1,0 +1,134 @@
+//! HTTP requests and gRPC calls as samples and the request log see them, and their trace context.
+
+use std::rc::Rc;
+
+use akrida_grpc::framing::PREFIX_BYTES;
+use akrida_grpc::head::Metadata;
+use akrida_grpc::{MessageDescriptor, MethodDescriptor, call, json};
+use akrida_http::client::Outcome;
+use akrida_http::last_hop::LastHop;
+use akrida_http::request::Outgoing;
+use akrida_http::response::Response;
+use akrida_http::{HeaderName, HeaderValue};
+use akrida_model::samples::TraceContext;
+use akrida_samples::capture::RunCapture;
+use akrida_samples::exchange::{
+    BodyStart, Exchange, ExchangeOutline, HeldExchange, parse_head, received_response, sent_request,
+};
+use bytes::Bytes;
+
+/// Larger messages of gRPC are not shown: all of one would have to be held and decoded.
+const MESSAGE_BYTES_MAX: usize = 16 * 1024;
+
+/// Starts a trace with this request, unless it has a `traceparent` of its own.
+pub(crate) fn add_traceparent(request: &mut Outgoing, capture: &RunCapture) {
+    if traceparent(request).is_none()
+        && let Ok(value) = HeaderValue::try_from(capture.new_traceparent())
+    {
+        let header = (HeaderName::from_static(TraceContext::HEADER), value);
+        request.headers = request.headers.iter().cloned().chain([header]).collect();
+    }
+}
+
+fn traceparent(request: &Outgoing) -> Option<&HeaderValue> {
+    let mut headers = request.headers.iter();
+    headers.find(|(name, _)| name.as_str().eq_ignore_ascii_case(TraceContext::HEADER)).map(|(_, value)| value)
+}
+
+/// An HTTP request that is over.
+pub(crate) struct HttpExchange<'a> {
+    pub(crate) request: &'a Outgoing,
+    pub(crate) last_hop: &'a LastHop,
+    pub(crate) response: Option<&'a Response>,
+}
+
+impl<'a> HttpExchange<'a> {
+    pub(crate) fn new(request: &'a Outgoing, outcome: &'a Outcome) -> Self {
+        Self { request, last_hop: &outcome.last_hop, response: outcome.result.as_ref().ok() }
+    }
+
+    /// A copy with no more of the response than a sample shows.
+    pub(crate) fn to_owned(&self) -> OwnedHttpExchange {
+        let response = self.response.map(Response::abridge);
+        OwnedHttpExchange { request: self.request.clone(), last_hop: self.last_hop.clone(), response }
+    }
+}
+
+/// The same, for a stream, which is recorded long after its head has come.
+pub(crate) struct OwnedHttpExchange {
+    request: Outgoing,
+    last_hop: LastHop,
+    response: Option<Response>,
+}
+
+impl OwnedHttpExchange {
+    pub(crate) fn as_exchange(&self) -> HttpExchange<'_> {
+        HttpExchange { request: &self.request, last_hop: &self.last_hop, response: self.response.as_ref() }
+    }
+}
+
+impl Exchange for HttpExchange<'_> {
+    fn hold(&self) -> HeldExchange {
+        let OwnedHttpExchange { request, last_hop, response } = self.to_owned();
+        Box::new(move || {
+            let body = last_hop.body(&request).map(|body| BodyStart::of_whole(body)).unwrap_or_default();
+            let (url, headers) = (last_hop.url(&request), parse_head(&last_hop.head(&request)));
+            let received = response.map(|response| {
+                let (known, is_truncated) = response.known_body();
+                let body = BodyStart::new(&known, response.content_bytes, is_truncated);
+                received_response(response.status, &response.headers.all(), &body)
+            });
+            (sent_request(last_hop.method(&request).as_str(), &url, &headers, &body), received)
+        })
+    }
+
+    fn outline(&self) -> ExchangeOutline {
+        ExchangeOutline {
+            url: Some(self.last_hop.url(self.request)),
+            status: self.response.map(|response| response.status),
+            trace: traceparent(self.request).and_then(|value| TraceContext::parse(value.to_str().ok()?)),
+        }
+    }
+}
+
+/// A gRPC call that is over. Its bodies are the first message of each direction, as JSON.
+pub(crate) struct CallExchange<'a> {
+    pub(crate) method: &'a MethodDescriptor,
+    pub(crate) outcome: &'a call::Outcome,
+    pub(crate) metadata: &'a Metadata,
+    /// `None` also if nothing reads the replies.
+    pub(crate) first_reply: Option<&'a Bytes>,
+}
+
+impl CallExchange<'_> {
+    fn code(&self) -> Option<u16> {
+        self.outcome.result.as_ref().ok().map(|status| status.code as u16)
+    }
+}
+
+impl Exchange for CallExchange<'_> {
+    fn hold(&self) -> HeldExchange {
+        let (head, metadata, method) = (Rc::clone(&self.outcome.head), self.metadata.clone(), self.method.clone());
+        let message = self.outcome.first_message.as_ref().map(|framed| framed.slice(PREFIX_BYTES..));
+        let (sent_bytes, received_bytes) = (message.as_ref().map_or(0, Bytes::len) as u64, self.outcome.content_bytes);
+        let is_small = |message: &Bytes| message.len() <= MESSAGE_BYTES_MAX;
+        let (message, reply, code) =
+            (message.filter(is_small), self.first_reply.cloned().filter(is_small), self.code());
+        Box::new(move || {
+            let body = |descriptor: MessageDescriptor, message: Option<Bytes>, bytes| {
+                let json = message.and_then(|message| json::of_message(&descriptor, &message).ok());
+                BodyStart::new(&json.unwrap_or_default(), bytes, false)
+            };
+            let (sent, received) =
+                (body(method.input(), message, sent_bytes), body(method.output(), reply, received_bytes));
+            let response = code.map(|code| received_response(code, &metadata.fields(), &received));
+            (sent_request("POST", &head.url(), &head.fields(), &sent), response)
+        })
+    }
+
+    fn outline(&self) -> ExchangeOutline {
+        let head = &self.outcome.head;
+        let trace = head.get(TraceContext::HEADER).and_then(TraceContext::parse);
+        ExchangeOutline { url: Some(head.url()), status: self.code(), trace }
+    }
+}

@@ -1,0 +1,100 @@
+//! A request under way, which is recorded as unanswered if its user is stopped first.
+
+use std::rc::Rc;
+use std::time::Instant;
+
+use akrida_http::meter::Meter;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_model::stats::unanswered::RequestState;
+
+use crate::runner::Runner;
+use crate::session::stop::{Phase, StopSignal};
+use crate::shared::context::SharedContext;
+
+/// A request under way, which a cut lets end. Dropped before it has landed, it is unanswered; its HTTP hops that were
+/// over by then are exchanges.
+pub(crate) struct InFlight {
+    context: SharedContext,
+    stop: Rc<StopSignal>,
+    endpoint: EndpointId,
+    start: Start,
+    /// Its state while the target is silent.
+    silent_state: RequestState,
+    last_message: Option<Instant>,
+    landed: bool,
+}
+
+/// When a request began.
+pub(crate) enum Start {
+    /// As the meter of its HTTP client has it, which spares reading the clock.
+    Metered(Rc<Meter>),
+    At(Instant),
+}
+
+impl InFlight {
+    pub(crate) fn new(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
+        runner.stop.set_under_way(true);
+        let (context, stop) = (Rc::clone(&runner.context), Rc::clone(&runner.stop));
+        Self { context, stop, endpoint, start, silent_state: RequestState::Pending, last_message: None, landed: false }
+    }
+
+    /// It is meant to wait.
+    pub(crate) fn mark_waiting(&mut self) {
+        self.silent_state = RequestState::Waiting;
+        self.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
+    }
+
+    /// It has a timeout of its own.
+    pub(crate) fn mark_within_timeout(&mut self) {
+        self.silent_state = RequestState::WithinTimeout;
+    }
+
+    /// A message of its stream was sent or received.
+    pub(crate) fn note_message(&mut self) {
+        self.last_message = Some(Instant::now());
+    }
+
+    /// It ended by itself.
+    pub(crate) fn landed(mut self) {
+        self.landed = true;
+    }
+
+    #[cold]
+    fn record_unanswered(&self) {
+        let Ok(mut recorder) = self.context.recorder.try_borrow_mut() else { return };
+        let (began, exchanges) = match &self.start {
+            Start::Metered(meter) => (meter.began(), meter.exchanges_over()),
+            Start::At(began) => (*began, 0),
+        };
+        (0..exchanges).for_each(|_| recorder.count_exchange());
+        let state = classify(self.silent_state, began, self.last_message);
+        recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
+        if self.stop.phase() < Phase::Cut {
+            recorder.count_cancelled(self.endpoint);
+        }
+    }
+}
+
+/// The state of a request now. A stream that has been silent for most of its time is owed an answer.
+pub(crate) fn classify(silent_state: RequestState, began: Instant, last_message: Option<Instant>) -> RequestState {
+    match last_message {
+        _ if silent_state == RequestState::Waiting => silent_state,
+        Some(last) if last.elapsed() < last - began => {
+            if silent_state.may_wait() {
+                RequestState::Waiting
+            } else {
+                RequestState::Streaming
+            }
+        }
+        _ => silent_state,
+    }
+}
+
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        self.stop.set_under_way(false);
+        if !self.landed && !std::thread::panicking() {
+            self.record_unanswered();
+        }
+    }
+}

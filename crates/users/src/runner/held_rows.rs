@@ -1,0 +1,166 @@
+//! The rows that one user has, and when it draws others.
+
+use std::rc::Rc;
+use std::time::Instant;
+
+use akrida_feeders::stock::Draw;
+use akrida_scenario::data::Pick;
+use akrida_scenario::data::row::Row;
+
+use super::{Flow, Runner};
+use crate::session::stop::Phase;
+use crate::shared::context::SharedContext;
+
+/// A row of each feeder of a user's class, or of those that its code has asked for one. Dropping it gives them back, in
+/// whatever way the user ends.
+pub(crate) struct HeldRows {
+    context: SharedContext,
+    rows: Vec<Held>,
+}
+
+struct Held {
+    /// Its place in `Scenario::feeders`.
+    feeder: usize,
+    row: Option<u64>,
+}
+
+impl HeldRows {
+    /// No rows yet.
+    pub(crate) fn none(context: &SharedContext, class: usize) -> Self {
+        let feeders = &context.scenario.classes[class].feeders;
+        let mut rows: Vec<Held> = feeders.iter().map(|feeder| Held { feeder: *feeder, row: None }).collect();
+        // First those that may have no row left, so that a user that ends for want of one has drawn no others in vain.
+        rows.sort_by_key(|held| !matches!(context.feeders.get(held.feeder).feeder.pick, Pick::Unique(_)));
+        Self { rows, context: Rc::clone(context) }
+    }
+
+    /// The place of a feeder here, whether a row of it was drawn or not.
+    fn place_of(&mut self, feeder: usize) -> usize {
+        self.rows.iter().position(|held| held.feeder == feeder).unwrap_or_else(|| {
+            self.rows.push(Held { feeder, row: None });
+            self.rows.len() - 1
+        })
+    }
+
+    /// Takes note that the user has another row now, and gives the one before it back.
+    fn replace(&mut self, at: usize, row: Option<u64>) {
+        let held = &mut self.rows[at];
+        if let Some(before) = std::mem::replace(&mut held.row, row) {
+            self.context.feeders.get(held.feeder).release(before);
+        }
+    }
+}
+
+impl Drop for HeldRows {
+    fn drop(&mut self) {
+        (0..self.rows.len()).for_each(|at| self.replace(at, None));
+    }
+}
+
+impl Runner {
+    /// Draws the rows that are due: the first of each feeder, and another where each task has its own. A user that finds
+    /// none and has one keeps it while the others are in use.
+    ///
+    /// `StopUser` means that no row is left for this user, `Cut` that it was stopped while it waited for one, or
+    /// that it need not start.
+    pub(crate) async fn draw_rows(&mut self) -> Flow {
+        // Code of the program asks for its rows itself, and its class names no feeders.
+        for at in 0..self.context.scenario.classes[self.spec.class].feeders.len() {
+            let flow = self.draw_row(at, Phase::Finishing).await;
+            if flow != Flow::Continue {
+                return flow;
+            }
+        }
+        Flow::Continue
+    }
+
+    /// The next row of a feeder, for code of the program; of one that gives each user a row, always the same. Errors are
+    /// those of `draw_rows`.
+    pub(crate) async fn next_row_of(&mut self, feeder: usize) -> Result<Row, Flow> {
+        let at = self.rows.place_of(feeder);
+        match self.draw_row(at, self.pauses_until()).await {
+            Flow::Continue => {}
+            flow => return Err(flow),
+        }
+        let table = &self.context.feeders.get(feeder).feeder.table;
+        self.rows.rows[at].row.and_then(|number| Row::of(table, number)).ok_or(Flow::StopUser)
+    }
+
+    /// Draws a row if one is due. Waits for it until stopping reaches this phase.
+    async fn draw_row(&mut self, at: usize, until: Phase) -> Flow {
+        let Held { feeder, row } = self.rows.rows[at];
+        let has_one = row.is_some();
+        let source = self.context.feeders.get(feeder);
+        if has_one && !source.draws_each_iteration() {
+            return Flow::Continue;
+        }
+        if self.would_waste_row() {
+            return Flow::Cut;
+        }
+        match source.draw(self.session.random()) {
+            Draw::InUse if has_one => Flow::Continue,
+            Draw::Pending | Draw::InUse => Box::pin(self.wait_for_row(at, until)).await,
+            drawn => self.take_row(at, drawn),
+        }
+    }
+
+    /// Whether the user is about to draw the rows of its first task, and another one has served the arrival that it was
+    /// started for. It would sit idle on rows that other users lack.
+    fn would_waste_row(&self) -> bool {
+        let is_starting = self.rows.rows.first().is_some_and(|held| held.row.is_none());
+        let Some(dispatcher) = self.context.dispatcher.as_ref().filter(|_| is_starting) else { return false };
+        let named = &self.context.scenario.classes[self.spec.class].feeders;
+        let mut feeders = named.iter().map(|feeder| self.context.feeders.get(*feeder));
+        feeders.any(|one| one.draws_each_iteration() && one.feeder.pick != Pick::Random)
+            && !dispatcher.has_waiting_of(self.spec.class)
+    }
+
+    async fn wait_for_row(&mut self, at: usize, until: Phase) -> Flow {
+        let Held { feeder, row } = self.rows.rows[at];
+        let began = Instant::now();
+        let drawn = self.await_draw(feeder, false, until).await;
+        // An arrival's latency counts from when it was due, so it includes this wait for the leader.
+        if self.context.dispatcher.is_some() && matches!(drawn, Some(Draw::Row(_))) {
+            self.context.recorder.borrow_mut().record_schedule_lag(began.elapsed().as_micros() as u64);
+        }
+        match drawn {
+            Some(Draw::InUse) if row.is_none() => {}
+            drawn => return drawn.map_or(Flow::Cut, |drawn| self.take_row(at, drawn)),
+        }
+        // Users keep their rows until the last iteration has run, so one that waits for them must not hold any.
+        let returned = self.return_iteration();
+        let Some(drawn) = self.await_draw(feeder, true, until).await else { return Flow::Cut };
+        let flow = self.take_row(at, drawn);
+        match returned {
+            Some(progress) if !self.resume_iteration(progress).await => Flow::Cut,
+            _ => flow,
+        }
+    }
+
+    /// `None` if the user is to end.
+    async fn await_draw(&self, feeder: usize, waits_for_users: bool, until: Phase) -> Option<Draw> {
+        let source = self.context.feeders.get(feeder);
+        tokio::select! {
+            biased;
+            () = self.is_to_end(until) => None,
+            drawn = source.wait_for_row(waits_for_users, || !self.would_waste_row()) => drawn,
+        }
+    }
+
+    fn take_row(&mut self, at: usize, drawn: Draw) -> Flow {
+        let number = match drawn {
+            Draw::Row(number) => number,
+            Draw::Pending | Draw::InUse => return Flow::Continue,
+            Draw::Exhausted => {
+                self.context.feeders.get(self.rows.rows[at].feeder).count_user_out_of_rows();
+                return Flow::StopUser;
+            }
+        };
+        self.rows.replace(at, Some(number));
+        let feeder = &self.context.feeders.get(self.rows.rows[at].feeder).feeder;
+        if let Some(row) = Row::of(&feeder.table, number) {
+            self.session.set(&feeder.name, row.into_value());
+        }
+        Flow::Continue
+    }
+}

@@ -1,0 +1,231 @@
+//! The request step: render, send, check, extract, record.
+
+use std::borrow::Cow;
+use std::rc::Rc;
+
+use akrida_http::client::Outcome;
+use akrida_http::observe::{Event, Observer};
+use akrida_http::request::Outgoing;
+use akrida_http::response::Response;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::body::ParsedBody;
+use akrida_scenario::check::Check;
+use akrida_scenario::extract::Extract;
+use akrida_scenario::render::Renderer;
+use akrida_scenario::response::ResponseView;
+use minijinja::Value;
+
+use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
+use crate::protocols::exchanges::add_traceparent;
+use crate::runner::{Flow, Runner};
+
+/// The status that asks for credentials.
+const UNAUTHORIZED: u16 = 401;
+
+/// What came back for a request, and where it is counted.
+pub(crate) struct Answer<'r> {
+    pub(crate) endpoint: EndpointId,
+    pub(crate) request: Cow<'r, Outgoing>,
+    pub(crate) outcome: Outcome,
+}
+
+/// What a response amounts to.
+pub(crate) struct Verdict {
+    /// Why the sample failed.
+    pub(crate) failure: Option<String>,
+    pub(crate) flow: Flow,
+}
+
+impl Runner {
+    /// Sends a request and records what came of it.
+    pub(crate) async fn request(&mut self, request: &RequestProgram) -> Flow {
+        let answer = match self.send(request).await {
+            Ok(answer) => answer,
+            Err(flow) => return flow,
+        };
+        if self.is_to_authorize(request, &answer) {
+            return Box::pin(self.authorize_and_repeat(request, answer)).await;
+        }
+        self.judge(request, &answer)
+    }
+
+    /// Renders a request, sends it and counts its exchanges. Where nothing came of it that says something about the
+    /// target, all is recorded and the task ends.
+    async fn send<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
+        let (endpoint, outgoing) = self.ready(request)?;
+        let outcome = self.exchange(endpoint, &outgoing).await?;
+        Ok(Answer { endpoint, request: outgoing, outcome })
+    }
+
+    /// A request that is ready to be sent, and where it is counted. One that cannot be rendered is recorded.
+    pub(crate) fn ready<'r>(&mut self, request: &'r RequestProgram) -> Result<(EndpointId, Cow<'r, Outgoing>), Flow> {
+        let rendered = match &request.outgoing {
+            OutgoingSource::Fixed(outgoing) => Ok(Cow::Borrowed(outgoing)),
+            OutgoingSource::Broken(reason) => Err(reason.clone()),
+            OutgoingSource::Rendered(template) => {
+                self.session.render(&self.program.templates, |renderer| template.render(renderer)).map(Cow::Owned)
+            }
+        };
+        let mut outgoing = rendered.map_err(|reason| self.record_unsent(request, &reason))?;
+        if self.context.observer.is_some() {
+            outgoing.to_mut().keep_body = true;
+        }
+        if self.context.capture.trace_sampled_ppm().is_some() {
+            add_traceparent(outgoing.to_mut(), &self.context.capture);
+        }
+        match self.endpoint_of(&request.endpoint) {
+            Ok(endpoint) => Ok((endpoint, outgoing)),
+            Err(reason) => Err(self.record_unsent(request, &reason)),
+        }
+    }
+
+    pub(crate) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer<'_>) -> bool {
+        let refused = matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED);
+        refused
+            && !self.authorizing
+            && !request.expects_unauthorized
+            && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
+    }
+
+    /// Runs `on_unauthorized` and sends the request once more. The sample is the second answer; the first one if the
+    /// steps did not come to their end.
+    async fn authorize_and_repeat(&mut self, request: &RequestProgram, refused: Answer<'_>) -> Flow {
+        let flow = self.authorize().await;
+        if flow != Flow::Continue {
+            self.judge(request, &refused);
+            return flow;
+        }
+        match self.send(request).await {
+            Ok(answer) => self.judge(request, &answer),
+            Err(flow) => flow,
+        }
+    }
+
+    /// Runs `on_unauthorized`.
+    pub(crate) async fn authorize(&mut self) -> Flow {
+        let program = Rc::clone(&self.program);
+        self.context.show(&Event::Begins("on_unauthorized"));
+        // The lag is that of the refused request, not of those that log in.
+        let lag_us = self.take_lag_us();
+        self.authorizing = true;
+        let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
+        self.authorizing = false;
+        self.put_lag_back(lag_us);
+        flow
+    }
+
+    /// The line of the statistics that a name stands for now.
+    pub(crate) fn endpoint_of(&mut self, source: &EndpointSource) -> Result<EndpointId, String> {
+        match source {
+            EndpointSource::Known(endpoint) => Ok(*endpoint),
+            EndpointSource::Rendered { method, name } => {
+                let name = self.session.render(&self.program.templates, |renderer| {
+                    renderer.text(name).map(Cow::into_owned).map_err(|error| error.to_string())
+                })?;
+                Ok(self
+                    .context
+                    .recorder
+                    .borrow_mut()
+                    .endpoint(&EndpointKey::request(method, &self.context.mask(&name))))
+            }
+        }
+    }
+
+    pub(crate) fn judge(&mut self, request: &RequestProgram, answer: &Answer<'_>) -> Flow {
+        let outcome = &answer.outcome;
+        let verdict = match &outcome.result {
+            Ok(response) => self.examine(request, response, outcome),
+            Err(error) => {
+                let flow = if request.extracts.is_empty() { Flow::Continue } else { Flow::EndTask };
+                Verdict { failure: Some(error.to_string()), flow }
+            }
+        };
+        self.record_outcome(answer, verdict.failure.as_deref());
+        verdict.flow
+    }
+
+    /// Holds a response against the checks and takes the variables out of it. The first failure is the sample's.
+    pub(crate) fn examine(&mut self, request: &RequestProgram, response: &Response, outcome: &Outcome) -> Verdict {
+        let mut verdict = Verdict { failure: None, flow: Flow::Continue };
+        if !request.has_status_check && response.status >= 400 {
+            verdict.failure = Some(format!("status was {}", response.status));
+        }
+        if request.checks.is_empty() && request.extracts.is_empty() {
+            return verdict;
+        }
+        let view = ResponseView {
+            status: response.status,
+            headers: &response.headers,
+            body: &response.body,
+            body_cut: response.body_cut,
+            elapsed: outcome.latency,
+        };
+        let body = ParsedBody::of(&view);
+        let observer = self.context.observer.as_deref();
+        let check = |renderer: &Renderer<'_>| first_failure(&request.checks, &view, &body, renderer, observer);
+        if verdict.failure.is_none() {
+            verdict.failure = if request.checks_render {
+                self.session.render(&self.program.templates, check)
+            } else {
+                check(&Renderer { templates: &self.program.templates, variables: &Value::UNDEFINED })
+            };
+        }
+        if let Some(reason) = self.extract_all(&request.extracts, &view, &body) {
+            verdict.failure.get_or_insert(reason);
+            verdict.flow = Flow::EndTask;
+        }
+        verdict
+    }
+
+    /// Takes variables out of a response or a message. Ends at the first that is not there, and says why it is not.
+    pub(crate) fn extract_all(
+        &mut self,
+        extracts: &[Extract],
+        view: &ResponseView<'_>,
+        body: &ParsedBody<'_>,
+    ) -> Option<String> {
+        for extract in extracts {
+            let extracted = extract.apply(view, body);
+            let value = extracted.as_ref().map_err(String::as_str);
+            self.context.show(&Event::Extracts { variable: &extract.variable, value });
+            match extracted {
+                Ok(value) => self.session.set_extracted(&extract.variable, value),
+                Err(reason) => return Some(reason),
+            }
+        }
+        None
+    }
+
+    /// Records a request that could not be rendered: a failure that took no time and reached no wire.
+    fn record_unsent(&mut self, request: &RequestProgram, reason: &str) -> Flow {
+        let endpoint = match &request.endpoint {
+            EndpointSource::Known(endpoint) => *endpoint,
+            EndpointSource::Rendered { method, name } => {
+                self.context.recorder.borrow_mut().endpoint(&EndpointKey::request(method, name.source()))
+            }
+        };
+        self.record_not_sent(endpoint, reason);
+        Flow::EndTask
+    }
+}
+
+/// The first failure of a list of checks. An observer sees all of them.
+pub(crate) fn first_failure(
+    checks: &[Check],
+    view: &ResponseView<'_>,
+    body: &ParsedBody<'_>,
+    renderer: &Renderer<'_>,
+    observer: Option<&dyn Observer>,
+) -> Option<String> {
+    let Some(observer) = observer else {
+        return checks.iter().find_map(|check| check.evaluate(view, body, renderer).err());
+    };
+    let failures = checks.iter().map(|check| {
+        let failure = check.evaluate(view, body, renderer).err();
+        observer.see(&Event::Checks { check: &check.to_string(), failure: failure.as_deref() });
+        failure
+    });
+    // All are evaluated, so that all are seen.
+    failures.collect::<Vec<_>>().into_iter().flatten().next()
+}

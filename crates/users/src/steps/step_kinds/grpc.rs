@@ -1,0 +1,329 @@
+//! Runs the `grpc` step, which `akrida_grpc::step` decodes.
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Instant;
+
+use akrida_grpc::call::{Call, CallError, Interest, Outcome, Progress, ReplyRules};
+use akrida_grpc::head::RequestHead;
+use akrida_grpc::limits::{MESSAGE_OVERHEAD_BYTES, REPLY_BYTES_MAX};
+use akrida_grpc::protos::MethodName;
+use akrida_grpc::reflection::Catalog;
+use akrida_grpc::status::Code;
+use akrida_grpc::step::{self, GrpcStep};
+use akrida_grpc::{MethodDescriptor, encode, json};
+use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::body::ParsedBody;
+use akrida_scenario::response::ResponseView;
+use akrida_scenario::step_kind::{Object, StepReader};
+use akrida_template::Template;
+use bytes::Bytes;
+use minijinja::Value;
+
+use super::StepKind;
+use crate::protocols::exchanges::CallExchange;
+use crate::protocols::in_flight::{InFlight, Start};
+use crate::protocols::recording::Exchanged;
+use crate::runner::{Flow, Runner};
+use crate::steps::LOOP_INDEX;
+use crate::steps::program::Compiler;
+use crate::steps::request::first_failure;
+use crate::steps::request_program::RequestProgram;
+
+/// A compiled step.
+#[derive(Debug)]
+pub(crate) struct GrpcProgram {
+    step: GrpcStep,
+    /// Renders the server, the metadata and the name.
+    request: RequestProgram,
+    /// If none of that has templates.
+    fixed_head: OnceCell<Rc<RequestHead>>,
+    /// Known after the first reflection at the latest.
+    binding: OnceCell<Binding>,
+    reads_replies: bool,
+}
+
+#[derive(Debug)]
+struct Binding {
+    method: MethodDescriptor,
+    /// Those without templates.
+    encoded_messages: Vec<Option<Bytes>>,
+}
+
+/// A call that is over and not recorded yet.
+struct Attempt<'p> {
+    endpoint: EndpointId,
+    method: &'p MethodDescriptor,
+    outcome: Outcome,
+    replies: Vec<Bytes>,
+}
+
+impl StepKind for GrpcStep {
+    const KEYS: &'static [&'static str] = step::KEYS;
+    const SCHEMA: &'static str = step::SCHEMA;
+    type Program = GrpcProgram;
+
+    fn decode<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<Self> {
+        Self::decode(reader, step)
+    }
+
+    fn sample_names(&self) -> Vec<(Arc<str>, Template)> {
+        vec![(step::METHOD.into(), self.request.name.clone())]
+    }
+
+    fn compile(&self, compiler: &mut Compiler<'_>) -> GrpcProgram {
+        let mut step = self.clone();
+        // A stream that is meant to be long has the usual timeout on top.
+        step.request.timeout.get_or_insert(compiler.defaults.timeout + step.duration.unwrap_or_default());
+        let request = RequestProgram::compile(compiler, &step.request);
+        let reads_replies = step.reads_replies();
+        GrpcProgram { step, request, fixed_head: OnceCell::new(), binding: OnceCell::new(), reads_replies }
+    }
+
+    async fn run(program: &GrpcProgram, user: &mut Runner) -> Flow {
+        match program.attempt(user).await {
+            Ok(attempt) if program.is_to_authenticate(user, &attempt) => {
+                Box::pin(program.authenticate_and_retry(user, attempt)).await
+            }
+            Ok(attempt) => program.record(user, &attempt),
+            Err(flow) => flow,
+        }
+    }
+}
+
+impl GrpcProgram {
+    /// Makes the call. One that cannot be made is recorded, and ends the task.
+    async fn attempt(&self, user: &mut Runner) -> Result<Attempt<'_>, Flow> {
+        let (endpoint, head) = self.head(user)?;
+        let binding = match self.binding.get() {
+            Some(binding) => binding,
+            None => Box::pin(self.bind(user, endpoint, &head)).await?,
+        };
+        let method = &binding.method;
+        let only_message = (!method.is_client_streaming()).then(|| self.message(user, binding, 0)).transpose();
+        let only_message = only_message.map_err(|reason| not_sent(user, endpoint, &reason))?;
+        user.permitted().await?;
+        let rules = ReplyRules { are_read: self.reads_replies, is_single: !method.is_server_streaming() };
+        let (mut call, mut in_flight) = user.begin_call(endpoint, head, Some(method), rules);
+        if self.step.duration.is_some() {
+            in_flight.mark_waiting();
+        }
+        if let Some(message) = only_message {
+            call.send(message, true);
+        }
+        let replies = self.converse(user, binding, &mut call, &mut in_flight).await?;
+        let outcome = user.finish_call(call, in_flight);
+        match outcome.result.as_ref().err().and_then(CallError::generator_fault) {
+            None => Ok(Attempt { endpoint, method, outcome, replies }),
+            Some(fault) => Err(Box::pin(user.back_off(fault)).await),
+        }
+    }
+
+    fn head(&self, user: &mut Runner) -> Result<(EndpointId, Rc<RequestHead>), Flow> {
+        let (endpoint, outgoing) = user.ready(&self.request)?;
+        if let Some(head) = self.fixed_head.get() {
+            return Ok((endpoint, Rc::clone(head)));
+        }
+        let head = RequestHead::new(&outgoing, self.step.name.path());
+        let head = Rc::new(head.map_err(|reason| not_sent(user, endpoint, &reason))?);
+        if matches!(outgoing, Cow::Borrowed(_)) {
+            self.fixed_head.get_or_init(|| Rc::clone(&head));
+        }
+        Ok((endpoint, head))
+    }
+
+    async fn bind(&self, user: &mut Runner, endpoint: EndpointId, head: &RequestHead) -> Result<&Binding, Flow> {
+        let method = match &self.step.method {
+            Some(method) => method.clone(),
+            None => user.reflect(endpoint, head, &self.step.name).await?.map_err(|_| Flow::EndTask)?,
+        };
+        let encoded_messages = self.step.bind(&method).map_err(|error| not_sent(user, endpoint, &error.to_string()))?;
+        Ok(self.binding.get_or_init(|| Binding { method, encoded_messages }))
+    }
+
+    fn message(&self, user: &mut Runner, binding: &Binding, index: usize) -> Result<Bytes, String> {
+        let (None, Some(template)) = (&binding.encoded_messages[index], &self.step.messages[index]) else {
+            return Ok(binding.encoded_messages[index].clone().unwrap_or_default());
+        };
+        let value = user.session.render(&user.program.templates, |renderer| renderer.value(template));
+        encode::encode(&binding.method.input(), &value.map_err(|error| error.to_string())?)
+            .map_err(|error| error.to_string())
+    }
+
+    /// Queues the message of a client stream that follows `sent` others.
+    fn send_next(&self, user: &mut Runner, binding: &Binding, call: &mut Call, sent: u64) {
+        let per_round = self.step.messages.len() as u64;
+        let Some(round) = sent.checked_div(per_round) else { return call.close() };
+        let name: Arc<str> = LOOP_INDEX.into();
+        let outer = user.session.get(&name);
+        // Without rounds it is that of a loop around the step.
+        if self.step.rounds > 1 {
+            user.session.set(&name, Value::from(round));
+        }
+        match self.message(user, binding, (sent % per_round) as usize) {
+            Ok(message) => call.send(message, sent + 1 == per_round.saturating_mul(self.step.rounds)),
+            Err(reason) => call.abort(reason),
+        }
+        user.session.restore(&name, outer);
+    }
+
+    /// Sends and receives until the call has ended. Returns the replies if something reads them.
+    async fn converse(
+        &self,
+        user: &mut Runner,
+        binding: &Binding,
+        call: &mut Call,
+        in_flight: &mut InFlight,
+    ) -> Result<Vec<Bytes>, Flow> {
+        let step = &self.step;
+        let (mut replies, mut kept_bytes, mut sent) = (Vec::new(), 0, 0);
+        let mut ends_at = step.duration.map(|duration| call.began() + duration);
+        // When the next message is due, if `interval` delays it; and whether that time is still to come.
+        let (mut due, mut is_pausing) = (None::<Instant>, false);
+        loop {
+            let wake_at = due.filter(|_| is_pausing).into_iter().chain(ends_at).min();
+            match call.advance(Interest { writes: !call.is_closed() && !is_pausing, wake_at }).await {
+                Progress::Ended => return Ok(replies),
+                Progress::Reply(reply) => {
+                    if binding.method.is_server_streaming() {
+                        in_flight.note_message();
+                    }
+                    if self.reads_replies {
+                        kept_bytes += reply.len() + if replies.is_empty() { 0 } else { MESSAGE_OVERHEAD_BYTES };
+                        replies.push(reply);
+                    }
+                    if kept_bytes > REPLY_BYTES_MAX {
+                        call.abort(format!("the replies exceed the {} MiB kept for checks", REPLY_BYTES_MAX >> 20));
+                    } else if step.max_replies == Some(call.replies()) {
+                        call.cancel();
+                    }
+                }
+                Progress::Writable => {
+                    user.permitted().await?;
+                    self.send_next(user, binding, call, sent);
+                    sent += 1;
+                    in_flight.note_message();
+                    if !step.interval.is_zero() && !call.is_closed() {
+                        // From when it was due, so that a late timer does not lower the rate.
+                        let now = Instant::now();
+                        (due, is_pausing) = (Some((due.unwrap_or(now) + step.interval).max(now)), true);
+                    }
+                }
+                Progress::Woken if wake_at != ends_at => is_pausing = false,
+                Progress::Woken if !binding.method.is_server_streaming() => {
+                    call.close();
+                    (ends_at, is_pausing) = (None, false);
+                }
+                Progress::Woken if call.replies() > 0 => call.cancel(),
+                Progress::Woken => call.abort(format!("no reply within {:?}", step.duration.unwrap_or_default())),
+            }
+        }
+    }
+
+    fn is_to_authenticate(&self, user: &Runner, attempt: &Attempt<'_>) -> bool {
+        matches!(&attempt.outcome.result, Ok(status) if status.code == Code::Unauthenticated)
+            && !user.authorizing
+            && !self.step.expected.contains(&Code::Unauthenticated)
+            && !user.program.classes[user.spec.class].on_unauthorized.is_empty()
+    }
+
+    /// As after status 401: the sample is the second call, or the first if `on_unauthorized` did not come to its end.
+    async fn authenticate_and_retry(&self, user: &mut Runner, refused: Attempt<'_>) -> Flow {
+        let flow = user.authorize().await;
+        if flow != Flow::Continue {
+            self.record(user, &refused);
+            return flow;
+        }
+        match self.attempt(user).await {
+            Ok(attempt) => self.record(user, &attempt),
+            Err(flow) => flow,
+        }
+    }
+
+    /// Checks, extracts and records. Replies are decoded only here, so that it is no part of the latency.
+    fn record(&self, user: &mut Runner, Attempt { endpoint, method, outcome, replies }: &Attempt<'_>) -> Flow {
+        let (checks, extracts) = (&self.request.checks, &self.request.extracts);
+        let mut failure = outcome.failure(&self.step.expected).or_else(|| self.step.early_end(method, outcome));
+        let mut has_variables = extracts.is_empty();
+        if let (Ok(status), false) = (&outcome.result, checks.is_empty() && extracts.is_empty()) {
+            let decoded = if self.reads_replies { json::of_replies(method, replies) } else { Ok(Vec::new()) };
+            match &decoded {
+                Ok(body) => {
+                    let (status, headers) = (status.code as u16, &outcome.metadata);
+                    let view = ResponseView { status, headers, body, body_cut: false, elapsed: outcome.latency };
+                    let (body, observer) = (ParsedBody::of(&view), user.context.observer.as_deref());
+                    if failure.is_none() {
+                        let templates = &user.program.templates;
+                        failure = user
+                            .session
+                            .render(templates, |renderer| first_failure(checks, &view, &body, renderer, observer));
+                    }
+                    let missing = user.extract_all(extracts, &view, &body);
+                    has_variables = missing.is_none();
+                    failure = failure.or(missing);
+                }
+                Err(reason) => failure = failure.or_else(|| Some(reason.clone())),
+            }
+        }
+        let call = CallExchange { method, outcome, metadata: &outcome.metadata, first_reply: replies.first() };
+        user.record_call(*endpoint, &call, failure.as_deref());
+        if has_variables { Flow::Continue } else { Flow::EndTask }
+    }
+}
+
+fn not_sent(user: &mut Runner, endpoint: EndpointId, reason: &str) -> Flow {
+    user.record_not_sent(endpoint, reason);
+    Flow::EndTask
+}
+
+/// What calls of code share with those of steps.
+impl Runner {
+    /// A method by server reflection, on a connection of its own and outside the statistics. A failure is recorded as one
+    /// of the call that needed it, and its text returned.
+    pub(crate) async fn reflect(
+        &mut self,
+        endpoint: EndpointId,
+        head: &RequestHead,
+        name: &MethodName,
+    ) -> Result<Result<MethodDescriptor, String>, Flow> {
+        self.permitted().await?;
+        let catalog = self.program.shared.get::<Catalog>();
+        match catalog.method(|| self.session.client.separate_duplex(), head, name).await {
+            _ if self.is_cut() => Err(Flow::Cut),
+            Ok(method) => Ok(Ok(method)),
+            Err(error) => match error.generator_fault() {
+                Some(fault) => Err(self.back_off(fault).await),
+                None => {
+                    self.record_not_sent(endpoint, &error.to_string());
+                    Ok(Err(error.to_string()))
+                }
+            },
+        }
+    }
+
+    pub(crate) fn begin_call(
+        &mut self,
+        endpoint: EndpointId,
+        head: Rc<RequestHead>,
+        method: Option<&MethodDescriptor>,
+        rules: ReplyRules,
+    ) -> (Call, InFlight) {
+        let client = self.session.client.duplex();
+        let in_flight = InFlight::new(self, endpoint, Start::Metered(Rc::clone(client.meter())));
+        (Call::begin(client, head, method, rules), in_flight)
+    }
+
+    pub(crate) fn finish_call(&mut self, call: Call, in_flight: InFlight) -> Outcome {
+        let outcome = call.finish();
+        in_flight.landed();
+        self.count_exchanges(outcome.exchanges);
+        outcome
+    }
+
+    pub(crate) fn record_call(&mut self, endpoint: EndpointId, call: &CallExchange<'_>, failure: Option<&str>) {
+        let Outcome { latency, ended, phases, content_bytes, .. } = *call.outcome;
+        self.record_exchange(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes }, Some(call));
+    }
+}

@@ -1,0 +1,383 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! The messages between masters and workers.
+//!
+//! - [`frame`]: how they are cut out of a stream of bytes
+//! - [`body`]: how a message becomes the bytes of a frame
+//! - [`handshake`]: who may speak at all
+//! - [`packed_delta`]: a delta whose endpoints stay serialized
+//! - [`chunks`]: what is asked about chunks of files
+//! - [`master_side`]: between the host of master-side code, the leader and workers
+//! - [`hooks`]: about setup and teardown
+//! - [`downgrade`]: what a peer of an earlier protocol is sent
+//! - [`excess`]: what is more than a worker says
+//! - [`refused`]: who was not let in
+
+pub mod body;
+pub mod chunks;
+pub mod downgrade;
+pub mod excess;
+pub mod frame;
+pub mod handshake;
+pub mod hooks;
+pub mod limits;
+pub mod master_side;
+pub mod packed_delta;
+pub mod refused;
+
+use std::sync::Arc;
+
+use akrida_model::bundle::Bundle;
+use akrida_model::ids::{RunId, Seq};
+use akrida_model::plan::Plan;
+use akrida_model::plan::classes::ClassShare;
+use akrida_model::plan::loads::ClassLoad;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_model::samples::CaptureSettings;
+use akrida_model::serialize_by_position;
+use akrida_model::stats::delta::Delta;
+use akrida_state::command::StopReason;
+use akrida_state::rows::exchange::{RowExchange, RowReply};
+use akrida_state::worker::{Vitals, WorkerProfile};
+use serde::{Deserialize, Serialize};
+
+use self::hooks::{HookMessage, HookReport};
+use self::master_side::Segment;
+use self::packed_delta::PackedDelta;
+
+/// Who leads, as a master announces it to every worker that is attached to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Leadership {
+    /// The master leads since this term.
+    Leads {
+        /// Its term.
+        term: u64,
+    },
+    /// The master does not lead.
+    Follows {
+        /// The term that it knows.
+        term: u64,
+    },
+}
+
+/// Where a master is, as every master announces it to every worker: those that were added may be in nobody's file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MasterEndpoint {
+    /// Its name.
+    pub name: Arc<str>,
+    /// Its host name or address.
+    pub host: Arc<str>,
+    /// Its port for masters and workers.
+    pub port: u16,
+}
+
+/// What a master tells a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ToWorker {
+    /// The worker is registered; deltas up to this one are safe, the ones after it are to be sent again.
+    Welcome {
+        /// What may be dropped.
+        last_seq: Seq,
+        /// How long users may go on after the worker sent the last heartbeat that was answered; without end if `None`.
+        lease_ms: Option<u64>,
+        /// How often to send a heartbeat.
+        heartbeat_ms: u64,
+        /// The greeting's own `greeted_us`: it tells the answer from one that has waited on its way since before.
+        #[serde(default)]
+        greeted_us: u64,
+    },
+    /// Get ready for a run, or go on with it. Said again until the worker says [`FromWorker::Ready`].
+    Begin(Box<Assignment>),
+    /// The run starts, or has started.
+    Launch {
+        /// Which run.
+        run: RunId,
+        /// Plan time when this was sent; negative before its start.
+        plan_us: i64,
+    },
+    /// The slots that the worker owns from now on. It stops the users of those that it no longer owns, says
+    /// [`FromWorker::Released`] when none of them is left, and starts those of new ones. Said again until then.
+    Slots {
+        /// Which run.
+        run: RunId,
+        /// The number of this distribution of the slots; a lower one than the last is out of date.
+        epoch: u64,
+        /// All slots that the worker owns.
+        slots: SlotSet,
+    },
+    /// The plan or the statistics segment of the run has changed.
+    Update {
+        /// Which run.
+        run: RunId,
+        /// The plan as it is now.
+        plan: Plan,
+        /// The statistics segment as it is now.
+        segment: u32,
+    },
+    /// Deltas up to this one are safe.
+    Acknowledge {
+        /// Which run.
+        run: RunId,
+        /// What may be dropped.
+        seq: Seq,
+    },
+    /// A heartbeat was heard by a leader.
+    HeartbeatHeard {
+        /// The heartbeat's own `sent_us`.
+        sent_us: u64,
+        /// Plan time of the run under load, when the heartbeat was heard.
+        plan: Option<PlanTime>,
+    },
+    /// Rows of a `unique` feeder; none when no row is left.
+    Rows {
+        /// Which run.
+        run: RunId,
+        /// Which feeder, in the order of the scenario.
+        feeder: u32,
+        /// The request that this answers.
+        request: u64,
+        /// What was leased.
+        rows: Vec<RowRange>,
+    },
+    /// Follows a [`FromWorker::ExchangeRows`].
+    RowReply {
+        /// Which run.
+        run: RunId,
+        /// The reply.
+        reply: RowReply,
+    },
+    /// The run is over for this worker, or was never its: stop all users and forget it.
+    Leave {
+        /// Which run.
+        run: RunId,
+    },
+    /// The masters end because their run is over: the worker ends too, in good order. Said again until it is gone.
+    Quit,
+    /// The worker is not wanted now, and why: it forgets the run that it is in, and greets the leader again later.
+    NotNow {
+        /// For the worker's log.
+        reason: Arc<str>,
+    },
+    /// The worker is not wanted, and why.
+    Refused {
+        /// For the worker's log.
+        reason: Arc<str>,
+    },
+    /// A drill: the worker's process ends at once and without a word, as if it had been killed. One that nobody would start
+    /// again stays.
+    Die,
+    /// About the setup, a refresh or the teardown of a run.
+    Hook(HookMessage),
+    /// A segment from the host of the run's master-side code.
+    MasterSide {
+        /// The run.
+        run: RunId,
+        /// The host's epoch.
+        epoch: u64,
+        /// The segment.
+        segment: Segment,
+    },
+    /// Seal deltas at this width. Repeated by a leader that has been behind.
+    IntervalWidth {
+        /// The run.
+        run: RunId,
+        /// The order.
+        width: IntervalWidth,
+    },
+}
+
+/// How much plan time a delta covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IntervalWidth {
+    /// Intervals end at multiples of it.
+    pub width_s: u32,
+    /// It applies to intervals that begin in this second or later, so that all workers change over together.
+    pub from_s: u64,
+}
+
+/// A worker's part of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct Assignment {
+    /// The run.
+    pub run: RunId,
+    /// The scenario; `None` when the worker has it already.
+    pub bundle: Option<Arc<Bundle>>,
+    /// The load of all workers together.
+    pub plan: Plan,
+    /// How many users each class gets.
+    pub shares: Vec<ClassShare>,
+    /// The worker's slots.
+    pub slots: SlotSet,
+    /// The number of this distribution of the slots.
+    pub epoch: u64,
+    /// This worker's number among the participants, from 0; its own for the whole run.
+    pub position: usize,
+    /// How many participants there are so far.
+    pub workers: usize,
+    /// The statistics segment.
+    pub segment: u32,
+    /// Grace for running tasks at the end.
+    pub stop_timeout_ms: u64,
+    /// Whether a host runs master-side code for the run.
+    #[serde(default)]
+    pub is_hosted: bool,
+    /// Whether the run has a setup or a teardown. No user starts before the worker has the values.
+    #[serde(default)]
+    pub has_hooks: bool,
+    /// The limit of names in the statistics, if not the default.
+    #[serde(default)]
+    pub max_names: Option<u32>,
+    /// Its samples and trace context. From protocol 5 on.
+    #[serde(default)]
+    pub capture: CaptureSettings,
+    /// Whether rows are leased with [`FromWorker::ExchangeRows`]. From protocol 6 on.
+    #[serde(default)]
+    pub shares_rows: bool,
+    /// The seed of its random values, if one was given. From protocol 6 on.
+    #[serde(default)]
+    pub seed: Option<u64>,
+}
+
+serialize_by_position!(Assignment {
+    run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
+} optional { is_hosted, has_hooks, max_names, capture, shares_rows, seed });
+
+/// What a worker tells a master. Who says it, and in which life, is known from the link.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FromWorker {
+    /// The first message to a leader.
+    Hello {
+        /// What it is.
+        profile: WorkerProfile,
+        /// The run that it is in.
+        running: Option<Running>,
+        /// When it turned to this leader, by its own clock.
+        #[serde(default)]
+        greeted_us: u64,
+    },
+    /// Ready for a run: its scenario is compiled and its data read.
+    Ready {
+        /// Which run.
+        run: RunId,
+    },
+    /// The worker cannot take part in a run.
+    CannotRun {
+        /// Which run.
+        run: RunId,
+        /// Why.
+        reason: Arc<str>,
+    },
+    /// The worker lives. Answered by [`ToWorker::HeartbeatHeard`].
+    Heartbeat {
+        /// The worker's own monotonic clock.
+        sent_us: u64,
+        /// The run that it is in.
+        running: Option<Running>,
+        /// How it is.
+        vitals: Vitals,
+    },
+    /// No user is left in the slots that the worker does not own in this distribution or an earlier one.
+    Released {
+        /// Which run.
+        run: RunId,
+        /// Which distribution.
+        epoch: u64,
+    },
+    /// A sealed delta.
+    Delta(Box<Delta>),
+    /// The run cannot go on here and should stop everywhere. Said again while the plan goes on. If it is
+    /// [`StopReason::Quit`], its users have ended by themselves: it stops when those of all workers have.
+    StopRun {
+        /// Which run.
+        run: RunId,
+        /// Since when, in plan time.
+        at_us: u64,
+        /// Why.
+        reason: StopReason,
+    },
+    /// More rows of a `unique` feeder. Said again, with the same number, until it is answered.
+    LeaseRows {
+        /// Which run.
+        run: RunId,
+        /// Which feeder, in the order of the scenario.
+        feeder: u32,
+        /// 1, 2, 3, … of this feeder, in this life of the worker.
+        request: u64,
+        /// Leased rows that were used and that no user has any more.
+        used: Vec<RowRange>,
+        /// How many more are wanted.
+        want: u64,
+    },
+    /// The worker is done with a `unique` feeder.
+    CloseRows {
+        /// Which run.
+        run: RunId,
+        /// Which feeder.
+        feeder: u32,
+        /// What it did not use.
+        unused: Vec<RowRange>,
+    },
+    /// Leases and returns rows, in a run with [`Assignment::shares_rows`]. Repeated until it is answered.
+    ExchangeRows {
+        /// Which run.
+        run: RunId,
+        /// The request.
+        request: Box<RowExchange>,
+    },
+    /// The last lines of the worker's log, oldest first, to be shown by masters. Said again to a new leader.
+    Log {
+        /// The lines.
+        lines: Vec<Arc<str>>,
+    },
+    /// The worker leaves in good order: its users are stopped and its last delta is safe.
+    Goodbye,
+    /// About the setup, a refresh or the teardown of a run.
+    Hook(HookReport),
+    /// A segment for the host of the run's master-side code.
+    MasterSide {
+        /// The run.
+        run: RunId,
+        /// The epoch of the host that it is for.
+        epoch: u64,
+        /// The segment.
+        segment: Segment,
+    },
+    /// A warning for the run's output and report. Repeated while the worker is in the run.
+    Warning {
+        /// The run.
+        run: RunId,
+        /// One line.
+        text: Arc<str>,
+    },
+    /// [`Self::Delta`] as [`Self::from_body`] reads it; the same bytes on the wire.
+    #[serde(skip)]
+    PackedDelta(PackedDelta),
+}
+
+/// Plan time as the leader knows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlanTime {
+    /// Of which run.
+    pub run: RunId,
+    /// Microseconds; negative before the first user starts.
+    pub plan_us: i64,
+}
+
+/// Where a worker is in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Running {
+    /// Which run.
+    pub run: RunId,
+    /// Its plan time when this was sent; `None` before the launch.
+    pub plan_us: Option<u64>,
+}
+
+impl Assignment {
+    /// The worker's part of one load, as if that were a run of its own.
+    #[must_use]
+    pub fn for_load(&self, load: &ClassLoad) -> Self {
+        let plan = self.plan.ends_at_us().map_or_else(|| load.plan().clone(), |end_us| load.plan().ended_at(end_us));
+        Self { plan, shares: load.shares(&self.shares), ..self.clone() }
+    }
+}
