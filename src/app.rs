@@ -5,9 +5,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_kind::Test;
 use akrida_model::hooks::{Hook, HookPlan, TIMEOUT_DEFAULT};
-use akrida_run::program_users::{ProgramOutline, ProgramUsers};
-use akrida_run::runnable::Origin;
+use akrida_run::kinds::program_users::{ProgramOutline, ProgramUsers};
 use akrida_scenario::native::NativeClass;
 use akrida_users::native::error::TaskResult;
 use akrida_users::native::registry::NativeUsers;
@@ -134,10 +134,10 @@ impl App {
             teardown_timeout_ms: timeout_ms(Hook::Teardown),
         };
         let outline = ProgramOutline { classes, host, settings, hooks };
-        let origin = Origin::Program(Arc::new(ProgramUsers { outline, natives: Arc::new(natives) }));
+        let test: Arc<dyn Test> = Arc::new(ProgramUsers { outline, natives: Arc::new(natives) });
         let arguments: Vec<_> = arguments.into_iter().collect();
         match cli::parse_for_program(arguments.clone(), &Environment::of_process()) {
-            Ok(invocation) => concluded_by(invocation, &origin),
+            Ok(invocation) => concluded_by(invocation, &test),
             Err(error) => refused(&error, &arguments),
         }
     }

@@ -1,15 +1,16 @@
 //! The beginning and the end of the process.
 
 use std::ffi::OsString;
+use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 
+use akrida_kind::{Purpose, Test};
 use akrida_locust::python::controller::InitError;
 use akrida_node::master;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
-use akrida_run::locustfile::client;
-use akrida_run::locustfile::loading::{self, Purpose};
-use akrida_run::runnable::Origin;
+use akrida_run::kinds;
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation, RunsCommand};
 use crate::{commands, stale_reports};
@@ -18,7 +19,7 @@ use crate::{commands, stale_reports};
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<_> = arguments.into_iter().collect();
     match invocation(arguments.clone(), &Environment::of_process()) {
-        Ok(invocation) => concluded_by(invocation, &Origin::File),
+        Ok((invocation, test)) => concluded_by(invocation, &test),
         Err(error) => match error.downcast_ref::<CliError>() {
             Some(error) => refused(error, &arguments),
             None => concluded(Err(error)),
@@ -27,30 +28,28 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 }
 
 /// What the arguments ask for. If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
-fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<Invocation> {
+fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<(Invocation, Arc<dyn Test>)> {
     let mut first = cli::parse(arguments.clone(), environment)?;
+    let kind = match &mut first {
+        Invocation::Worker(role) => kinds::for_worker(&role.options.scenario),
+        other => kinds::for_file(other.options_mut().map_or(Path::new(""), |options| &options.scenario)),
+    };
+    let test = kind.create_test();
     if first.options_mut().is_none_or(|options| options.contested.is_empty()) {
-        return Ok(first);
+        return Ok((first, test));
     }
     // Loading may fail.
     clear_reports(&first);
     // The process needs its purpose and its client from the start, before the file can say whether the options are its own.
     let mut unclaimed = cli::parse_with_claims(arguments.clone(), environment, &[]).ok();
     let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
-    let Some(options) = first.options_mut() else { return Ok(first) };
+    let Some(options) = first.options_mut() else { return Ok((first, test)) };
     if let Some(unclaimed) = unclaimed.as_mut().and_then(Invocation::options_mut) {
         options.locust_client = unclaimed.locust_client;
         options.pinned_addresses.clone_from(&unclaimed.pinned_addresses);
     }
-    let (client, (claimed, preloaded)) = (client::options_of(options), loading::preload(options, purpose)?);
-    let mut invocation = cli::parse_with_claims(arguments, environment, &claimed)?;
-    let has_same_purpose = purpose_of(&invocation) == purpose;
-    if let Some(options) =
-        invocation.options_mut().filter(|options| has_same_purpose && client::options_of(options) == client)
-    {
-        options.preloaded = preloaded;
-    }
-    Ok(invocation)
+    let claimed = test.claim_options(options, purpose)?;
+    Ok((cli::parse_with_claims(arguments, environment, &claimed)?, test))
 }
 
 fn purpose_of(invocation: &Invocation) -> Purpose {
@@ -63,10 +62,10 @@ fn purpose_of(invocation: &Invocation) -> Purpose {
     }
 }
 
-pub(crate) fn concluded_by(invocation: Invocation, origin: &Origin) -> ExitCode {
+pub(crate) fn concluded_by(invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
     akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
     clear_reports(&invocation);
-    let exit = commands::carry_out(invocation, origin);
+    let exit = commands::carry_out(invocation, test);
     akrida_telemetry::logging::finish();
     concluded(exit)
 }

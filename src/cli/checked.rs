@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 
 use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
-use akrida_model::class_change::ClassChange;
-use akrida_push::otlp::Otlp;
-use akrida_run::locustfile::loading::Preloaded;
-use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
-use akrida_run::option_problem::Problem;
-use akrida_run::options::{
+use akrida_kind::option_problem::Problem;
+use akrida_kind::options::{
     ClientCertificate, Console, ExpectedWorkers, Log, Outputs, ProjectOptions, RunOptions, StartMode, Tls,
 };
+use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
+use akrida_model::class_change::ClassChange;
+use akrida_push::otlp::Otlp;
 
 use super::flags::connection::ConnectionFlags;
 use super::flags::logging::LoggingFlags;
@@ -181,8 +180,6 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         },
         of_locustfile: Vec::new(),
         contested: Vec::new(),
-        outline: None,
-        preloaded: Preloaded::default(),
         unknown_keys: Vec::new(),
         host: load.host.clone(),
         // Beside the web UI, whoever looks at it may end the run.

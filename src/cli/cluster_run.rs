@@ -8,8 +8,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use akrida_api::MasterUrl;
-use akrida_run::locustfile;
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 use akrida_state::command::LossPolicy;
 use clap::{Arg, CommandFactory, FromArgMatches};
 
@@ -75,7 +74,7 @@ pub(super) fn parse(
     let mut run = parse_run(rest, environment, source, claims);
     if let (Claims::Unknown, Ok(Invocation::Run(options))) = (claims, &mut run)
         && matches!(source, Source::FileForCluster)
-        && locustfile::is_one(&options.scenario)
+        && akrida_locustfile::is_one(&options.scenario)
     {
         let texts = |words: Vec<OsString>| words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         options.contested.extend(own.extract_if(.., |words| CONTESTED.contains(&&*name_of(&words[0]))).map(texts));

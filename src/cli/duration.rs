@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use akrida_kind::options::SPAN_MAX;
 use akrida_model::document::duration_of;
-use akrida_run::options::SPAN_MAX;
 
 /// Reads a span; a bare number counts seconds.
 ///

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use akrida_cluster::exit::Exit;
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 
 /// Help, version, or everything that is wrong. It is printed as it is, and the program ends with its exit code.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use std::ffi::OsString;
 use std::iter::Peekable;
 use std::path::Path;
 
-use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
+use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 
 use super::layers::{self, IsLeft, Reading, Setting, SettingValue};
 use super::scenario_source::{DEFAULT_LOCUSTFILE, DEFAULT_SCENARIO};

@@ -37,12 +37,11 @@ use std::path::{Path, PathBuf};
 use akrida_api::MasterUrl;
 pub use akrida_cluster::exit::Exit;
 use akrida_config::ConfigFile;
+pub use akrida_kind::option_problem::{Origin, Problem};
+pub use akrida_kind::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 pub use akrida_node::role::{MasterRole, WorkerRole};
-pub use akrida_run::option_problem::{Origin, Problem};
-pub use akrida_run::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
-
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
 pub use cluster_run::ClusterRun;
 pub use drill_args::DrillCommand;

@@ -1,6 +1,6 @@
 //! `--otel`: Locust can send traces and metrics to OpenTelemetry, and nobody else here can.
 
-use akrida_run::option_problem::{Origin, Problem};
+use akrida_kind::option_problem::{Origin, Problem};
 
 use super::flags::Flags;
 use super::layers::Effective;

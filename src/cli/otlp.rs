@@ -1,8 +1,8 @@
 //! `--otlp`: exports the metrics of the runs that this process follows.
 
+use akrida_kind::option_problem::{Origin, Problem};
+use akrida_kind::options::StartMode;
 use akrida_push::otlp::{InvalidVariable, Otlp};
-use akrida_run::option_problem::{Origin, Problem};
-use akrida_run::options::StartMode;
 
 use super::flags::Flags;
 use super::roles::Role;

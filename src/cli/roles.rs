@@ -9,11 +9,11 @@ use akrida_config::master::resolve::MasterError;
 use akrida_config::monitoring::ObservedPorts;
 use akrida_config::written::{MasterFile, WorkerFile, WrittenCluster};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
+use akrida_kind::option_problem::{Origin, Problem};
+use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_model::text_file;
 use akrida_node::role::{MasterRole, WorkerRole};
 use akrida_os::file::read_up_to;
-use akrida_run::option_problem::{Origin, Problem};
-use akrida_run::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_state::limits::LOST_AFTER;
 
 use super::flags::Flags;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use akrida_api::scenarios::scenario_name;
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 
 use super::locustfile_options::Claims;
 use super::scenario_source::Source;

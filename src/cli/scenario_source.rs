@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use akrida_run::locustfile::{SENT_LOCUSTFILE, is_locustfile};
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
+use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 
 use super::layers::Effective;
 use super::roles::Role;

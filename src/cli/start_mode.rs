@@ -1,6 +1,6 @@
 //! The start mode: whether a run starts at once, and what happens at its end.
 
-use akrida_run::options::StartMode;
+use akrida_kind::options::StartMode;
 
 use super::flags::load::LoadFlags;
 use super::values::Autoquit;

@@ -3,7 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 use clap::FromArgMatches;
 
 use super::flags::{CommandLine, Subcommand};

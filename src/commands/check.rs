@@ -3,28 +3,20 @@
 use std::path::{Path, PathBuf};
 
 use akrida_cluster::exit::Exit;
+use akrida_kind::Checked;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::{locustfile, scenario_file};
+use akrida_run::kinds;
 use akrida_scenario::threshold_names::unknown_names;
 
 /// Checks files: a line for each good one on standard output, a line for each problem on standard error.
 pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<Exit> {
     let mut exit = Exit::Passed;
     for file in files {
-        if locustfile::is_one(file) {
-            match locustfile::checked(file, python) {
-                Ok(good) => print_all(format!("{}: {good}\n", file.display()))?,
-                Err(error) => {
-                    print_to_stderr(&format!("{error:#}\n"));
-                    exit = Exit::Usage;
-                }
-            }
-            continue;
-        }
-        match scenario_file::read(file) {
-            Ok(scenario) => {
+        match kinds::for_file(file).check(file, python) {
+            Ok(Checked { scenario, loaded_by }) => {
+                let loaded_by = loaded_by.map(|runtime| format!(", loaded by {runtime}")).unwrap_or_default();
                 let names: Vec<_> = scenario.classes.iter().map(|class| &*class.name).collect();
-                print_all(format!("{}: OK, user classes {}\n", file.display(), names.join(", ")))?;
+                print_all(format!("{}: OK, user classes {}{loaded_by}\n", file.display(), names.join(", ")))?;
                 for remark in &scenario.remarks {
                     print_to_stderr(&format!("warning: {remark}\n"));
                 }
@@ -33,7 +25,7 @@ pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<
                 }
             }
             Err(error) => {
-                print_to_stderr(&format!("{error}\n"));
+                print_to_stderr(&format!("{error:#}\n"));
                 exit = Exit::Usage;
             }
         }

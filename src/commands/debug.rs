@@ -7,16 +7,13 @@ use std::time::Instant;
 
 use akrida_cluster::exit::Exit;
 use akrida_http::observe::{Event, Observer as _};
-use akrida_locust::python::outline::Outline;
+use akrida_kind::host::HostProcess;
+use akrida_kind::options::RunOptions;
+use akrida_kind::{Loaded, Purpose, Test, http_setup, logging};
 use akrida_model::hooks::{Hook, HookEnd};
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
-use akrida_run::locustfile::loading::{self, Loaded, Purpose};
-use akrida_run::locustfile::{advice, client};
-use akrida_run::options::RunOptions;
-use akrida_run::runnable::{Origin, Runnable};
-use akrida_run::{http_setup, logging};
 use akrida_samples::capture::{CaptureOptions, RunCapture};
 use akrida_samples::mask::Masker;
 use akrida_users::clock::PlanClock;
@@ -29,14 +26,14 @@ use tokio::sync::mpsc;
 use crate::debug_user::DebugPrinter;
 
 /// Lives as one user of the class that the options name, the first one if they name none, and has all that it does printed.
-pub(super) fn debug(origin: &Origin, options: &RunOptions, printer: DebugPrinter) -> anyhow::Result<Exit> {
+pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPrinter) -> anyhow::Result<Exit> {
     if options.user_classes.len() > 1 {
         bail!("--debug-user watches one user: name one user class, not {}", options.user_classes.join(", "));
     }
-    if let (options, Some(loaded)) = loading::open(origin, options, Purpose::Debug, &[])? {
-        return debug_locustfile(origin, options, loaded, &printer);
+    if let Loaded { options, process: Some(process) } = test.load(options, Purpose::Debug, &[])? {
+        return debug_in_process(test, options, process, &printer);
     }
-    let (Runnable { scenario, natives, .. }, _) = origin.selected(options)?;
+    let (scenario, natives) = (Arc::new(test.select(options)?.scenario), test.natives());
     logging::start(&options.log, std::io::stderr())?;
     scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
     print_all(format!("user class {}\n", scenario.classes[0].name))?;
@@ -90,26 +87,21 @@ async fn debug_hook(hooks: &HookRunner, hook: Hook, printer: &Rc<DebugPrinter>, 
     outcome.end == HookEnd::Succeeded
 }
 
-fn debug_locustfile(
-    origin: &Origin,
+fn debug_in_process(
+    test: &Arc<dyn Test>,
     mut options: RunOptions,
-    loaded: Loaded,
+    process: Box<dyn HostProcess>,
     printer: &DebugPrinter,
 ) -> anyhow::Result<Exit> {
-    let class = Arc::clone(&origin.selected(&options)?.0.scenario.classes[0].name);
+    let class = Arc::clone(&test.select(&options)?.scenario.classes[0].name);
     options.user_classes = vec![class.to_string()];
-    let (Runnable { scenario, outline, .. }, _) = origin.selected(&options)?;
-    // Refuses a class without a host. The warnings are about runs, and so is a load shape.
-    advice::of(outline.map(|outline| Outline { shapes: Vec::new(), ..outline }).as_ref(), &scenario)?;
-    client::check_destinations(&scenario, &options)?;
+    let run_user = process.debug(&options, test.select(&options)?.scenario.into())?;
     print_all(format!("user class {class}\n"))?;
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;
-        let ((sender, mut events), run_time) = (mpsc::channel(1), options.params.run_time);
-        // Not joined: after an interrupt, Python exits with this process.
-        thread::Builder::new().spawn(move || {
-            loaded.debug(&class, &scenario.feeders, run_time, |event| drop(sender.blocking_send(event)))
-        })?;
+        let (sender, mut events) = mpsc::channel(1);
+        // Not joined: after an interrupt, that process exits with this one.
+        thread::Builder::new().spawn(move || run_user(&|event| drop(sender.blocking_send(event))))?;
         let show_all = async {
             while let Some(event) = events.recv().await {
                 printer.show(event);

@@ -56,9 +56,9 @@ fn node(
     file: &Path,
     arguments: &DoctorArgs,
     environment: &Environment,
-) -> Result<Node, Vec<akrida_run::option_problem::Problem>> {
+) -> Result<Node, Vec<akrida_kind::option_problem::Problem>> {
     let written = roles::read_file(file, "config", environment)?;
-    let wrong = |message: String| vec![akrida_run::option_problem::Problem::on_command_line(message)];
+    let wrong = |message: String| vec![akrida_kind::option_problem::Problem::on_command_line(message)];
     environment.with_surroundings(|surroundings| match written {
         ConfigFile::Master(written) => {
             let (node, data_dir) = (arguments.node.clone(), arguments.data_dir.clone());

@@ -25,15 +25,16 @@ mod target;
 mod trend_text;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use akrida_api::MasterUrl;
 use akrida_client::{ClientError, ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
+use akrida_kind::options::Log;
+use akrida_kind::{Test, logging};
 use akrida_node::{master, worker};
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_run::options::Log;
-use akrida_run::runnable::Origin;
-use akrida_run::{local_run, logging};
+use akrida_run::local_run;
 use anyhow::Context;
 
 use self::run::exit_of;
@@ -42,19 +43,19 @@ use crate::debug_user::DebugPrinter;
 use crate::init;
 
 /// Does what the arguments of the program ask for.
-pub(crate) fn carry_out(invocation: Invocation, origin: &Origin) -> anyhow::Result<Exit> {
+pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::Result<Exit> {
     match invocation {
-        Invocation::Run(options) => return local_run::run(origin, &options),
-        Invocation::Master(role) => return master::run(origin, &role),
-        Invocation::Worker(role) => return worker::run(origin, &role),
+        Invocation::Run(options) => return local_run::run(test, &options),
+        Invocation::Master(role) => return master::run(test, &role),
+        Invocation::Worker(role) => return worker::run(test, &role),
         Invocation::DebugUser { secrets, body_bytes, options } => {
-            return debug::debug(origin, &options, DebugPrinter::new(secrets, body_bytes));
+            return debug::debug(test, &options, DebugPrinter::new(secrets, body_bytes));
         }
-        Invocation::List(options) => print_all(listings::list(&origin.all(&options)?.scenario))?,
+        Invocation::List(options) => print_all(listings::list(&*test.read(&options)?))?,
         Invocation::TaskRatio { json, options } => {
-            print_all(listings::task_ratio(&origin.selected(&options)?.0.scenario, options.params.users, json))?;
+            print_all(listings::task_ratio(&test.select(&options)?.scenario, options.params.users, json))?;
         }
-        Invocation::RunOnCluster { cluster, options } => return run::run(origin, &cluster, &options),
+        Invocation::RunOnCluster { cluster, options } => return run::run(test, &cluster, &options),
         Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),
         Invocation::Scenarios { masters, command } => return scenarios::carry_out(masters, &command),
         Invocation::Cluster { masters, command } => return cluster::carry_out(masters, command),

@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::str::FromStr;
 
+use akrida_kind::logging;
+use akrida_kind::options::Log;
 use akrida_os::stdio::print_all;
 use akrida_os::{preflight, shutdown};
-use akrida_run::logging;
-use akrida_run::options::Log;
 use akrida_target_server::{EventTiming, Latency, Stall, TargetOptions, start};
 use anyhow::Context;
 

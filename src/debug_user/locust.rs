@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent};
-use akrida_locust::python::debug::{DebugEvent, Exchange, Outcome, Times};
+use akrida_kind::debug::{DebugEvent, Exchange, Outcome, Times};
 use akrida_model::http::headers::Headers;
 use akrida_scenario::response::ResponseView;
 use bytes::Bytes;

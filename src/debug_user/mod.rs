@@ -12,7 +12,7 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use akrida_http::observe::{Event, Observer};
-use akrida_locust::python::debug::DebugEvent;
+use akrida_kind::debug::DebugEvent;
 use akrida_users::shared::setup_values::SetupValues;
 use text::Shown;
 

@@ -14,7 +14,7 @@ use akrida_model::document::Format;
 use akrida_model::ids::{Incarnation, UserIndex, WorkerId};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
-use akrida_run::scenario_file::ScenarioText;
+use akrida_run::kinds::scenario_file::ScenarioText;
 use akrida_scenario::model::Scenario;
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
@@ -48,7 +48,7 @@ impl EchoWorker {
         };
         let text = ScenarioText { name: "idle.yml".to_owned(), format: Format::Yaml, text: SCENARIO.to_owned() };
         let engine = EngineOptions {
-            scenario: Some(text.understood(&|_| Ok(Vec::new())).expect("a scenario")),
+            scenario: Some(text.compile(&|_| Ok(Vec::new())).expect("a scenario")),
             natives: Arc::default(),
             http: HttpOptions::default(),
             external_runner: Some(Arc::new(NoUsers)),

@@ -40,6 +40,14 @@ pub enum BundleKind {
     Locustfile,
 }
 
+impl BundleKind {
+    /// Whether a bundle's text is what another runtime has found in its files, with the options of one run.
+    #[must_use]
+    pub fn has_outline(self) -> bool {
+        self == Self::Locustfile
+    }
+}
+
 impl Bundle {
     /// The chunks of its large files.
     pub fn chunks(&self) -> impl Iterator<Item = ChunkHash> {
@@ -105,3 +113,6 @@ impl BundleSelection {
         }
     }
 }
+
+/// What Locust calls it that no load shape runs, and that the load is the one which is asked for.
+pub const NO_SHAPE: &str = "Default";

@@ -2,9 +2,9 @@
 
 use std::io::Write;
 
+use akrida_kind::logging;
+use akrida_kind::options::RunOptions;
 use akrida_os::preflight;
-use akrida_run::logging;
-use akrida_run::options::RunOptions;
 
 /// Starts logging, logs the warnings of the configuration, and raises the limit of open files. `name` is that of the node;
 /// `fallback` takes the lines when no log file is named.

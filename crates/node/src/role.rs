@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use akrida_config::{MasterConfig, WorkerConfig};
-use akrida_run::options::RunOptions;
+use akrida_kind::options::RunOptions;
 
 /// The process is to be a master.
 #[derive(Clone, Debug, PartialEq)]

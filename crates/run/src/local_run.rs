@@ -7,41 +7,40 @@ use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
 use akrida_http::HttpOptions;
-use akrida_locust::python::outline::Outline;
+use akrida_kind::host::Host;
+use akrida_kind::options::RunOptions;
+use akrida_kind::{Loaded, Purpose, Test, describe_idle_class, http_setup, logging};
 use akrida_model::ids::RunId;
 use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
 use akrida_scenario::model::Scenario;
+use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
 use tokio::sync::mpsc;
 
 use crate::follow::{Display, follow};
-use crate::locustfile::hosting::{Hosting, judge};
-use crate::locustfile::loading::{self, Purpose};
-use crate::options::RunOptions;
 use crate::outputs::{self, Outputs};
-use crate::runnable::{Origin, Runnable, selection};
 use crate::standalone::Standalone;
-use crate::{hangup, http_setup, locustfile, logging, outcome, run_spec};
+use crate::{hangup, hosting, outcome, run_spec};
 
 /// Keys that wait to be acted on.
 const KEYS_WAITING_MAX: usize = 64;
 
 /// Runs what the options ask for.
-pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
-    let (options, loaded) = loading::open(origin, options, Purpose::RunHere, &[])?;
-    let (runnable, without_tasks) = origin.selected(&options)?;
-    let advice = locustfile::advice::of(runnable.outline.as_ref(), &runnable.scenario)?;
+pub fn run(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Exit> {
+    let Loaded { options, process } = test.load(options, Purpose::RunHere, &[])?;
+    let Selected { scenario, without_tasks } = test.select(&options)?;
+    let advice = test.advise(&options, &scenario)?;
     logging::start(&options.log, LogLines)?;
     options.notices.iter().for_each(|notice| tracing::info!("{notice}"));
     advice.iter().for_each(|warning| tracing::warn!("{warning}"));
-    without_tasks.iter().for_each(|class| tracing::warn!("{}", run_spec::of_idle_class(class)));
+    without_tasks.iter().for_each(|class| tracing::warn!("{}", describe_idle_class(class)));
     actix_rt::System::new().block_on(async {
-        let hosting = loaded.map(|loaded| Hosting::start(loaded, &options, (HostKind::Client, "this machine"), None));
-        let exit = run_scenario(&runnable, hosting.as_ref(), &options).await?;
+        let host = process.map(|process| process.start(&options, (HostKind::Client, "this machine"), None));
+        let exit = run_scenario(&**test, &scenario.into(), host.as_deref(), &options).await?;
         Ok(exit.unwrap_or_else(|| {
             print_to_stderr("akrida: interrupted before the run ended: there is no result\n");
             Exit::Failed { code: 1 }
@@ -52,27 +51,20 @@ pub fn run(origin: &Origin, options: &RunOptions) -> anyhow::Result<Exit> {
 /// Runs a scenario to its end, prints, writes and judges the result; `None` if the operator left at once. Needs a running
 /// actix system.
 async fn run_scenario(
-    runnable: &Runnable,
-    hosting: Option<&Hosting>,
+    test: &dyn Test,
+    scenario: &Arc<Scenario>,
+    host: Option<&dyn Host>,
     options: &RunOptions,
 ) -> anyhow::Result<Option<Exit>> {
-    let Runnable { scenario, natives, outline } = runnable;
+    let features = test.features(options)?;
     let mut outputs = Outputs::open(options)?;
-    locustfile::check_load(outline.as_ref(), scenario, &options.params)?;
-    let mut spec = run_spec::of(scenario, &options.params)?;
-    spec.distribution.master_side = hosting.map(|_| HostKind::Client);
-    let local = hosting.filter(|hosting| hosting.is_local());
-    // A `LocalRunner` knows better than the plan when its users have started.
+    let mut spec = run_spec::create(scenario, &features, &options.params)?;
+    spec.distribution.master_side = host.map(|_| HostKind::Client);
+    let local = host.and_then(Host::local_runner);
+    // A local runner knows better than the plan when its users have started.
     spec.reset_when_spawned &= local.is_none();
-    let external_runner = match (local, outline) {
-        (Some(hosting), _) => Some(Arc::new(hosting.host.clone()) as _),
-        (None, Some(outline)) => Some(locustfile::external_runner(options, outline, &selection(options), None)?),
-        (None, None) => None,
-    };
-    let restrict = |runner| locustfile::client::restrict(runner, scenario, options);
-    let external_runner = external_runner.map(restrict).transpose()?;
-    let heeds_load = outline.as_ref().is_some_and(Outline::heeds_load);
-    run_spec::warnings(scenario, options, heeds_load).iter().for_each(|warning| tracing::warn!("{warning}"));
+    let external_runner = test.create_runner(options, scenario, local)?;
+    run_spec::warnings(scenario, options, &features).iter().for_each(|warning| tracing::warn!("{warning}"));
     warn_of_limits(spec.plan.users_max());
     let engine = EngineOptions {
         http: match external_runner {
@@ -81,23 +73,21 @@ async fn run_scenario(
         },
         external_runner,
         scenario: Some(Arc::clone(scenario)),
-        natives: Arc::clone(natives),
+        natives: test.natives(),
         arbiters: options.processes.get(),
         compile: None,
         row_origin: RowOrigin::Own,
         capture: options.open_capture()?,
     };
     let group = Standalone::start(engine).await?;
-    let shape = outline.as_ref().and_then(Outline::shape);
-    let display = display(options, group.views(), shape)?;
+
+    let display = display(options, group.views(), features.shape)?;
     hangup::listen_in_run(&display)?;
     let run = RunId(fastrand::u64(..));
     group.order(OperatorCommand::Start(run, Box::new(spec))).await??;
-    if let Some(hosting) = hosting {
-        hosting.attach_own(&group, run).await;
-    }
+    hosting::attach(host, &group, run, None).await?;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
-    let said = judge(hosting, &view).await;
+    let said = hosting::judge(host, &view).await;
     // Nobody else knows of the run.
     conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
 }

@@ -1,11 +1,11 @@
 //! `--arrival-rate`: the open model for a scenario of any kind.
 
 use akrida_api::RunParams;
-use akrida_locust::python::outline::Outline;
+use akrida_kind::Features;
 use akrida_model::limits::{ARRIVAL_RATE_MAX_PER_S, USERS_MAX};
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_scenario::limits::ARRIVAL_USERS_MAX_DEFAULT;
-use akrida_scenario::model::{Load, LoadModel};
+use akrida_scenario::model::{Load, LoadModel, Scenario};
 use anyhow::{Context, bail, ensure};
 
 /// A rate that a run can have; `None` for any other.
@@ -37,15 +37,15 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), search: None, ..own.clone() })
 }
 
-/// Rejects an arrival rate for a locustfile that decides by itself when tasks run.
-pub(crate) fn check_locustfile(name: &str, outline: &Outline, runs: impl Fn(&str) -> bool) -> anyhow::Result<()> {
-    if let Some(shape) = outline.shape() {
-        bail!("{name}: --arrival-rate conflicts with the load shape {shape}; remove one");
+/// Rejects an arrival rate for a test that decides by itself when tasks run.
+pub(crate) fn check_features(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<()> {
+    let of_shape = features.shape.as_ref().map(|shape| format!("conflicts with the load shape {shape}; remove one"));
+    let runs = |name: &str| scenario.classes.iter().any(|class| *class.name == *name);
+    let of_class = features.closed_classes.iter().find(|(class, _)| runs(class)).map(|(_, reason)| reason.clone());
+    match params.arrival_rate_per_s.and(of_shape.or(of_class)) {
+        Some(conflict) => bail!("{}: --arrival-rate {conflict}", scenario.name),
+        None => Ok(()),
     }
-    if let Some(class) = outline.classes_with_own_loop.iter().find(|class| runs(class)) {
-        bail!("{name}: --arrival-rate needs @task methods, and the user class {class} overrides run()");
-    }
-    Ok(())
 }
 
 #[cfg(test)]

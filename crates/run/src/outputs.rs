@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use akrida_kind::options::RunOptions;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_push::otlp::Exporter;
 use akrida_report::console::{self, Layout};
@@ -15,7 +16,6 @@ use akrida_scenario::model::Scenario;
 use akrida_scenario::ratio::Ratios;
 use akrida_state::view::{RunInfo, RunView};
 
-use crate::options::RunOptions;
 use crate::run_group::RunGroup;
 
 /// Writes what the options ask for.

@@ -7,17 +7,17 @@ use std::sync::Arc;
 
 use akrida_api::scenarios::StartBasis;
 use akrida_api::{RunParams, StartRun};
+use akrida_kind::SecretOptions;
 use akrida_model::bundle::{Bundle, FileContent};
 use akrida_model::environment::EnvironmentVariable;
-use akrida_model::secret_names::is_secret_field;
 use akrida_model::url_credentials::without_login;
 use akrida_state::ClusterState;
 use akrida_state::command::RunSpec;
 use akrida_state::provenance::{Content, Provenance, Recipe, Source, Version, short_version};
 use anyhow::{Context, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::locustfile::{is_in, known_outline, outline_in};
+use crate::kinds;
 
 /// Secrets by the names that messages give them.
 type Secrets = BTreeMap<Arc<str>, Secret>;
@@ -28,8 +28,8 @@ enum Secret {
     Variable(FileContent),
     /// A URL with credentials: the host of the run, or of one class.
     Host { class: Option<String>, url: String },
-    /// The secret options of a locustfile, and the arguments, which may repeat them.
-    Options { values: BTreeMap<String, Value>, arguments: Vec<String> },
+    /// Options that the test defines.
+    Options(SecretOptions),
 }
 
 /// The provenance of a run of this bundle, as far as the bundle tells it.
@@ -37,13 +37,13 @@ pub(crate) fn record(bundle: &Bundle, params: &RunParams, is_hosted: bool) -> Pr
     let version = Content::of(bundle).version();
     let (public, secrets) = split_secrets(bundle, version);
     let recipe = Recipe {
-        outline: is_in(&public).then(|| Arc::clone(&public.text)),
+        outline: public.kind.has_outline().then(|| Arc::clone(&public.text)),
         file: public.name,
         selection: public.selection,
         params: json!(params).to_string().into(),
         secrets: secrets.into_keys().collect(),
         has_own_secrets: false,
-        needs_host: is_hosted && known_outline(bundle).is_some_and(|outline| outline.has_master_side),
+        needs_host: is_hosted && kinds::features(bundle).has_master_side,
     };
     Provenance { owner: None, source: Source::Request, version, recipe }
 }
@@ -136,27 +136,11 @@ fn split_secrets(bundle: &Bundle, version: Version) -> (Bundle, Secrets) {
         let name = format!("the credentials for {shown}{place}");
         secrets.insert(name.into(), Secret::Host { class, url: std::mem::replace(host, shown) });
     }
-    let Some(mut outline) = known_outline(bundle) else { return (public, secrets) };
-    let declared = &outline.own_options;
-    let is_secret =
-        |name: &str| is_secret_field(name) || declared.iter().any(|option| option.is_secret && option.name == name);
-    let is_given = |value: &Value| !(value.is_null() || value.is_boolean() || value == "");
-    let values: BTreeMap<_, _> =
-        outline.options.extract_if(.., |name, value| is_secret(name) && is_given(value)).collect();
-    // A load shape notes the options that it has read. Without them it needs a host in a repeat.
-    for shape in &mut outline.shapes {
-        for (name, value) in &mut shape.seen {
-            if values.contains_key(name) || value.as_str().is_some_and(|text| without_login(text) != text) {
-                *value = Value::Null;
-            }
-        }
-    }
-    if !values.is_empty() {
-        let names = values.keys().map(String::as_str).collect::<Vec<_>>().join(" and ");
+    if let Some(options) = kinds::for_bundle(bundle).take_secrets(&mut public) {
+        let names = options.values.keys().map(String::as_str).collect::<Vec<_>>().join(" and ");
         let name = format!("the option {names} of version {}", short_version(&version.to_string()));
-        secrets.insert(name.into(), Secret::Options { values, arguments: std::mem::take(&mut outline.arguments) });
+        secrets.insert(name.into(), Secret::Options(options));
     }
-    public.text = json!(outline).to_string().into();
     (public, secrets)
 }
 
@@ -170,12 +154,7 @@ fn restore(bundle: &mut Bundle, name: Arc<str>, secret: Secret) -> anyhow::Resul
             };
             change.host = Some(url);
         }
-        Secret::Options { values, arguments } => {
-            let mut outline = outline_in(bundle)?;
-            outline.options.extend(values);
-            outline.arguments = arguments;
-            bundle.text = json!(outline).to_string().into();
-        }
+        Secret::Options(options) => kinds::for_bundle(bundle).restore_secrets(bundle, options)?,
     }
     Ok(())
 }

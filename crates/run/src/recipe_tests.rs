@@ -3,16 +3,17 @@
 use std::time::Duration;
 
 use akrida_api::{ClassRequest, OnLoss};
+use akrida_kind::bundle_file::no_large_files;
 use akrida_locust::python::custom_options::CustomOption;
 use akrida_locust::python::outline::{Class, Outline, Task};
 use akrida_model::bundle::{BundleKind, BundleSelection};
 use akrida_model::document::Format;
 use akrida_state::command::WorkerPolicy;
+use serde_json::Value;
 
 use super::*;
-use crate::locustfile::own_file::OwnFile;
+use crate::own_file::OwnFile;
 use crate::run_spec;
-use crate::runnable::no_large_files;
 
 const SECRET: &str = "hunter2";
 
@@ -55,7 +56,7 @@ fn locustfile(key: Value, has_master_side: bool) -> Arc<Bundle> {
 }
 
 fn build(start: &StartRun) -> Result<RunSpec, String> {
-    let spec = run_spec::of_start(start, &WorkerPolicy::default(), &no_large_files(), &OwnFile::default());
+    let spec = run_spec::from_request(start, &WorkerPolicy::default(), &no_large_files(), &OwnFile::default());
     spec.map_err(|error| format!("{error:#}"))
 }
 

@@ -1,41 +1,37 @@
 //! Makes the specification of a run from a scenario and what was asked for: the same on one machine and on the leader
 //! of a cluster.
 
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::{RunParams, StartRun};
 use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::threshold::Threshold;
+use akrida_kind::Features;
+use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::options::{RunOptions, SPAN_MAX};
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
-use akrida_scenario::Format;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
-use akrida_scenario::loads::StartAfter;
 use akrida_scenario::model::Scenario;
-use akrida_scenario::select::select;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::master_side::HostKind;
 use akrida_state::verdict::{Gate, gaps};
 use anyhow::{Context, anyhow, ensure};
 
-use crate::locustfile::own_file::OwnFile;
-use crate::locustfile::{self, custom_options, shapes};
-use crate::options::{RunOptions, SPAN_MAX};
-use crate::runnable::{self, ReadLarge};
-use crate::scenario_file::ScenarioText;
-use crate::{open_model, recipe};
+use crate::own_file::OwnFile;
+use crate::{kinds, open_model, recipe};
 
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
-pub fn of(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
+pub fn create(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<RunSpec> {
+    open_model::check_features(scenario, features, params)?;
     let spec = build(scenario, params)?;
-    if gate(scenario, params).is_strict {
+    if spec.gate.as_ref().is_some_and(|gate| gate.is_strict) {
         let gaps = gaps::predict(&spec);
         ensure!(gaps.is_empty(), "a strict run would fail: {}", gaps.join("; "));
     }
@@ -114,16 +110,14 @@ pub fn for_cluster(
     bundle: Arc<Bundle>,
     policy: WorkerPolicy,
 ) -> anyhow::Result<RunSpec> {
-    locustfile::check_load(locustfile::known_outline(&bundle).as_ref(), scenario, params)?;
-    let spec = of(scenario, params)?;
+    let spec = create(scenario, &kinds::features(&bundle), params)?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
     Ok(RunSpec { bundle: Some(bundle), distribution, provenance, ..spec })
 }
 
 /// What of the options has no effect on a run of this scenario, or not the one that may be expected.
-/// `heeds_load` tells whether a scenario that says its load itself makes it of the load that is asked for.
-pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> Vec<String> {
+pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) -> Vec<String> {
     let params = &options.params;
     let mut warnings = scenario.remarks.clone();
     let most = classes::users_max(&scenario.shared_shares());
@@ -133,22 +127,28 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, heeds_load: bool) -> 
     if params.arrival_rate_per_s.is_some() {
         let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
         warnings.extend(has_spawn_rate.then(|| "--spawn-rate has no effect: arrivals start the users".to_owned()));
-    } else if !scenario.takes_users() && !heeds_load && !options.load_flags.is_empty() {
+    } else if !scenario.takes_users() && !features.heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
         warnings.push(format!("{flags} ignored: the scenario defines its own load"));
     } else if scenario.takes_users() {
         let users = most.map_or(params.users, |most| most.min(params.users));
         warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }
-    warnings.extend(too_late_loads(scenario, params.run_time));
-    warnings.extend(of(scenario, params).iter().flat_map(gaps::predict));
-    if params.seed.is_some() && locustfile::is_one(&options.scenario) {
-        warnings.push("--seed does not seed Python's random numbers".to_owned());
+
+    warnings.extend(create(scenario, features, params).iter().flat_map(gaps::predict));
+    if let Some(runtime) = params.seed.and(features.runtime) {
+        warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
     }
     // The flag has rejected invalid ones.
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
     warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
     warnings
+}
+
+/// The same for a test that is sent to others, with the advice of its kind, which may refuse the run.
+pub fn warnings_for_cluster(bundle: &Bundle, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<Vec<String>> {
+    let kind = kinds::for_bundle(bundle);
+    Ok([kind.advise_run(bundle, scenario)?, warnings(scenario, options, &kind.features(bundle))].concat())
 }
 
 /// Says that a run ends before all of its users have started. Other tools start them all at once unless told otherwise.
@@ -160,31 +160,16 @@ fn too_slow_start(users: u64, rate_per_s: f64, run_time: Option<Duration>) -> Op
     })
 }
 
-/// Names the classes whose load would begin after the run time.
-fn too_late_loads(scenario: &Scenario, run_time: Option<Duration>) -> impl Iterator<Item = String> {
-    scenario.classes.iter().filter_map(move |class| {
-        let Some(StartAfter::Time(start)) = class.load.as_ref().unwrap_or(&scenario.load).start_after else {
-            return None;
-        };
-        (start >= run_time?).then(|| format!("{} will not run: its start_after is not within --run-time", class.name))
-    })
-}
-
-/// What becomes of a user class that has no tasks.
-pub(crate) fn of_idle_class(class: &str) -> String {
-    format!("the user class {class} has no tasks, or none with these tags: it gets no users")
-}
-
 /// The run that a client asks for, with its scenario read from the bundle; `defaults` is how the masters are configured
 /// to use workers, and `own_file` the locustfile that this one was given.
-pub fn of_start(
+pub fn from_request(
     start: &StartRun,
     defaults: &WorkerPolicy,
     read_large: &ReadLarge,
     own_file: &OwnFile,
 ) -> anyhow::Result<RunSpec> {
     let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
-    let bundle = custom_options::changed(bundle, &start.options)?;
+    let kind = kinds::for_bundle(&bundle);
     let params = &start.params;
     check_ranges(params)?;
     ensure!(start.select_tags.len() <= limits::TAGS_MAX, "a run selects by at most {} tags", limits::TAGS_MAX);
@@ -198,14 +183,14 @@ pub fn of_start(
         bundle.name
     );
     ensure!(start.workers != Some(0), "a run needs at least 1 worker");
-    let has_master_side = || locustfile::known_outline(&bundle).is_some_and(|outline| outline.has_master_side);
+
     ensure!(
-        !start.detach || master_side == Some(HostKind::Master) || !has_master_side(),
+        !start.detach || master_side == Some(HostKind::Master) || !kind.features(&bundle).has_master_side,
         "{} has master-side code, which needs its client unless the masters were started with the same file: the run \
          cannot be detached",
         bundle.name
     );
-    let bundle = shapes::for_request(bundle, start, master_side.is_some())?;
+    let bundle = kind.apply_request(bundle, start, master_side.is_some())?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
         on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
@@ -216,7 +201,7 @@ pub fn of_start(
         queue: start.queue_policy(),
     };
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
-    let scenario = runnable::bundled(&bundle, read_large)?;
+    let scenario = kind.unpack(&bundle, read_large)?;
     let mut spec = for_cluster(&scenario, params, bundle, distribution)?;
     recipe::record_basis(&mut spec, start);
     Ok(spec)
@@ -237,34 +222,6 @@ fn check_ranges(params: &RunParams) -> anyhow::Result<()> {
     );
     ensure!(params.stop_timeout <= SPAN_MAX, "the stop timeout is out of range");
     Ok(())
-}
-
-/// The scenario that the text of a bundle is, as it was selected.
-pub fn bundled(bundle: &Bundle, format: Format, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
-    ensure!(bundle.text.len() <= limits::SCENARIO_BYTES_MAX, "the scenario is too large");
-    let text = ScenarioText { name: bundle.name.to_string(), format, text: bundle.text.to_string() };
-    let scenario = text.understood(&|name| file_in(bundle, name, read_large))?;
-    selected(bundle, &scenario)
-}
-
-/// The content of a data file that came with a scenario.
-pub(crate) fn file_in(bundle: &Bundle, name: &str, read_large: &ReadLarge) -> io::Result<Vec<u8>> {
-    match (bundle.files.get(name), bundle.large_files.get(name)) {
-        (Some(content), _) => Ok(content.0.to_vec()),
-        (None, Some(file)) => read_large(file),
-        (None, None) => Err(io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario")),
-    }
-}
-
-/// What a bundle selects of its scenario.
-pub fn selected(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Scenario>> {
-    let wanted = &bundle.selection;
-    if let Some(host) = &wanted.host {
-        let scheme = url::Url::parse(host).map(|url| url.scheme().to_owned()).unwrap_or_default();
-        ensure!(["http", "https"].contains(&scheme.as_str()), "invalid host {host:?}: expected an HTTP base URL");
-    }
-    let selected = select(scenario, wanted).map_err(|error| anyhow!("{}: {error}", bundle.name))?;
-    Ok(Arc::new(selected.scenario))
 }
 
 fn shares(scenario: &Scenario) -> Vec<ClassShare> {
@@ -298,7 +255,10 @@ pub fn one_host(scenario: &Scenario) -> Option<Arc<str>> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_scenario::Format;
+
     use super::*;
+    use crate::kinds::scenario_file::ScenarioText;
 
     /// Whether a run with this load goes on until the last row that was leased is drawn.
     fn ends_with_last_row(load: &str) -> bool {
@@ -307,8 +267,8 @@ mod tests {
              users: {{ A: {{ tasks: {{ t: \"/{{{{ ids.id }}}}\" }} }} }}\n"
         );
         let text = ScenarioText { name: "ids.yml".to_owned(), format: Format::Yaml, text };
-        let scenario = text.understood(&|_| Ok(b"id\n1\n2\n".to_vec())).unwrap();
-        let spec = of(&scenario, &RunParams::default()).unwrap();
+        let scenario = text.compile(&|_| Ok(b"id\n1\n2\n".to_vec())).unwrap();
+        let spec = create(&scenario, &Features::default(), &RunParams::default()).unwrap();
         let [Some(feeder)] = &spec.distribution.unique_rows[..] else { panic!("one feeder") };
         feeder.ends_with_last_row
     }

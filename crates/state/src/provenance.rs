@@ -80,7 +80,7 @@ impl Content {
     pub fn of(bundle: &Bundle) -> Self {
         let mut files = bundle.files.clone();
         files.retain(|name, _| EnvironmentVariable::of(name).is_none());
-        let text = if bundle.kind == BundleKind::Locustfile { "".into() } else { Arc::clone(&bundle.text) };
+        let text = if bundle.kind.has_outline() { "".into() } else { Arc::clone(&bundle.text) };
         Self { kind: bundle.kind, text, files, large_files: bundle.large_files.clone() }
     }
 

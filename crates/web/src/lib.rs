@@ -62,7 +62,7 @@ pub use app_state::{
 pub use cluster_handle::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress,
 };
-pub use custom_routes::{CustomRoutes, RouteRequest, RouteResponse};
+pub use custom_routes::CustomRoutes;
 pub use health::is_ready;
 pub use https::Https;
 pub use library_control::LibraryControl;

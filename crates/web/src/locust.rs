@@ -12,7 +12,7 @@ use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{ClassRequest, JSON, RunParams, StartRun};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
-use akrida_model::bundle::Bundle;
+use akrida_model::bundle::{Bundle, NO_SHAPE};
 use akrida_model::ids::RunId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
@@ -35,9 +35,6 @@ use crate::{limits, statistics};
 type Answer = Result<HttpResponse, Failure>;
 
 const STARTED: &str = "Swarming started";
-
-/// The load shape of a run that is to follow none.
-const NO_SHAPE: &str = "Default";
 
 /// What an edit is answered that asks for more than an edit can do.
 const EDITED: &str = "Swarming started; the active run keeps its host, run time, label, user classes and options";

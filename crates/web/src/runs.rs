@@ -11,7 +11,7 @@ use akrida_api::scenarios::BASELINE;
 use akrida_api::{DescribeRun, Done, EditRun, MSGPACK, StartRun, Started, run_id};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
-use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_model::limits::{ENDPOINT_NAME_CHARS_MAX, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
@@ -317,7 +317,7 @@ impl AppState {
 
     /// The load shape that a run of this scenario follows; only locustfiles have some.
     pub(super) async fn first_shape(&self, bundle: Option<Arc<Bundle>>) -> Result<Option<String>, LeaderFailure> {
-        let bundle = bundle.filter(|bundle| bundle.kind == BundleKind::Locustfile);
+        let bundle = bundle.filter(|bundle| bundle.kind.has_outline());
         let Some(bundle) = bundle else { return Ok(None) };
         Ok(self.outline(bundle).await?["shapes"][0]["name"].as_str().map(str::to_owned))
     }

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
+use akrida_kind::options::LocustClient;
 use akrida_model::http::connection::check_socket_path;
 use akrida_model::http::dns::DnsPolicy;
-use akrida_run::options::LocustClient;
 
 /// How long an answer of the name service is used with `--dns ttl`. The system's resolver does not tell the time to
 /// live of a record, so this stands for it.

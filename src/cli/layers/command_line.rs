@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use akrida_run::option_problem::{Origin, Problem};
+use akrida_kind::option_problem::{Origin, Problem};
 use clap::builder::ValueParser;
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
-use akrida_run::option_problem::{Origin, Problem};
+use akrida_kind::option_problem::{Origin, Problem};
 
 use super::{Setting, SettingValue};
 use crate::cli::argument_text;

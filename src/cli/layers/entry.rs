@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use akrida_run::option_problem::{Origin, Problem};
+use akrida_kind::option_problem::{Origin, Problem};
 
 use super::{IsLeft, Reading, Setting, SettingValue, UnknownKey};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};

@@ -3,7 +3,7 @@
 //! Comments start with `#` or `;`, at the start of a line or after white space. A value may stand in quotes. Lines
 //! such as `[section]` and `---` are skipped, and a flag may stand alone, as Locust does.
 
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 
 use super::entry::{Entry, EntryValue};
 use crate::cli::option_table::{self, OptionKind};

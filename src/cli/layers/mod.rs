@@ -14,14 +14,14 @@ mod variables;
 
 use std::ffi::OsString;
 
-use akrida_run::option_problem::{Origin, Problem};
-
-use super::option_table::OptionSpec;
-use super::{CliError, Environment};
+use akrida_kind::option_problem::{Origin, Problem};
 pub use effective::Effective;
 pub(crate) use effective::with_valid_values;
 pub(in crate::cli) use entry::most_like;
 pub(in crate::cli) use files::is_cluster_file;
+
+use super::option_table::OptionSpec;
+use super::{CliError, Environment};
 
 /// An option as one layer sets it.
 #[derive(Clone, Debug, PartialEq, Eq)]

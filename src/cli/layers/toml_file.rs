@@ -1,6 +1,6 @@
 //! The section `[tool.locust]` of a TOML file, such as `pyproject.toml`.
 
-use akrida_run::option_problem::Problem;
+use akrida_kind::option_problem::Problem;
 use toml_edit::{Document, Item, TableLike, Value};
 
 use super::entry::{Entry, EntryValue};

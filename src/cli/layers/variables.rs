@@ -5,7 +5,7 @@
 
 use std::ffi::OsStr;
 
-use akrida_run::option_problem::{Origin, Problem};
+use akrida_kind::option_problem::{Origin, Problem};
 
 use super::{Reading, Setting, SettingValue};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};

@@ -14,12 +14,13 @@ use std::sync::Arc;
 
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
+use akrida_kind::bundle_file::no_large_files;
+use akrida_kind::logging;
+use akrida_kind::options::RunOptions;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
-use akrida_run::logging;
-use akrida_run::options::RunOptions;
-use akrida_run::runnable::{self, no_large_files};
+use akrida_run::kinds;
 use akrida_state::view::RunView;
 use akrida_target_server::{TargetOptions, start};
 use anyhow::bail;
@@ -62,7 +63,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         }
         print_to_stderr("\n");
         let bundle = Arc::new(scenario_for("demo.yml", SCENARIO, &target.url()));
-        let scenario = runnable::bundled(&bundle, &no_large_files())?;
+        let scenario = kinds::unpack(&bundle, &no_large_files())?;
         let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
         let failover = actix_rt::spawn(Failover::watch(Rc::clone(&cluster), target.counter()));
         let request = run::start_run(&options, bundle);

@@ -20,11 +20,11 @@ use std::rc::Rc;
 use akrida_api::{Drill, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
+use akrida_kind::logging;
+use akrida_kind::options::Log;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::{check_writable, replace};
-use akrida_run::logging;
-use akrida_run::options::Log;
 use anyhow::Context;
 
 use self::course::Course;

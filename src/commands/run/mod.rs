@@ -12,23 +12,22 @@ use akrida_api::{StartRun, WorkerStatus};
 use akrida_client::{ClientError, ClusterClient, Detail, RetryPolicy, follow, limits};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::exit::Exit;
+use akrida_kind::bundle_file::{LargeFile, Packed};
+use akrida_kind::host::Host;
+use akrida_kind::options::{ExpectedWorkers, RunOptions};
+use akrida_kind::{Loaded, Purpose, Test, logging};
 use akrida_model::bundle::Bundle;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
-use akrida_run::bundle_file::{LargeFile, Packed};
 use akrida_run::follow::follow as follow_to_the_end;
 use akrida_run::local_run::{conclude, display, has_live_view};
-use akrida_run::locustfile::hosting::{Hosting, judge};
-use akrida_run::locustfile::loading::{self, Purpose};
-use akrida_run::options::{ExpectedWorkers, RunOptions};
 use akrida_run::outputs::Outputs;
-use akrida_run::runnable::Origin;
-use akrida_run::{awaited_workers, hangup, locustfile, logging, run_spec};
+use akrida_run::{awaited_workers, hangup, hosting, kinds, run_spec};
 use akrida_scenario::model::Scenario;
 use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
-use anyhow::{Context, anyhow};
+use anyhow::anyhow;
 use tokio::time::{Instant, sleep};
 
 use self::start::start_in_turn;
@@ -36,17 +35,16 @@ use super::submission::{SubmittedRun, submit};
 use crate::cli::ClusterRun;
 
 /// Runs what the options ask for on a cluster.
-pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
+pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
     let purpose = if cluster.keeps_scenario || cluster.detaches { Purpose::Inspect } else { Purpose::Host };
-    let (options, loaded) = loading::open(origin, options, purpose, &[])?;
+    let Loaded { options, process } = test.load(options, purpose, &[])?;
     let options = &options;
-    let packed = origin.packed(options)?.context("no scenario is specified")?;
-    let Packed { bundle, scenario, large, notes } = packed;
-    let mut warnings = locustfile::advice::of_sent(&bundle, &scenario)?;
+    let Packed { bundle, scenario, large, notes } = test.pack(options)?;
+    let mut warnings = run_spec::warnings_for_cluster(&bundle, &scenario, options)?;
     logging::start(&options.log, LogLines)?;
     notes.log();
-    warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&bundle)));
-    warnings.iter().chain(&no_effect(options)).for_each(|warning| tracing::warn!("{warning}"));
+    warnings.extend(no_effect(options, kinds::features(&bundle).runtime.is_some()));
+    warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
     if let Some(name) = &cluster.save_as {
         return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), cluster, options)));
@@ -57,7 +55,7 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
     let start = StartRun {
         select_tags: cluster.select_workers.clone(),
         on_loss: cluster.on_loss.map(Into::into),
-        hosts_master_side: loaded.is_some() && !cluster.detaches,
+        hosts_master_side: process.is_some() && !cluster.detaches,
         workers: cluster.workers,
         wait_for_turn_ms: Some(cluster.wait_for_turn.as_millis() as u64).filter(|ms| *ms > 0),
         detach: cluster.detaches,
@@ -67,8 +65,8 @@ pub(super) fn run(origin: &Origin, cluster: &ClusterRun, options: &RunOptions) -
         return actix_rt::System::new().block_on(async { detach(&client(), &start, &large, options).await });
     }
     let ended = actix_rt::System::new().block_on(async {
-        let hosting = loaded.map(|loaded| Hosting::start(loaded, options, (HostKind::Client, "akrida run"), None));
-        run_scenario(client(), &start, &large, (&scenario, hosting.as_ref()), options).await
+        let host = process.map(|process| process.start(options, (HostKind::Client, "akrida run"), None));
+        run_scenario(client(), &start, &large, (&scenario, host.as_deref()), options).await
     })?;
     Ok(ended.exit)
 }
@@ -80,7 +78,7 @@ async fn detach(
     files: &[LargeFile],
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
-    if options.outputs != akrida_run::options::Outputs::default() {
+    if options.outputs != akrida_kind::options::Outputs::default() {
         tracing::warn!("report options and --otlp have no effect with --detach: 'akrida runs export' writes reports");
     }
     let mut signals = Signals::listen()?;
@@ -139,7 +137,7 @@ pub(super) async fn run_scenario(
     client: Rc<ClusterClient>,
     start: &StartRun,
     files: &[LargeFile],
-    (scenario, hosting): (&Scenario, Option<&Hosting>),
+    (scenario, host): (&Scenario, Option<&dyn Host>),
     options: &RunOptions,
 ) -> anyhow::Result<Ended> {
     let mut outputs = Outputs::open(options)?;
@@ -154,20 +152,18 @@ pub(super) async fn run_scenario(
         };
     let run = started.run;
     tracing::info!(%run, "started on the cluster");
-    let is_brief = hosting.is_none() && !outputs.follows_figures() && !has_live_view(options);
+    let is_brief = host.is_none() && !outputs.follows_figures() && !has_live_view(options);
     let followed = follow(client, run, if is_brief { Detail::Brief } else { Detail::Full });
-    if let Some(hosting) = hosting {
-        hosting.attach_own(&followed, run).await;
-    }
+    hosting::attach(host, &followed, run, None).await?;
     if started.is_unwanted {
         followed.order(OperatorCommand::Interrupt).map_err(|error| anyhow!(error))?;
     }
-    let shape = start.bundle.as_deref().and_then(locustfile::shapes::followed);
+    let shape = start.bundle.as_deref().and_then(|bundle| kinds::features(bundle).shape);
     let display = display(options, followed.views(), shape)?;
     hangup::listen_in_run(&display)?;
     match follow_to_the_end(&followed, signals, &mut outputs, display).await {
         Ok(Some(view)) => {
-            let said = judge(hosting, &view).await;
+            let said = hosting::judge(host, &view).await;
             let is_stopped_from_here = followed.is_stopped_from_here();
             let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
             Ok(Ended { exit, view: Some(view), is_stopped_from_here })
@@ -239,10 +235,9 @@ pub(super) fn exit_of(error: &ClientError) -> Exit {
 }
 
 /// Options that are the workers' own.
-fn no_effect(options: &RunOptions) -> Vec<String> {
-    let is_locustfile = locustfile::is_one(&options.scenario);
+fn no_effect(options: &RunOptions, has_runtime: bool) -> Vec<String> {
     let given = [
-        ("--dns", options.dns.is_some() && is_locustfile),
+        ("--dns", options.dns.is_some() && has_runtime),
         ("--insecure", options.tls.insecure),
         ("--cacert", options.tls.ca.is_some()),
         ("--client-cert", options.tls.client.is_some()),
@@ -256,7 +251,7 @@ fn no_effect(options: &RunOptions) -> Vec<String> {
     let of_workers =
         given.map(|(flag, _)| format!("{flag} has no effect: it is an option of each worker of the cluster"));
     let dns = "--dns has no effect: give the scenario `connection: { dns: ... }`, or each worker this option";
-    let project = options.project.directory.as_ref().filter(|_| !is_locustfile);
+    let project = options.project.directory.as_ref().filter(|_| !has_runtime);
     let project = project.map(|_| "--project has no effect: it is for locustfiles".to_owned());
-    of_workers.chain(options.dns.filter(|_| !is_locustfile).map(|_| dns.to_owned())).chain(project).collect()
+    of_workers.chain(options.dns.filter(|_| !has_runtime).map(|_| dns.to_owned())).chain(project).collect()
 }

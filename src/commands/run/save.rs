@@ -5,10 +5,10 @@ use std::sync::Arc;
 use akrida_api::scenarios::SaveScenario;
 use akrida_client::ClusterClient;
 use akrida_cluster::exit::Exit;
+use akrida_kind::bundle_file::LargeFile;
+use akrida_kind::options::{Outputs, RunOptions};
 use akrida_model::bundle::Bundle;
 use akrida_os::stdio::print_to_stderr;
-use akrida_run::bundle_file::LargeFile;
-use akrida_run::options::{Outputs, RunOptions};
 use akrida_state::provenance::short_version;
 
 use super::{exit_of, upload};

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use akrida_api::StartRun;
 use akrida_client::ClusterClient;
+use akrida_kind::bundle_file::LargeFile;
 use akrida_model::ids::RunId;
-use akrida_run::bundle_file::LargeFile;
 use akrida_state::command::Refusal;
 
 use super::{upload, wait_for_idle};

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use akrida_api::StartRun;
 use akrida_client::{ClientError, ClusterClient};
 use akrida_cluster::limits::CHUNKS_AT_ONCE;
+use akrida_kind::bundle_file::LargeFile;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
-use akrida_run::bundle_file::LargeFile;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 
 /// How often files are sent again that the cluster has lost since.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use akrida_api::StartRun;
 use akrida_client::{ClientError, ClusterClient, limits};
+use akrida_kind::bundle_file::LargeFile;
 use akrida_model::ids::RunId;
-use akrida_run::bundle_file::LargeFile;
 use akrida_state::view::Status;
 use tokio::time::{Instant, sleep};
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use akrida::cli::flags::logging::LogLevel;
 use akrida::cli::{self, Environment, Exit, Invocation, StartMode};
-use akrida_node::worker::profile;
-use akrida_run::runnable::Origin;
+use akrida_node::worker::{open_source, profile};
+use akrida_run::kinds;
 
 use super::surroundings::Surroundings;
 
@@ -299,9 +299,10 @@ fn questions_about_a_scenario_are_answered_by_any_role() {
     assert!(help.exit() == Exit::Passed && help.text().contains("--master-bind-port"), "{help}");
 }
 
-#[test]
-fn a_locustfile_gets_as_many_cores_as_it_has_processes() {
+#[actix_rt::test]
+async fn a_locustfile_gets_as_many_cores_as_it_has_processes() {
     let cores = NonZeroUsize::new(8).expect("not 0");
+    let listen = format!("127.0.0.1:{}", crate::support::cluster::free_ports(1)[0]);
     let variables = BTreeMap::new();
     let machine = Environment { cores, variables, home: None, ..Environment::of_process() };
     for (arguments, millis) in [
@@ -309,10 +310,12 @@ fn a_locustfile_gets_as_many_cores_as_it_has_processes() {
         (&[], 8_000),
         (&["-f", "-", "--processes", "2"], 2_000),
         (&["-f", "l.py", "--processes", "-1"], 8_000),
-        (&["-f", "l.py", "--listen", "127.0.0.1:5557"], 8_000),
+        (&["-f", "-", "--listen", &listen], 8_000),
     ] {
         let line = ["akrida", "--worker"].iter().chain(arguments).map(OsString::from);
         let Ok(Invocation::Worker(role)) = cli::parse(line, &machine) else { panic!("{arguments:?} is no worker") };
-        assert_eq!(profile(&Origin::File, &role).cpu_millis, millis, "{arguments:?}");
+        let source =
+            open_source(&kinds::for_worker(&role.options.scenario).create_test(), &role).await.expect("it opens");
+        assert_eq!(profile(&*source, &role).cpu_millis, millis, "{arguments:?}");
     }
 }

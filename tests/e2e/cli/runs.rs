@@ -21,8 +21,6 @@ fn defaults_are_those_of_locust() {
         project: ProjectOptions::default(),
         of_locustfile: Vec::new(),
         contested: Vec::new(),
-        outline: None,
-        preloaded: akrida_run::locustfile::loading::Preloaded::default(),
         unknown_keys: Vec::new(),
         host: None,
         params: RunParams {
@@ -62,7 +60,7 @@ fn defaults_are_those_of_locust() {
         allowed_hosts: Vec::new(),
         pinned_addresses: Vec::new(),
         unix_socket: None,
-        locust_client: akrida_run::options::LocustClient::Native,
+        locust_client: akrida_kind::options::LocustClient::Native,
         log: Log::default(),
         request_log: None,
     };

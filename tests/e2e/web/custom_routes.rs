@@ -4,7 +4,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use akrida::config::credentials::WebUser;
-use akrida_web::{RouteRequest, RouteResponse, limits};
+use akrida_model::http::route::{RouteRequest, RouteResponse};
+use akrida_web::limits;
 
 use super::fake_master::Master;
 use super::login::{basic, cookie, users};

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_cluster::master_side::host::{HostEvent, HostSession};
+use akrida_kind::host::Load;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::StopReason;
 use akrida_state::master_side::HostAction;
 use akrida_state::run::RunPhase;
 use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};
 
-use super::protocol::{Command, Load, Settings, StopCause, Worker};
+use super::protocol::{Command, Settings, StopCause, Worker};
 use crate::python::controller::Role;
 
 /// The version of workers that have no stream with master-side code.

@@ -16,19 +16,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_coordinator::master_side::HostLink;
+use akrida_kind::host::{Ending, Load};
+use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_model::ids::RunId;
 use akrida_state::master_side::HostKind;
+pub use akrida_state::verdict::NOT_JUDGED;
+pub use hosted_run::RunSetup;
+use local_users::LocalReports;
+use protocol::Settings;
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::extensions::LinkOptions;
 use crate::limits;
 use crate::python::controller::Controller;
-pub use hosted_run::RunSetup;
-use local_users::LocalReports;
-use protocol::{Load, RouteRequest, RouteResponse, Settings};
-
-pub use akrida_state::verdict::NOT_JUDGED;
 
 /// The merged figures of a run so far: `report` as a Locust worker sends it, and `exceptions` as Locust's page has them.
 pub type ReadFigures = Box<dyn Fn() -> Option<Value> + Send>;
@@ -65,17 +66,6 @@ pub struct Attachment {
     pub standby_delay: Duration,
     /// Its figures.
     pub figures: ReadFigures,
-}
-
-/// What a host does once its run has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// The process stays for further runs.
-    Stay,
-    /// The process quits, and its exit code judges the run. If another host has the run, its exit code is awaited.
-    Quit,
-    /// The same for a run that no host with this file had: its listeners are fired after the fact.
-    Replay,
 }
 
 #[derive(Debug)]

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_model::limits::{SPAWN_RATE_MAX_PER_S, USERS_MAX};
-use akrida_model::plan::rate::SpawnRate;
+use akrida_kind::host::Load;
+use akrida_model::http::route::{RouteRequest, RouteResponse};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::extensions::LinkOptions;
 use crate::python::outline::Outline;
-
-/// The slowest rate that a plan can have.
-const SPAWN_RATE_MIN_PER_S: f64 = 1e-6;
 
 /// What a controller is told.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -105,26 +102,8 @@ pub struct Settings {
     pub classes: Vec<Arc<str>>,
     /// Attributes to set, by class. `tasks` has the names of the tasks to keep.
     pub attributes: BTreeMap<String, BTreeMap<String, Value>>,
-    /// The load shape, or [`NO_SHAPE`](crate::python::load_shape::NO_SHAPE); as Locust has chosen it if `None`.
+    /// The load shape, or [`NO_SHAPE`](akrida_model::bundle::NO_SHAPE); as Locust has chosen it if `None`.
     pub shape: Option<String>,
-}
-
-/// A target, and the rate to get there.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Load {
-    /// The number of users.
-    pub users: u64,
-    /// Users started or stopped each second.
-    pub rate_per_s: f64,
-}
-
-impl Load {
-    /// The nearest load that a plan can have.
-    #[must_use]
-    pub fn planned(self) -> (u64, SpawnRate) {
-        let rate = SpawnRate::per_second(self.rate_per_s.clamp(SPAWN_RATE_MIN_PER_S, SPAWN_RATE_MAX_PER_S));
-        (self.users.min(USERS_MAX), rate.unwrap_or(SpawnRate::ONE_PER_SECOND))
-    }
 }
 
 /// A worker of the run.
@@ -134,46 +113,4 @@ pub(crate) struct Worker {
     pub(crate) name: Arc<str>,
     /// False for a version that has no stream with master-side code.
     pub(crate) exchanges_messages: bool,
-}
-
-/// An HTTP request for a route that a locustfile may have added.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct RouteRequest {
-    /// The method.
-    pub method: String,
-    /// The path.
-    pub path: String,
-    /// The query, without the `?`.
-    pub query: String,
-    /// The headers.
-    pub headers: Vec<(String, String)>,
-    /// The body.
-    #[serde(with = "base64_body")]
-    pub body: Vec<u8>,
-}
-
-/// The response of such a route.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct RouteResponse {
-    /// The status code.
-    pub status: u16,
-    /// The headers.
-    pub headers: Vec<(String, String)>,
-    /// The body.
-    #[serde(with = "base64_body")]
-    pub body: Vec<u8>,
-}
-
-mod base64_body {
-    use base64::Engine;
-    use base64::engine::general_purpose::STANDARD;
-    use serde::{Deserialize, Deserializer, Serializer, de};
-
-    pub(super) fn serialize<S: Serializer>(body: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&STANDARD.encode(body))
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
-        STANDARD.decode(String::deserialize(deserializer)?).map_err(de::Error::custom)
-    }
 }

@@ -7,6 +7,8 @@ use std::future::pending;
 use std::time::{Duration, Instant};
 
 use akrida_cluster::master_side::host::HostSession;
+use akrida_kind::host::Load;
+use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_model::ids::Incarnation;
 use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
@@ -19,7 +21,7 @@ use tokio::time::sleep_until;
 use super::connection::{Connection, Incoming};
 use super::hosted_run::{HostedRun, Standing, Step};
 use super::local_users::LocalReports;
-use super::protocol::{Command, Event, Load, RouteRequest, RouteResponse, StopCause};
+use super::protocol::{Command, Event, StopCause};
 use super::{Attachment, HostOptions, Request};
 use crate::limits;
 use crate::message::from_worker;

@@ -4,107 +4,16 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::time::Duration;
 
+use akrida_kind::debug::DebugEvent;
 use akrida_scenario::data::row::Row;
 use akrida_scenario::data::{Feeder, Per};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::BytesMut;
-use serde::{Deserialize, Deserializer, Serialize, de};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::controller::Controller;
 use super::frames;
 use crate::host::protocol::{Command, Event, Settings};
-
-/// Something that the user does.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum DebugEvent {
-    /// `on_start`, a task or `on_stop` begins.
-    Begin(String),
-    /// A request of an HTTP client is over; one for each hop of a redirected one.
-    Exchange(Box<Exchange>),
-    /// Another client has reported a request of this type and name.
-    Call(String),
-    /// The outcome of a request.
-    Sample {
-        /// Its response time, if it has one.
-        latency_us: Option<u64>,
-        /// Why it failed, if it did.
-        failure: Option<String>,
-    },
-    /// The user pauses.
-    WaitUs(u64),
-    /// The code writes to standard output.
-    Print(#[serde(deserialize_with = "from_base64")] Vec<u8>),
-    /// The code has failed.
-    Exception(String),
-    /// The code has raised `StopUser`.
-    StopUser,
-    /// The code has interrupted its task set.
-    Interrupt,
-}
-
-/// A request, and what came of it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Exchange {
-    /// What was sent.
-    pub request: Request,
-    /// What was received.
-    pub outcome: Outcome,
-    /// How long it took.
-    pub times: Times,
-}
-
-/// An HTTP request.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Request {
-    /// Its URL, without credentials.
-    pub url: String,
-    /// Request line and headers.
-    pub head: String,
-    /// `None` without a body, and for one that is streamed.
-    pub body: Option<Body>,
-}
-
-/// What came of a request.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Outcome {
-    /// A response.
-    Response {
-        /// Its status code.
-        status: u16,
-        /// Its headers.
-        headers: Vec<(String, String)>,
-        /// `None` unless the client has read it.
-        body: Option<Body>,
-    },
-    /// Why there is no response.
-    Error(String),
-}
-
-/// The body of a request or a response.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-pub struct Body {
-    /// Its first bytes.
-    #[serde(deserialize_with = "from_base64")]
-    pub start: Vec<u8>,
-    /// Whether it has more.
-    pub is_truncated: bool,
-}
-
-/// The phases of an exchange, as far as they were measured.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub struct Times {
-    /// To connect.
-    pub connect_us: Option<u64>,
-    /// For the TLS handshake.
-    pub tls_us: Option<u64>,
-    /// To the first byte.
-    pub first_byte_us: Option<u64>,
-    /// In total.
-    pub total_us: Option<u64>,
-}
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -118,10 +27,6 @@ enum Frame {
 fn row_of(feeder: &Feeder, draw: u64) -> Option<Row> {
     let number = if feeder.per == Per::User { 0 } else { draw.checked_rem(feeder.table.rows())? };
     Row::of(&feeder.table, number)
-}
-
-fn from_base64<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
-    BASE64_STANDARD.decode(String::deserialize(deserializer)?).map_err(de::Error::custom)
 }
 
 impl Controller {

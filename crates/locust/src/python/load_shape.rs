@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use akrida_model::bundle::NO_SHAPE;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::outline::Outline;
-
-/// What Locust calls it that no load shape runs, and that the load is the one which is asked for.
-pub const NO_SHAPE: &str = "Default";
 
 /// How much load a locustfile wants.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

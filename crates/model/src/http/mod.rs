@@ -4,6 +4,7 @@ pub mod coding;
 pub mod connection;
 pub mod dns;
 pub mod headers;
+pub mod route;
 
 /// How the body of a response is divided into events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use akrida_cluster::chunks::{
     self, ChunkDisk, Fetch, Gathering, Query, Replication, ReplicationError, Request, Unobtainable,
 };
 use akrida_cluster::limits::CHUNKS_COMPARED_MAX;
+use akrida_kind::bundle_file::LargeFile;
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_run::bundle_file::LargeFile;
 use akrida_storage::status::RaftStatus;
 use akrida_transport::chunks::questions::Questions;
 use akrida_transport::chunks::store::{ChunkError, ChunkStore};

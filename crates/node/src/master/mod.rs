@@ -20,11 +20,11 @@ use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
 use akrida_coordinator::CoordinatorActor;
+use akrida_kind::Test;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_report::live::LogLines;
-use akrida_run::runnable::Origin;
 use akrida_storage::status::Phase;
 use akrida_storage::store::{Identity, LogStore};
 use akrida_storage::{RaftHandle, RaftThread};
@@ -58,8 +58,8 @@ use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
 /// Runs a master until it is told to end.
-pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
-    let mut part = RunMode::of(origin, role)?;
+pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
+    let mut part = RunMode::of(test, role)?;
     let home = Placement::of(role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
     if !role.runs_users {
@@ -72,7 +72,7 @@ pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
         part.start_host(&role.config.node.name);
         let master = Master::start(&home, https, &part).await?;
         let exit = tokio::select! {
-            exit = work(origin, role, &mut part, &master, &mut signals) => exit,
+            exit = work(test, role, &mut part, &master, &mut signals) => exit,
             () = master.removed() => {
                 tracing::warn!("{}", removed_text(&role.config));
                 Ok(Exit::Passed)
@@ -96,7 +96,7 @@ pub fn run(origin: &Origin, role: &MasterRole) -> anyhow::Result<Exit> {
 
 /// Does what the master is there for, until it is to end.
 async fn work(
-    origin: &Origin,
+    test: &Arc<dyn Test>,
     role: &MasterRole,
     part: &mut RunMode,
     master: &Master,
@@ -107,7 +107,7 @@ async fn work(
         return part.play(&master.control, signals, None).await;
     }
     let worker = tokio::select! {
-        worker = EmbeddedWorker::start(origin, part.options(), part.local_host(), master) => worker?,
+        worker = EmbeddedWorker::start(test, part.options(), part.local_runner(), master) => worker?,
         () = signals.next() => return Ok(part.left()),
     };
     print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use akrida_kind::bundle_file::ReadLarge;
 use akrida_model::bundle::Bundle;
 use akrida_model::url_credentials::without_login;
 use akrida_report::{csv, exceptions, html, junit};
-use akrida_run::outputs;
-use akrida_run::runnable::{self, ReadLarge};
+use akrida_run::{kinds, outputs};
 use akrida_scenario::model::{Scenario, TaskBody, TaskSet};
 use akrida_scenario::ratio::Ratios;
 use akrida_state::view::RunView;
@@ -27,7 +27,7 @@ pub(crate) fn make_document_of(read_large: ReadLarge) -> MakeDocument {
             if let Some(known) = kept.of(bundle) {
                 return Ok(known);
             }
-            let scenario = without_data(runnable::bundled(bundle, &read_large)?);
+            let scenario = without_data(kinds::unpack(bundle, &read_large)?);
             kept.keep(bundle, &scenario);
             Ok(scenario)
         };

@@ -38,9 +38,9 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
+    use akrida_kind::bundle_file::ReadLarge;
     use akrida_model::bundle::{BundleKind, BundleSelection};
     use akrida_model::chunks::ChunkedFile;
-    use akrida_run::runnable::ReadLarge;
     use akrida_scenario::Format;
     use akrida_web::{Document, Shown};
 

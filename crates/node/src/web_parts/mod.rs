@@ -8,11 +8,11 @@ mod scenario_outline;
 use std::sync::Arc;
 
 use akrida_api::ClusterStatus;
+use akrida_kind::bundle_file::{ReadLarge, no_large_files};
 use akrida_report::compare::Comparison;
 use akrida_report::{latencies, live_run, stats_requests, summary};
-use akrida_run::locustfile::own_file::OwnFile;
+use akrida_run::own_file::OwnFile;
 use akrida_run::run_spec;
-use akrida_run::runnable::{ReadLarge, no_large_files};
 use akrida_state::command::WorkerPolicy;
 use akrida_state::view::RunView;
 use akrida_telemetry::monitoring::{Watched, metrics_text};
@@ -31,7 +31,7 @@ pub fn build_spec(defaults: WorkerPolicy) -> BuildSpec {
 /// The same on a master that has large data files, or was given a locustfile.
 pub(crate) fn build_spec_of(defaults: WorkerPolicy, read_large: ReadLarge, own_file: OwnFile) -> BuildSpec {
     Arc::new(move |start| {
-        let spec = run_spec::of_start(start, &defaults, &read_large, &own_file);
+        let spec = run_spec::from_request(start, &defaults, &read_large, &own_file);
         spec.map_err(|error| format!("{error:#}"))
     })
 }

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use akrida_api::scenarios::format_name;
+use akrida_kind::Features;
+use akrida_kind::bundle_file::ReadLarge;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::url_credentials::without_login;
-use akrida_run::locustfile::{advice, custom_options, shapes};
-use akrida_run::run_spec;
-use akrida_run::runnable::{ReadLarge, bundled};
-use akrida_run::scenario_file::ScenarioFileError;
+use akrida_run::kinds::scenario_file::ScenarioFileError;
+use akrida_run::{kinds, run_spec};
 use akrida_scenario::model::{Scenario, UserClass};
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_web::OutlineScenario;
@@ -33,12 +33,12 @@ pub(crate) fn outline_of(read_large: ReadLarge) -> OutlineScenario {
 }
 
 fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
-    let read = bundled(bundle, read_large);
+    let read = kinds::unpack(bundle, read_large);
     let scenario = read.as_deref().ok();
     let default_host = scenario.and_then(|scenario| scenario.host.as_deref());
     let classes = scenario.map(|scenario| &scenario.classes[..]).unwrap_or_default();
     let thresholds = scenario.map(|scenario| &scenario.thresholds[..]).unwrap_or_default();
-    let shapes = shapes::of(bundle);
+    let Features { shapes, options, .. } = kinds::features(bundle);
     json!({
         "name": &*bundle.name,
         "format": format_name(bundle.kind),
@@ -47,7 +47,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
         "host": scenario.and_then(run_spec::one_host).as_deref(),
         "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
-        "options": custom_options::of(bundle),
+        "options": options,
         // A load shape may not be followed with the options that there are, and say more in a run with others.
         "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| !scenario.takes_users()),
         "shapes": shapes,
@@ -70,8 +70,7 @@ fn user_class(class: &UserClass, default_host: Option<&str>) -> Value {
 }
 
 fn warnings(bundle: &Bundle, scenario: &Scenario) -> Vec<String> {
-    // Users without a host may get one with the run.
-    let mut warnings = advice::of_bundle(bundle, scenario).unwrap_or_default();
+    let mut warnings = kinds::for_bundle(bundle).advise_form(bundle, scenario);
     warnings.extend(unknown_names(&scenario.thresholds, scenario).iter().map(ToString::to_string));
     warnings
 }
@@ -94,8 +93,8 @@ fn problems(error: &anyhow::Error, name: &str) -> Vec<Value> {
 #[cfg(test)]
 mod tests {
     use akrida_api::StartRun;
+    use akrida_kind::bundle_file::no_large_files;
     use akrida_model::bundle::FileContent;
-    use akrida_run::runnable::no_large_files;
 
     use super::*;
 

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use akrida_cluster::limits::CHUNKS_AT_ONCE;
+use akrida_kind::bundle_file::ReadLarge;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_run::runnable::ReadLarge;
 use akrida_transport::chunk_lines::ChunkLines;
 use akrida_transport::chunks::store::ChunkStore;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};

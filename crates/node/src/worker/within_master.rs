@@ -4,40 +4,33 @@ use std::num::NonZero;
 use std::sync::Arc;
 
 use actix::{Actor, Addr, Arbiter};
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::engine::{Compile, EngineOptions, RowOrigin};
 use akrida_actors::worker::WorkerActor;
 use akrida_http::{HttpOptions, KeptMax};
-use akrida_locust::host::Host;
+use akrida_kind::Test;
+use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_os::container;
-use akrida_run::locustfile;
-use akrida_run::options::RunOptions;
-use akrida_run::runnable::{Origin, ReadLarge};
 use akrida_state::worker::WorkerProfile;
 
-use super::{compiled, external_runner};
+use super::prepare;
 
 /// Starts it on an arbiter of its own. Every run brings its scenario, and data files are read where the master has them.
-/// `local` is the host of a locustfile whose `LocalRunner` has all users.
+/// `local` is the process of the test's host, if that runs all users.
 pub(crate) fn start(
     id: WorkerId,
     incarnation: Incarnation,
-    origin: &Origin,
+    test: &Arc<dyn Test>,
     options: &RunOptions,
-    local: Option<Host>,
+    local: Option<Arc<dyn ExternalRunner>>,
     read_large: ReadLarge,
 ) -> anyhow::Result<Addr<WorkerActor>> {
-    let (natives, origin, compile_options) = (origin.natives(), origin.clone(), options.clone());
+    let (natives, test, compile_options) = (test.natives(), test.clone(), options.clone());
     let compile = move |bundle: &Bundle| {
-        let external_runner = match local.clone().filter(|_| locustfile::is_in(bundle)) {
-            Some(host) => Ok(Some(Arc::new(host) as _)),
-            None => external_runner(&origin, bundle, &read_large, None, &compile_options),
-        };
-        let kept = KeptMax::default();
-        let prepared = external_runner.and_then(|external_runner| {
-            compiled(&origin, bundle, &read_large, &compile_options, kept, external_runner)
-        });
+        let prepared = prepare(&*test, (bundle, &read_large), &compile_options, KeptMax::default(), local.clone());
         prepared.map_err(|error| format!("{error:#}"))
     };
     let engine = EngineOptions {

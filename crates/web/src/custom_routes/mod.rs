@@ -13,6 +13,7 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::FORWARDED_BY;
 use akrida_api::limits::WEB_ANSWER_BYTES_MAX;
+use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_state::master_side::HostKind;
 use awc::error::SendRequestError;
 use bytes::Bytes;
@@ -29,32 +30,6 @@ use crate::{forward, gate, limits};
 
 /// Answers a request; `None` if it has no such route. The future is dropped when it takes too long.
 pub type CustomRoutes = Arc<dyn Fn(RouteRequest) -> BoxFuture<'static, Option<RouteResponse>> + Send + Sync>;
-
-/// A request of somebody who may make it. HEAD arrives as GET.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RouteRequest {
-    /// The method.
-    pub method: String,
-    /// The path as it was sent, percent-encoded, without the base path of the site.
-    pub path: String,
-    /// The query without its `?`; empty if there is none.
-    pub query: String,
-    /// Names in lower case. Without hop-by-hop headers, `content-length`, and Akrida's credentials.
-    pub headers: Vec<(String, String)>,
-    /// The body.
-    pub body: Bytes,
-}
-
-/// The response of a custom route.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RouteResponse {
-    /// The status, from 200.
-    pub status: u16,
-    /// Hop-by-hop headers and invalid ones are dropped.
-    pub headers: Vec<(String, String)>,
-    /// The body.
-    pub body: Bytes,
-}
 
 /// What all threads share of custom routes.
 pub(super) struct Admission {
@@ -167,7 +142,7 @@ async fn call(
         path: path.to_owned(),
         query: query.to_owned(),
         headers: headers.iter().map(|(name, value)| (name.to_string(), text(value))).collect(),
-        body: relayed.body.clone(),
+        body: relayed.body.to_vec(),
     };
     let Some(RouteResponse { status, headers, body }) = routes(request).await else { return Ok(None) };
     let valid = StatusCode::from_u16(status).ok().filter(|status| !status.is_informational());
@@ -178,7 +153,7 @@ async fn call(
             parsed.append(name, value);
         }
     }
-    Ok(Some(response(status, &parsed, body)))
+    Ok(Some(response(status, &parsed, body.into())))
 }
 
 /// The response of another master; `None` if it cannot be connected to, so that nothing was sent.

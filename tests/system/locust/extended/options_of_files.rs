@@ -4,7 +4,8 @@ use std::ffi::OsString;
 use std::fs;
 
 use akrida::cli::{self, Environment};
-use akrida_run::locustfile::loading::{self, Purpose};
+use akrida_kind::Purpose;
+use akrida_run::kinds;
 
 use crate::system::locust::locustfiles::{run, with_locustfile};
 use crate::system::locust::python_locust::environment;
@@ -48,11 +49,13 @@ fn a_file_claims_only_the_contested_options_that_it_adds_and_is_not_loaded_again
     let options = invocation.options_mut().unwrap();
     let contested = ["--model=small", "--other a", "-i5", "--host b"];
     options.contested = contested.map(|option| option.split(' ').map(str::to_owned).collect()).into();
-    let (claimed, preloaded) = loading::preload(options, Purpose::Inspect).unwrap();
+    let test = kinds::for_file(&file).create_test();
+    let claimed = test.claim_options(options, Purpose::Inspect).unwrap();
     assert_eq!(claimed, ["--model", "-i"]);
 
     fs::remove_file(file).unwrap();
-    options.preloaded = preloaded;
-    let values = loading::read(options).unwrap().options;
+    let own = test.features(options).unwrap().options;
+    let values: serde_json::Map<_, _> =
+        own.iter().map(|option| (option["name"].as_str().unwrap().to_owned(), option["value"].clone())).collect();
     assert_eq!((values["model"].as_str(), values["iterations"].as_u64()), (Some("small"), Some(5)));
 }

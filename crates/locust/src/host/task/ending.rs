@@ -2,13 +2,14 @@
 
 use std::time::Instant;
 
+use akrida_kind::host::Ending;
 use akrida_state::master_side::{HostAction, HostKind};
 use tokio::sync::oneshot;
 
 use super::Task;
+use crate::host::NOT_JUDGED;
 use crate::host::hosted_run::Standing;
 use crate::host::protocol::{Command, StopCause};
-use crate::host::{Ending, NOT_JUDGED};
 use crate::limits;
 use crate::python::controller::Role;
 use crate::python::process::Exited;

@@ -3,29 +3,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_api::RunParams;
 use akrida_cluster::autostart::StartOutcome;
 use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
-use akrida_locust::host::protocol::Load;
-use akrida_locust::host::{Ending, Host};
+use akrida_kind::bundle_file::Packed;
+use akrida_kind::host::{Ending, Host, HostProcess, Load};
+use akrida_kind::options::{RunOptions, StartMode};
+use akrida_kind::{Loaded, Purpose, Test};
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
-use akrida_run::bundle_file::Packed;
 use akrida_run::follow::{Display, follow};
 use akrida_run::local_run::{conclude, display};
-use akrida_run::locustfile;
-use akrida_run::locustfile::hosting::{Hosting, judge};
-use akrida_run::locustfile::loading::{self, Loaded, Purpose};
-use akrida_run::locustfile::own_file::OwnFile;
-use akrida_run::options::{RunOptions, StartMode};
 use akrida_run::outputs::Outputs;
+use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
-use akrida_run::run_spec;
-use akrida_run::runnable::Origin;
+use akrida_run::{hosting, kinds, run_spec};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
@@ -52,9 +49,9 @@ pub(crate) struct RunMode {
     is_alone: bool,
     /// Whether the users run in this process.
     runs_users: bool,
-    /// The process of its locustfile, until a host takes it over.
-    loaded: Option<Loaded>,
-    hosting: Option<Hosting>,
+    /// The process of its test, until a host takes it over.
+    process: Option<Box<dyn HostProcess>>,
+    host: Option<Arc<dyn Host>>,
     own_file: OwnFile,
     /// The runs that the code of that file asks for.
     start_requests: Option<mpsc::Receiver<Load>>,
@@ -74,17 +71,17 @@ struct AutostartRun {
 
 impl RunMode {
     /// What the options ask for. The scenario is read here, so that what is wrong with it is said before anything starts.
-    pub(crate) fn of(origin: &Origin, role: &MasterRole) -> anyhow::Result<Self> {
+    pub(crate) fn of(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
         let node_options = master_side::options_of(&role.config);
-        let (options, loaded) = loading::open(origin, &role.options, purpose(role), &node_options)?;
-        let packed = origin.packed(&options)?;
-        let own_file = loaded.as_ref().zip(packed.as_ref());
-        let own_file = own_file.map(|(loaded, packed)| OwnFile::new(Arc::clone(&packed.bundle), loaded.is_local()));
+        let Loaded { options, process } = test.load(&role.options, purpose(role), &node_options)?;
+        let packed = (!options.scenario.as_os_str().is_empty()).then(|| test.pack(&options)).transpose()?;
+        let own_file = process.as_ref().zip(packed.as_ref());
+        let own_file = own_file.map(|(process, packed)| OwnFile::new(Arc::clone(&packed.bundle), process.is_local()));
         let own = match options.mode {
             StartMode::WebUi => None,
             StartMode::Headless | StartMode::Autostart { .. } => {
                 let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
-                Some(AutostartRun::of(&role.config, &options, packed, loaded.is_some())?)
+                Some(AutostartRun::of(&role.config, &options, packed, process.is_some())?)
             }
         };
         let of_others = match &packed {
@@ -92,15 +89,16 @@ impl RunMode {
             _ => None,
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
-        let (hosting, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
-        Ok(Self { options, is_alone, runs_users, loaded, hosting, own_file, start_requests, packed, own, of_others })
+        let (host, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
+        Ok(Self { options, is_alone, runs_users, process, host, own_file, start_requests, packed, own, of_others })
     }
 
-    /// Starts the host of its locustfile, if that needs one. Needs a running actix system.
+    /// Starts the host of its test, if that needs one. Needs a running actix system.
     pub(crate) fn start_host(&mut self, name: &str) {
         let (sender, requests) = mpsc::channel(1);
-        let start = |loaded| Hosting::start(loaded, &self.options, (HostKind::Master, name), Some(sender));
-        (self.hosting, self.start_requests) = (self.loaded.take().map(start), Some(requests));
+        let start =
+            |process: Box<dyn HostProcess>| process.start(&self.options, (HostKind::Master, name), Some(sender));
+        (self.host, self.start_requests) = (self.process.take().map(start), Some(requests));
     }
 
     /// Whether the master has a worker in its own process, and no others.
@@ -108,19 +106,19 @@ impl RunMode {
         self.runs_users
     }
 
-    /// Its options, with what the `init` of its locustfile has changed.
+    /// Its options, with what the `init` of its test has changed.
     pub(crate) fn options(&self) -> &RunOptions {
         &self.options
     }
 
-    /// The host of a locustfile whose `LocalRunner` has all users.
-    pub(crate) fn local_host(&self) -> Option<Host> {
-        self.hosting.as_ref().filter(|hosting| hosting.is_local()).map(|hosting| hosting.host.clone())
+    /// The process of its host, if that runs all users.
+    pub(crate) fn local_runner(&self) -> Option<Arc<dyn ExternalRunner>> {
+        self.host.as_ref()?.local_runner()
     }
 
-    /// The web routes that its locustfile may add.
+    /// The web routes that its test may add.
     pub(crate) fn custom_routes(&self) -> Option<CustomRoutes> {
-        self.hosting.as_ref().map(|hosting| master_side::custom_routes(hosting.host.clone()))
+        self.host.as_ref().map(|host| master_side::custom_routes(Arc::clone(host)))
     }
 
     /// A hash of the run that this master starts by itself, if it does.
@@ -138,17 +136,17 @@ impl RunMode {
         self.packed.as_ref().map(|packed| &packed.bundle)
     }
 
-    /// The locustfile that this master can host.
+    /// The test that this master can host.
     pub(crate) fn own_file(&self) -> OwnFile {
         self.own_file.clone()
     }
 
     /// Offers the scenario.
     pub(crate) async fn bring(&mut self, control: &Arc<Control>, build_spec: BuildSpec) -> anyhow::Result<()> {
-        if let Some((hosting, requests)) = self.hosting.as_ref().zip(self.start_requests.take()) {
+        if let Some((host, requests)) = self.host.as_ref().zip(self.start_requests.take()) {
             actix_rt::spawn(master_side::start_runs(requests, Arc::clone(control), build_spec, self.load()));
             if self.options.mode == StartMode::WebUi {
-                actix_rt::spawn(master_side::init_on_first_leader(hosting.host.clone(), Arc::clone(control)));
+                actix_rt::spawn(master_side::init_on_first_leader(Arc::clone(host), Arc::clone(control)));
             }
         }
         if let Some(Packed { bundle, large, notes, .. }) = self.packed.take() {
@@ -172,9 +170,9 @@ impl RunMode {
         signals: &mut Signals,
         earlier_run: Option<RunId>,
     ) -> anyhow::Result<Exit> {
-        let (hosting, file) = (self.hosting.clone(), self.own_file());
+        let (host, file) = (self.host.clone(), self.own_file());
         tokio::select! {
-            never = host_requested_runs(hosting.as_ref(), &file, control, self.own.is_some()) => match never {},
+            never = host_requested_runs(host.as_deref(), &file, control, self.own.is_some()) => match never {},
             exit = self.follow_runs(control, signals, earlier_run) => exit,
         }
     }
@@ -185,13 +183,13 @@ impl RunMode {
         signals: &mut Signals,
         earlier_run: Option<RunId>,
     ) -> anyhow::Result<Exit> {
-        let (hosting, options) = (self.hosting.as_ref(), &self.options);
+        let (host, options) = (self.host.as_deref(), &self.options);
         if let Some(of_others) = &mut self.of_others {
-            return of_others.follow(control, signals, options, earlier_run, hosting).await;
+            return of_others.follow(control, signals, options, earlier_run, host).await;
         }
         let Some(own) = &mut self.own else {
             signals.next().await;
-            return Ok(Exit::from_code(master_side::quit(hosting, control).await.unwrap_or(0)));
+            return Ok(Exit::from_code(master_side::quit(host, control).await.unwrap_or(0)));
         };
         let _intent = Intent::keep(own.wish.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
@@ -207,14 +205,14 @@ impl RunMode {
                 (Exit::Failed { code: 1 }, None, None)
             }
             StartOutcome::Run(run) => {
-                let followed = own.followed(run, control, signals, (options, hosting), self.is_alone).await?;
+                let followed = own.followed(run, control, signals, (options, host), self.is_alone).await?;
                 let Some((view, is_stopped_from_here)) = followed else { return Ok(Exit::Failed { code: 1 }) };
                 if options.mode == StartMode::Headless {
                     ordered_shutdown::dismiss(control).await;
                 }
-                let said = match hosting {
-                    Some(hosting) if outlives_run => hosting.host.finish(Ending::Stay).await,
-                    _ => judge(hosting, &view).await,
+                let said = match host {
+                    Some(host) if outlives_run => host.finish(Ending::Stay).await,
+                    _ => hosting::judge(host, &view).await,
                 };
                 let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, options)?;
                 (exit, autoquit(options.mode), Some(view))
@@ -222,7 +220,7 @@ impl RunMode {
         };
         let is_told = options.mode != StartMode::Headless && stays(quits_after, signals).await;
         if let Some(view) = result.filter(|_| outlives_run)
-            && let Some(said) = master_side::quit(hosting, control).await
+            && let Some(said) = master_side::quit(host, control).await
         {
             // The reports must have this verdict, too.
             exit = conclude(&view, &own.scenario, Some(said), true, &mut own.outputs, options)?;
@@ -234,7 +232,7 @@ impl RunMode {
     }
 }
 
-/// What a master does with its locustfile.
+/// What a master does with its test.
 #[must_use]
 pub fn purpose(role: &MasterRole) -> Purpose {
     match (role.runs_users, role.config.is_alone()) {
@@ -283,8 +281,7 @@ impl AutostartRun {
             expect_workers: config.workers.expect_workers,
             max_wait: config.workers.expect_wait,
         };
-        let mut warnings = locustfile::advice::of_sent(&packed.bundle, &scenario)?;
-        warnings.extend(run_spec::warnings(&scenario, options, locustfile::shapes::heeds_load(&packed.bundle)));
+        let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;
         Ok(Self { scenario, wish, outputs: Outputs::open(options)?, warnings })
     }
 
@@ -297,14 +294,12 @@ impl AutostartRun {
         run: RunId,
         control: &Arc<Control>,
         signals: &mut Signals,
-        (options, hosting): (&RunOptions, Option<&Hosting>),
+        (options, host): (&RunOptions, Option<&dyn Host>),
         is_alone: bool,
     ) -> anyhow::Result<Option<(Arc<RunView>, bool)>> {
         let group = Followed::of(run, control);
-        if let Some(hosting) = hosting {
-            hosting.attach_own(&group, run).await;
-        }
-        let shape = self.wish.spec.bundle.as_deref().and_then(locustfile::shapes::followed);
+        hosting::attach(host, &group, run, None).await?;
+        let shape = self.wish.spec.bundle.as_deref().and_then(|bundle| kinds::features(bundle).shape);
         let display = display(options, group.views(), shape)?;
         let is_live = matches!(display, Display::Live { .. });
         if is_live && hangup::is_loss_of_terminal() {

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
+use akrida_kind::host::Host;
+use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_run::follow::{Display, follow};
+use akrida_run::kinds;
 use akrida_run::local_run::conclude;
-use akrida_run::locustfile::hosting::Hosting;
-use akrida_run::options::RunOptions;
 use akrida_run::outputs::Outputs;
-use akrida_run::runnable::bundled;
 use akrida_scenario::model::Scenario;
 use akrida_state::view::RunView;
 use akrida_web::MasterControl;
@@ -44,7 +44,7 @@ impl BrowserRuns {
         signals: &mut Signals,
         options: &RunOptions,
         earlier: Option<RunId>,
-        hosting: Option<&Hosting>,
+        host: Option<&dyn Host>,
     ) -> anyhow::Result<Exit> {
         self.scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
         let mut views = control.views();
@@ -70,7 +70,7 @@ impl BrowserRuns {
         if options.outputs.html.is_some() {
             self.take_over(bundle.as_deref(), control);
         }
-        let said = master_side::quit(hosting, control).await;
+        let said = master_side::quit(host, control).await;
         match last {
             Some(view) => conclude(&view, &self.scenario, said, true, &mut self.outputs, options),
             None => Ok(Exit::from_code(said.unwrap_or(0))),
@@ -79,7 +79,7 @@ impl BrowserRuns {
 
     /// Looks at the scenario of the last run, which may have other classes and tasks than that of the options.
     fn take_over(&mut self, bundle: Option<&Bundle>, control: &Arc<Control>) {
-        let scenario = bundle.map(|bundle| bundled(bundle, &large_files(control)));
+        let scenario = bundle.map(|bundle| kinds::unpack(bundle, &large_files(control)));
         match scenario {
             Some(Ok(scenario)) => self.scenario = scenario,
             Some(Err(error)) => tracing::warn!("the scenario of the last run is no longer valid: {error:#}"),

@@ -7,16 +7,14 @@ use std::sync::Arc;
 use akrida_api::{RunParams, StartRun};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::MasterConfig;
-use akrida_locust::host::protocol::{self, Load};
-use akrida_locust::host::{Ending, Host};
+use akrida_kind::host::{Ending, Host, Load};
 use akrida_model::ids::RunId;
-use akrida_run::locustfile::hosting::{Hosting, params_in};
-use akrida_run::locustfile::outline_in;
-use akrida_run::locustfile::own_file::OwnFile;
+use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
+use akrida_run::{hosting, kinds};
 use akrida_state::provenance::Source;
 use akrida_state::view::{RunView, Status};
-use akrida_web::{BuildSpec, CustomRoutes, MasterControl, Role, RouteRequest, RouteResponse};
+use akrida_web::{BuildSpec, CustomRoutes, MasterControl, Role};
 use anyhow::{Context, anyhow};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -39,12 +37,12 @@ pub(crate) fn options_of(config: &MasterConfig) -> Vec<(&'static str, Value)> {
 /// Hosts each run of this master's file that others start, for as long as it is polled. With `has_own_run`, a run that
 /// masters start is left to the caller.
 pub(crate) async fn host_requested_runs(
-    hosting: Option<&Hosting>,
+    host: Option<&dyn Host>,
     file: &OwnFile,
     control: &Arc<Control>,
     has_own_run: bool,
 ) -> Infallible {
-    let (Some(hosting), mut views) = (hosting, control.views()) else { return pending().await };
+    let (Some(host), mut views) = (host, control.views()) else { return pending().await };
     let mut known = Vec::new();
     views.mark_changed();
     while views.changed().await.is_ok() {
@@ -56,7 +54,7 @@ pub(crate) async fn host_requested_runs(
         known.retain(|run| hosted.contains(run));
         let Some(run) = hosted.into_iter().rfind(|run| !known.contains(run)) else { continue };
         known.push(run);
-        if let Err(error) = host_run(hosting, file, control, run, has_own_run).await {
+        if let Err(error) = host_run(host, file, control, run, has_own_run).await {
             tracing::error!("the master-side code of the run is not hosted here: {error:#}");
         }
         views.mark_changed();
@@ -65,35 +63,35 @@ pub(crate) async fn host_requested_runs(
 }
 
 async fn host_run(
-    hosting: &Hosting,
+    host: &dyn Host,
     file: &OwnFile,
     control: &Arc<Control>,
     run: RunId,
     has_own_run: bool,
 ) -> anyhow::Result<()> {
     let Some(bundle) = control.scenario_of(run).await?.filter(|bundle| file.can_host(bundle)) else { return Ok(()) };
-    let is_requested = params_in(&outline_in(&bundle)?).is_some();
+    let is_requested = kinds::features(&bundle).is_requested;
     if has_own_run && !is_requested {
         return Ok(());
     }
     let group = Followed::of(run, control);
-    hosting.attach_requested(&group, run, &bundle).await?;
+    hosting::attach(Some(host), &group, run, Some(&bundle)).await?;
     let has_ended = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| view.status == Status::Stopped);
     let ended = group.views().wait_for(has_ended).await.map(drop);
     // Masters that have started a run wait for its exit code.
-    hosting.host.finish(if is_requested { Ending::Stay } else { Ending::Quit }).await;
+    host.finish(if is_requested { Ending::Stay } else { Ending::Quit }).await;
     Ok(ended?)
 }
 
 /// Fires `quitting` as the master exits, and returns the exit code that the file chooses. In mid-run the process is just
 /// killed: the run goes on, and its end is for the next host.
-pub(crate) async fn quit(hosting: Option<&Hosting>, control: &Control) -> Option<u8> {
+pub(crate) async fn quit(host: Option<&dyn Host>, control: &Control) -> Option<u8> {
     let is_idle = control.views().borrow().as_ref().is_none_or(|view| view.status == Status::Stopped);
-    hosting.filter(|_| is_idle)?.quit().await
+    hosting::unless_interrupted(host.filter(|_| is_idle)?.quit()).await
 }
 
 /// Fires `init` if this master leads before any run has had a host, so that the file's routes are there.
-pub(crate) async fn init_on_first_leader(host: Host, control: Arc<Control>) {
+pub(crate) async fn init_on_first_leader(host: Arc<dyn Host>, control: Arc<Control>) {
     let mut status = control.raft_status();
     while !matches!(control.leadership().role, Role::Leading { .. }) {
         if status.changed().await.is_err() {
@@ -130,13 +128,9 @@ pub(crate) async fn start_runs(
 }
 
 /// The routes that the file adds to `web_ui.app`.
-pub(crate) fn custom_routes(host: Host) -> CustomRoutes {
-    Arc::new(move |RouteRequest { method, path, query, headers, body }| {
-        let (host, request) =
-            (host.clone(), protocol::RouteRequest { method, path, query, headers, body: body.into() });
-        Box::pin(async move {
-            let protocol::RouteResponse { status, headers, body } = host.route(request).await?;
-            Some(RouteResponse { status, headers, body: body.into() })
-        })
+pub(crate) fn custom_routes(host: Arc<dyn Host>) -> CustomRoutes {
+    Arc::new(move |request| {
+        let host = Arc::clone(&host);
+        Box::pin(async move { host.route(request).await })
     })
 }

@@ -12,7 +12,7 @@ pub(crate) mod ordered_shutdown;
 use std::sync::Arc;
 
 use akrida_config::MasterConfig;
-use akrida_run::runnable::ReadLarge;
+use akrida_kind::bundle_file::ReadLarge;
 use akrida_state::command::WorkerPolicy;
 
 use super::control::Control;

@@ -1,15 +1,16 @@
 //! The worker of a run on one machine: it is in the process of its only master, and actor messages join the two.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use actix::Addr;
+use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::worker::{AwaitEnd, Connect, Retire, WorkerActor};
 use akrida_cluster::limits;
-use akrida_locust::host::Host;
+use akrida_kind::Test;
+use akrida_kind::options::RunOptions;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::shutdown::Signals;
-use akrida_run::options::RunOptions;
-use akrida_run::runnable::Origin;
 use akrida_state::command::Command;
 use akrida_state::worker::LossReason;
 use akrida_transport::Attach;
@@ -43,9 +44,9 @@ struct Earlier {
 impl EmbeddedWorker {
     /// Starts it, and waits until the master has taken it: until then, requests for runs wait.
     pub(crate) async fn start(
-        origin: &Origin,
+        test: &Arc<dyn Test>,
         options: &RunOptions,
-        local: Option<Host>,
+        local: Option<Arc<dyn ExternalRunner>>,
         master: &Master,
     ) -> anyhow::Result<Self> {
         let control = &master.control;
@@ -54,7 +55,7 @@ impl EmbeddedWorker {
         let name = NAMES.into_iter().find(is_free).unwrap_or(NAMES[0]);
         let (id, incarnation) = (WorkerId(name.into()), Incarnation(fastrand::u64(1..)));
         let read_large = large_files(control);
-        let worker = within_master::start(id.clone(), incarnation, origin, options, local, read_large)?;
+        let worker = within_master::start(id.clone(), incarnation, test, options, local, read_large)?;
         let Attachments { attach, uplink, .. } = &master.attachments;
         let attached = Attach { worker: id.clone(), incarnation, downlink: worker.clone().recipient() };
         attach.send(attached).await.context("the coordinator has stopped")?;

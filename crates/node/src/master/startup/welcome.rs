@@ -2,7 +2,7 @@
 
 use akrida_config::master::WebConfig;
 use akrida_config::network::is_every_address;
-use akrida_run::options::StartMode;
+use akrida_kind::options::StartMode;
 
 /// Lines for the terminal of whoever started the program, whose web UI has this port.
 pub(crate) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {

@@ -115,7 +115,7 @@ fn the_published_schema_has_the_registered_kinds() {
         let keys: Vec<_> = fragment["properties"].as_object().expect("properties").keys().collect();
         assert_eq!(keys, kind.keys());
     }
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/scenario/src/schema.json");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenario/src/schema.json");
     let mut text = std::fs::read_to_string(&file).expect("the schema");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         let (before, rest) = text.split_once("\n    \"registered_step\": {").expect("its beginning");

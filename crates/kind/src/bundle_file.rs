@@ -1,0 +1,203 @@
+//! The files of a test: how they are read, and how they are sent to a cluster.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use akrida_model::bundle::{Bundle, FileContent};
+use akrida_model::chunks::{ChunkHash, ChunkedFile};
+use akrida_model::environment::EnvironmentVariable;
+use akrida_model::limits;
+use akrida_os::file::read_up_to;
+use akrida_scenario::model::Scenario;
+
+/// A scenario as it is sent to a cluster, and what it is here.
+#[derive(Clone, Debug)]
+pub struct Packed {
+    /// What is sent.
+    pub bundle: Arc<Bundle>,
+    /// What it compiles to.
+    pub scenario: Arc<Scenario>,
+    /// The data files whose chunks have to be sent before.
+    pub large: Vec<LargeFile>,
+    /// What is logged about what is sent.
+    pub notes: Notes,
+}
+
+/// A data file on this machine that goes in chunks.
+#[derive(Clone, Debug)]
+pub struct LargeFile {
+    content: Content,
+    /// Its size and the hashes of its chunks.
+    pub chunked: ChunkedFile,
+}
+
+#[derive(Clone, Debug)]
+enum Content {
+    File(PathBuf),
+    Memory(FileContent),
+}
+
+impl LargeFile {
+    /// Hashes at most so many bytes of a file, without holding them in memory.
+    pub fn of_file(path: &Path, bytes_max: u64) -> io::Result<Self> {
+        let (mut file, mut chunk) = (File::open(path)?.take(bytes_max), Vec::new());
+        let mut chunked = ChunkedFile { bytes: 0, chunks: Vec::new() };
+        while (&mut file).take(limits::CHUNK_BYTES as u64).read_to_end(&mut chunk)? > 0 {
+            chunked.bytes += chunk.len() as u64;
+            chunked.chunks.push(ChunkHash::of(&chunk));
+            chunk.clear();
+        }
+        Ok(Self { content: Content::File(path.to_owned()), chunked })
+    }
+
+    /// One that exists only in memory.
+    pub fn of_bytes(bytes: Vec<u8>) -> Self {
+        Self { chunked: ChunkedFile::of(&bytes), content: Content::Memory(FileContent(bytes.into())) }
+    }
+
+    /// Reads one of its chunks again.
+    ///
+    /// # Errors
+    /// When it cannot be read, or is no longer what it was.
+    pub fn read(&self, at: usize) -> io::Result<Vec<u8>> {
+        let file = match &self.content {
+            Content::File(file) => file,
+            Content::Memory(bytes) => return Ok(bytes.0.chunks(limits::CHUNK_BYTES).nth(at).unwrap_or(&[]).to_vec()),
+        };
+        let before = at as u64 * limits::CHUNK_BYTES as u64;
+        let rest = self.chunked.bytes.saturating_sub(before).min(limits::CHUNK_BYTES as u64);
+        let mut content = vec![0; rest as usize];
+        let path = file.display();
+        let unread = |error: io::Error| io::Error::new(error.kind(), format!("{path}: {error}"));
+        File::open(file).and_then(|file| file.read_exact_at(&mut content, before)).map_err(unread)?;
+        if self.chunked.chunks.get(at) == Some(&ChunkHash::of(&content)) {
+            return Ok(content);
+        }
+        Err(io::Error::other(format!("{path} has changed since it was read; start again")))
+    }
+}
+
+/// The data files that were read so far for a scenario.
+#[derive(Debug, Default)]
+pub struct Files {
+    inline: RefCell<BTreeMap<Arc<str>, FileContent>>,
+    large: RefCell<BTreeMap<Arc<str>, LargeFile>>,
+    /// The size of those that go with the scenario.
+    inline_bytes: Cell<usize>,
+}
+
+impl Files {
+    /// Files that were chosen elsewhere.
+    #[must_use]
+    pub fn new(inline: BTreeMap<Arc<str>, FileContent>, large: BTreeMap<Arc<str>, LargeFile>) -> Self {
+        Self { inline: inline.into(), large: large.into(), ..Self::default() }
+    }
+
+    /// A scenario that came without files, with these.
+    pub fn packed_with(self, bundle: Bundle, scenario: Arc<Scenario>) -> Packed {
+        let (files, large) = (self.inline.into_inner(), self.large.into_inner());
+        let large_files = large.iter().map(|(name, file)| (Arc::clone(name), file.chunked.clone())).collect();
+        let bundle = Arc::new(Bundle { files, large_files, ..bundle });
+        Packed { bundle, scenario, large: large.into_values().collect(), notes: Notes::default() }
+    }
+
+    /// Reads a file that the scenario names, and notes how it goes to the cluster.
+    pub fn read(&self, scenario: &Path, name: &str) -> io::Result<Vec<u8>> {
+        if let Some(known) = self.inline.borrow().get(name) {
+            return Ok(known.0.to_vec());
+        }
+        if let Some(value) = environment(name) {
+            let value = value?;
+            self.inline.borrow_mut().insert(name.into(), FileContent(value.clone().into()));
+            return Ok(value);
+        }
+        let path = in_folder_of(scenario, name);
+        let content = read_data(&path)?;
+        let inline_bytes = self.inline_bytes.get() + content.len();
+        if inline_bytes <= INLINE_FILES_BYTES_MAX {
+            self.inline_bytes.set(inline_bytes);
+            self.inline.borrow_mut().insert(name.into(), FileContent(content.clone().into()));
+        } else {
+            let chunked = ChunkedFile::of(&content);
+            self.large.borrow_mut().insert(name.into(), LargeFile { content: Content::File(path), chunked });
+        }
+        Ok(content)
+    }
+}
+
+/// Reads a large data file of a scenario from where its chunks are. It may take long.
+pub type ReadLarge = Arc<dyn Fn(&ChunkedFile) -> io::Result<Vec<u8>> + Send + Sync>;
+
+/// Where no scenario has large data files.
+pub fn no_large_files() -> ReadLarge {
+    Arc::new(|_| Err(io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario")))
+}
+
+/// The content of a data file that came with a scenario.
+pub fn file_in(bundle: &Bundle, name: &str, read_large: &ReadLarge) -> io::Result<Vec<u8>> {
+    match (bundle.files.get(name), bundle.large_files.get(name)) {
+        (Some(content), _) => Ok(content.0.to_vec()),
+        (None, Some(file)) => read_large(file),
+        (None, None) => Err(io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario")),
+    }
+}
+
+/// What is logged about what is sent. Packing comes before the log is set up.
+#[derive(Clone, Debug, Default)]
+pub struct Notes {
+    /// Logged as warnings.
+    pub warnings: Vec<String>,
+    /// Logged as information.
+    pub listing: Vec<String>,
+    /// Logged for debugging.
+    pub details: Vec<String>,
+}
+
+impl Notes {
+    /// Logs them.
+    pub fn log(&self) {
+        self.listing.iter().for_each(|line| tracing::info!("{line}"));
+        self.details.iter().for_each(|line| tracing::debug!("{line}"));
+        self.warnings.iter().for_each(|line| tracing::warn!("{line}"));
+    }
+}
+
+/// The value of a variable of the environment that a scenario names in place of a data file.
+pub fn environment(name: &str) -> Option<io::Result<Vec<u8>>> {
+    let variable = EnvironmentVariable::of(name)?;
+    let value = std::env::var_os(variable.name).map(OsString::into_encoded_bytes);
+    Some(value.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "it is not set")))
+}
+
+/// Where a file is that the scenario in `file` names.
+pub fn in_folder_of(file: &Path, data: &str) -> PathBuf {
+    file.parent().unwrap_or(Path::new("")).join(data)
+}
+
+/// Reads a data file.
+pub fn read_data(file: &Path) -> io::Result<Vec<u8>> {
+    read_up_to(file, limits::DATA_BYTES_MAX)
+}
+
+/// Size of the data files of a scenario that go with it through the log; what does not fit goes in chunks.
+pub const INLINE_FILES_BYTES_MAX: usize = 1024 * 1024;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_variable_of_the_environment_goes_with_the_scenario() {
+        let files = Files::default();
+        let value = files.read(Path::new("shop.yml"), "${PATH}").unwrap();
+        assert_eq!(String::from_utf8(value).ok(), std::env::var("PATH").ok());
+        assert!(files.read(Path::new("shop.yml"), "${AKRIDA_IS_NOT_SET}").is_err());
+        assert_eq!(files.inline.borrow().keys().map(|name| &**name).collect::<Vec<_>>(), ["${PATH}"]);
+    }
+}

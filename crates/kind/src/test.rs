@@ -1,0 +1,163 @@
+//! The test that this process was given.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use akrida_actors::engine::user_pool::ExternalRunner;
+use akrida_model::bundle::Bundle;
+use akrida_scenario::model::Scenario;
+use akrida_scenario::select::{Selected, select};
+use akrida_users::native::registry::NativeUsers;
+use anyhow::Context;
+use serde_json::Value;
+
+use crate::bundle_file::{Packed, ReadLarge};
+use crate::host::HostProcess;
+use crate::options::RunOptions;
+use crate::{Features, TestKind};
+
+/// A kind of test that `-f` can name.
+pub trait FileKind {
+    /// The test of a process that was given such a file. Nothing is read yet.
+    fn create_test(&self) -> Arc<dyn Test>;
+
+    /// What `akrida check` says of a file. `runtime` is the interpreter that was named.
+    fn check(&self, file: &Path, runtime: Option<&Path>) -> anyhow::Result<Checked>;
+}
+
+/// A file without errors.
+pub struct Checked {
+    /// What it compiles to.
+    pub scenario: Arc<Scenario>,
+    /// What has loaded it, if Akrida has not.
+    pub loaded_by: Option<String>,
+}
+
+/// The test that the options name, or that the program brings.
+pub trait Test: UserSource {
+    /// Those of the contested options that the test defines itself.
+    fn claim_options(&self, _: &RunOptions, _: Purpose) -> anyhow::Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
+    /// Starts its runtime, if it has one. That sees `node_options` beside the others.
+    fn load(&self, options: &RunOptions, _: Purpose, _node_options: &[(&str, Value)]) -> anyhow::Result<Loaded> {
+        Ok(Loaded { options: options.clone(), process: None })
+    }
+
+    /// All its classes and tasks.
+    fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>>;
+
+    /// Those that the options ask for.
+    fn select(&self, options: &RunOptions) -> anyhow::Result<Selected> {
+        select(&*self.read(options)?, &options.selection()).with_context(|| options.scenario.display().to_string())
+    }
+
+    /// What it has beyond its scenario.
+    fn features(&self, _: &RunOptions) -> anyhow::Result<Features> {
+        Ok(Features::default())
+    }
+
+    /// The warnings before a run on this machine, or why it cannot start.
+    fn advise(&self, _: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
+        Ok(Vec::new())
+    }
+
+    /// What runs its users in a headless run on this machine, if the engine does not. `hosted` is its host's local runner.
+    fn create_runner(
+        &self,
+        _: &RunOptions,
+        _: &Scenario,
+        hosted: Option<Arc<dyn ExternalRunner>>,
+    ) -> anyhow::Result<Option<Arc<dyn ExternalRunner>>> {
+        Ok(hosted)
+    }
+
+    /// What is sent to a cluster.
+    fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed>;
+}
+
+/// A test that is ready for its [`Purpose`].
+pub struct Loaded {
+    /// The options, with what its code has changed.
+    pub options: RunOptions,
+    /// The process that has loaded it, if runs need that.
+    pub process: Option<Box<dyn HostProcess>>,
+}
+
+/// What a process does with its test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// It only describes or sends the file. No listener fires.
+    Inspect,
+    /// It runs the users, too.
+    RunHere,
+    /// It is `akrida run`, or the only master: it certainly hosts the master side.
+    Host,
+    /// It is one of several masters, and fires `init` only when it becomes the host.
+    Standby,
+    /// It runs one user, for `--debug-user`.
+    Debug,
+}
+
+/// How a worker gets the users of its runs.
+pub trait UserSource: Send + Sync {
+    /// The code of users in Rust.
+    fn natives(&self) -> Arc<NativeUsers> {
+        Arc::default()
+    }
+
+    /// The cores that its users can use, if not all.
+    fn cores_max(&self, _: &RunOptions) -> Option<u32> {
+        None
+    }
+
+    /// The users of a run, or why this worker cannot run them. It may block.
+    fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+        run.prepare_plain()
+    }
+}
+
+/// A run that a worker is to take part in.
+pub struct WorkerRun<'a> {
+    /// Its test.
+    pub bundle: &'a Bundle,
+    /// The kind of that.
+    pub kind: &'a dyn TestKind,
+    /// Reads its large files.
+    pub read_large: &'a ReadLarge,
+    /// The worker's own options.
+    pub options: &'a RunOptions,
+    /// The local runner of a host in this process.
+    pub hosted: Option<Arc<dyn ExternalRunner>>,
+}
+
+/// The users of a run on one worker.
+pub struct Users {
+    /// Their classes.
+    pub scenario: Arc<Scenario>,
+    /// What runs them, if the engine does not.
+    pub external_runner: Option<Arc<dyn ExternalRunner>>,
+    /// For the run's output and report.
+    pub warnings: Vec<String>,
+}
+
+impl From<Arc<Scenario>> for Users {
+    fn from(scenario: Arc<Scenario>) -> Self {
+        Self { scenario, external_runner: None, warnings: Vec::new() }
+    }
+}
+
+impl WorkerRun<'_> {
+    /// Its users on a worker that was not started for its kind.
+    pub fn prepare_plain(&self) -> anyhow::Result<Users> {
+        self.kind.check_plain_worker(self.bundle)?;
+        Ok(self.kind.unpack(self.bundle, self.read_large)?.into())
+    }
+}
+
+/// What becomes of a user class that has no tasks.
+#[must_use]
+pub fn describe_idle_class(class: &str) -> String {
+    format!("the user class {class} has no tasks, or none with these tags: it gets no users")
+}

@@ -1,0 +1,97 @@
+//! What any node can do with the bundle of a locustfile, without Python.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_api::StartRun;
+use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::{Features, SecretOptions, TestKind};
+use akrida_locust::python::outline::Outline;
+use akrida_model::bundle::Bundle;
+use akrida_model::secret_names::is_secret_field;
+use akrida_model::url_credentials::without_login;
+use akrida_scenario::model::Scenario;
+use anyhow::bail;
+use serde_json::{Value, json};
+
+use crate::{advice, bundled, custom_options, data, hosting, outline_in, shapes, with_feeders};
+
+/// Python locustfiles.
+#[derive(Debug)]
+pub struct LocustfileKind;
+
+impl TestKind for LocustfileKind {
+    fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+        let feeders = data::read_sent(&outline_in(bundle)?, bundle, read_large)?;
+        Ok(Arc::new(with_feeders(Arc::unwrap_or_clone(bundled(bundle)?), feeders)))
+    }
+
+    fn check_plain_worker(&self, Bundle { name, .. }: &Bundle) -> anyhow::Result<()> {
+        bail!("the users of {name} run in Locust, and this worker was not started with -f {name} or -f -")
+    }
+
+    fn features(&self, bundle: &Bundle) -> Features {
+        find_features(&outline_in(bundle).unwrap_or_default())
+    }
+
+    fn advise_run(&self, bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
+        advice::for_cluster(bundle, scenario)
+    }
+
+    fn advise_form(&self, bundle: &Bundle, scenario: &Scenario) -> Vec<String> {
+        // Users without a host may get one with the run.
+        advice::for_form(bundle, scenario).unwrap_or_default()
+    }
+
+    fn apply_request(&self, bundle: Arc<Bundle>, start: &StartRun, is_hosted: bool) -> anyhow::Result<Arc<Bundle>> {
+        shapes::for_request(bundle, start, is_hosted)
+    }
+
+    fn take_secrets(&self, bundle: &mut Bundle) -> Option<SecretOptions> {
+        let mut outline = outline_in(bundle).ok()?;
+        let declared = &outline.own_options;
+        let is_secret =
+            |name: &str| is_secret_field(name) || declared.iter().any(|option| option.is_secret && option.name == name);
+        let is_given = |value: &Value| !(value.is_null() || value.is_boolean() || value == "");
+        let values: BTreeMap<_, _> =
+            outline.options.extract_if(.., |name, value| is_secret(name) && is_given(value)).collect();
+        // A load shape notes the options that it has read. Without them it needs a host in a repeat.
+        for shape in &mut outline.shapes {
+            for (name, value) in &mut shape.seen {
+                if values.contains_key(name) || value.as_str().is_some_and(|text| without_login(text) != text) {
+                    *value = Value::Null;
+                }
+            }
+        }
+        let secrets =
+            (!values.is_empty()).then(|| SecretOptions { values, arguments: std::mem::take(&mut outline.arguments) });
+        bundle.text = json!(outline).to_string().into();
+        secrets
+    }
+
+    fn restore_secrets(&self, bundle: &mut Bundle, secrets: SecretOptions) -> anyhow::Result<()> {
+        let mut outline = outline_in(bundle)?;
+        outline.options.extend(secrets.values);
+        outline.arguments = secrets.arguments;
+        bundle.text = json!(outline).to_string().into();
+        Ok(())
+    }
+}
+
+pub(crate) fn find_features(outline: &Outline) -> Features {
+    let own_loop = |class| format!("needs @task methods, and the user class {class} overrides run()");
+    Features {
+        runtime: Some("Python"),
+        has_master_side: outline.has_master_side,
+        is_requested: hosting::params_in(outline).is_some(),
+        shape: outline.shape(),
+        heeds_load: outline.heeds_load(),
+        closed_classes: outline.classes_with_own_loop.iter().map(|class| (class.clone(), own_loop(class))).collect(),
+        shapes: outline
+            .shapes
+            .iter()
+            .map(|shape| json!({"name": shape.name, "heeds_load": shape.heeds_load()}))
+            .collect(),
+        options: outline.own_options.iter().map(|option| custom_options::describe(option, outline)).collect(),
+    }
+}

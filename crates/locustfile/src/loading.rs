@@ -1,0 +1,117 @@
+//! Loads a locustfile, once, in the process that will control its runs.
+
+use std::path::Path;
+use std::time::Duration;
+
+use akrida_config::logging::LogLevel;
+use akrida_kind::Purpose;
+use akrida_kind::option_problem::Problem;
+use akrida_kind::options::{RunOptions, StartMode};
+use akrida_locust::client::ClientOptions;
+use akrida_locust::python::controller::{Controller, LoadRequest, Role};
+use akrida_locust::python::interpreter::SearchPaths;
+use akrida_locust::python::outline::{InitChanges, Outline, OutlineRequest};
+use akrida_locust::python::process::Console;
+use akrida_report::live::LiveView;
+use anyhow::{anyhow, ensure};
+
+use super::{client, questions};
+
+/// What is in a file, without any options.
+pub(super) fn inspect(file: &Path, python: Option<&Path>, outline: OutlineRequest) -> anyhow::Result<Outline> {
+    let request = LoadRequest {
+        python: SearchPaths::of_process(python.map(Path::to_path_buf)).python(),
+        file: file.to_owned(),
+        role: Role::Local,
+        is_headless: true,
+        otel: false,
+        console: Console { log_level: "WARNING", shares_stdout: false },
+        client: ClientOptions::default(),
+        inits_at_once: false,
+        outline,
+    };
+    Ok(with_classes(request)?.outline)
+}
+
+pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Controller> {
+    let console = console(options);
+    let shares_stdout = purpose == Purpose::Debug || (console.shares_stdout && purpose != Purpose::Inspect);
+    let request = LoadRequest {
+        python: SearchPaths::of_process(options.python.clone()).python(),
+        file: options.scenario.clone(),
+        role: role(options, purpose),
+        is_headless: options.mode == StartMode::Headless || purpose == Purpose::Debug,
+        otel: options.otel && purpose == Purpose::RunHere,
+        console: Console { shares_stdout, ..console },
+        client: client::options_of(options),
+        inits_at_once: inits_at_once(purpose),
+        outline: OutlineRequest {
+            arguments: Some(options.of_locustfile.clone()),
+            contested: options.contested.clone(),
+            ..questions::of(&options.params, &options.selection())
+        },
+    };
+    with_classes(request).map_err(|error| with_places(&error, &options.unknown_keys))
+}
+
+fn with_classes(request: LoadRequest) -> anyhow::Result<Controller> {
+    let file = request.file.display().to_string();
+    let controller = Controller::load(request)?;
+    ensure!(!controller.outline.classes.is_empty(), "{file} has no user class");
+    Ok(controller)
+}
+
+pub(super) fn role(options: &RunOptions, purpose: Purpose) -> Role {
+    match purpose {
+        Purpose::Inspect | Purpose::Debug => Role::Local,
+        Purpose::RunHere if options.locust_processes.get() == 1 => Role::Local,
+        Purpose::RunHere | Purpose::Host | Purpose::Standby => Role::Master,
+    }
+}
+
+pub(super) fn inits_at_once(purpose: Purpose) -> bool {
+    matches!(purpose, Purpose::RunHere | Purpose::Host | Purpose::Debug)
+}
+
+/// Where the output of Locust's processes goes. `print` would corrupt JSON on standard output, and the live view.
+pub(super) fn console(options: &RunOptions) -> Console {
+    let has_live_view = options.mode != StartMode::WebUi && !options.console.only_summary && LiveView::is_possible();
+    let log_level = match options.log.config.level {
+        LogLevel::Debug => "DEBUG",
+        LogLevel::Info => "INFO",
+        LogLevel::Warning => "WARNING",
+        LogLevel::Error | LogLevel::Critical => "ERROR",
+    };
+    Console { log_level, shares_stdout: !options.outputs.json_stdout && !has_live_view }
+}
+
+pub(super) fn apply(changes: &InitChanges, options: &mut RunOptions) {
+    let InitChanges { users, spawn_rate_per_s, run_time_s, stop_timeout_s, host, classes, tags, exclude_tags } =
+        changes.clone();
+    let span =
+        |seconds: f64| Duration::try_from_secs_f64(seconds).unwrap_or_default().min(akrida_kind::options::SPAN_MAX);
+    let params = &mut options.params;
+    params.users = users.map_or(params.users, |users| users.clamp(1, akrida_model::limits::USERS_MAX));
+    params.spawn_rate_per_s = spawn_rate_per_s.unwrap_or(params.spawn_rate_per_s);
+    params.run_time = run_time_s.map_or(params.run_time, |seconds| Some(span(seconds)).filter(|time| !time.is_zero()));
+    params.stop_timeout = stop_timeout_s.map_or(params.stop_timeout, span);
+    options.host = host.or(options.host.take());
+    for (changed, value) in
+        [(classes, &mut options.user_classes), (tags, &mut options.tags), (exclude_tags, &mut options.exclude_tags)]
+    {
+        *value = changed.unwrap_or(std::mem::take(value));
+    }
+}
+
+/// Locust names an option that nobody knows, but not the line of the file that sets it.
+fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
+    let text = format!("{error:#}");
+    let (_, refused) = text.split_once("unrecognized arguments: ").unwrap_or_default();
+    let is_refused = |key: &str| {
+        let mut names = refused.split_whitespace().filter_map(|word| word.strip_prefix("--")?.split('=').next());
+        names.any(|name| name == key)
+    };
+    let places = of_files.iter().filter(|problem| is_refused(&problem.key));
+    let lines: String = places.map(|problem| format!("\n{problem}")).collect();
+    anyhow!("{text}{lines}")
+}

@@ -1,0 +1,152 @@
+//! Workers for locustfiles: with Locust processes of their own, or as a bridge to those that connect.
+//!
+//! Such a worker refuses other tests, so that nobody mixes the two without knowing, unless it runs whatever is sent.
+
+use std::sync::Arc;
+
+use actix::Addr;
+use akrida_actors::engine::user_pool::ExternalRunner;
+use akrida_kind::options::RunOptions;
+use akrida_kind::{UserSource, Users, WorkerRun};
+use akrida_locust::bridge::Bridge;
+use akrida_locust::external_runner::{self, LocustRunner, Processes};
+use akrida_locust::python::interpreter::SearchPaths;
+use akrida_locust::python::outline::Outline;
+use akrida_locust::python::worker::Launch;
+use akrida_model::bundle::{BundleKind, BundleSelection};
+use akrida_os::transient_error::TransientError;
+use anyhow::{Context, bail, ensure};
+
+use crate::project::{self, OwnCopy, Workspace};
+use crate::test::Locustfile;
+use crate::{classes, client, files, is_one, is_sent, loading, outline_in, settings};
+
+impl UserSource for Locustfile {
+    fn cores_max(&self, options: &RunOptions) -> Option<u32> {
+        Some(options.locust_processes.get() as u32)
+    }
+
+    fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+        let (WorkerRun { bundle, options, read_large, .. }, file) = (run, &run.options.scenario);
+        if bundle.kind != BundleKind::Locustfile {
+            ensure!(is_sent(file), "this worker runs {} and not {}", file.display(), bundle.name);
+            return run.prepare_plain();
+        }
+        let outline = outline_in(bundle)?;
+        let workspace = is_sent(file).then(|| project::receive(options, bundle, read_large)).transpose()?;
+        let launcher = || self.create_launcher(options, &outline, &bundle.selection, workspace.as_ref());
+        let own_copy = (!is_sent(file) && !self.is_loaded_here()).then(|| OwnCopy::read(file));
+        prepare_users(run, options, run.hosted.clone().map_or_else(launcher, Ok)?, own_copy.as_ref())
+    }
+}
+
+impl Locustfile {
+    /// Runs the users of the locustfile that the options name, as far as they are selected.
+    pub(crate) fn create_launcher(
+        &self,
+        options: &RunOptions,
+        outline: &Outline,
+        selection: &BundleSelection,
+        workspace: Option<&Workspace>,
+    ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
+        let python = SearchPaths::of_process(options.python.clone()).python().context("no Python was found")?;
+        let mut arguments = Vec::new();
+        for (option, tags) in [("--tags", &selection.tags), ("--exclude-tags", &selection.exclude_tags)] {
+            if let Some(tag) = tags.iter().find(|tag| tag.starts_with('-')) {
+                bail!("the tag {tag} would be an option of Locust");
+            }
+            if !tags.is_empty() {
+                arguments.push(option.into());
+                arguments.extend(tags.iter().map(Into::into));
+            }
+        }
+        arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
+        arguments.extend(options.otel.then(|| "--otel".into()));
+        let mut launch = Launch {
+            client: client::options_of(options),
+            stock_arguments: arguments,
+            arguments: outline.arguments.clone(),
+            own_arguments: options.of_locustfile.clone(),
+            // Only a process that has loaded the file itself is the master of its workers.
+            options: if self.is_loaded_here() {
+                settings::of_forked_worker(options, selection)
+            } else {
+                Default::default()
+            },
+            contested: options.contested.clone(),
+            ..Launch::new(python, options.scenario.clone(), loading::console(options))
+        };
+        launch.client.is_stock |= outline.uses_stock_client;
+        if let Some(workspace) = workspace {
+            workspace.apply(&mut launch)?;
+        }
+        let processes = Processes::Own { launch: Box::new(launch), count: options.locust_processes.get() };
+        Ok(Arc::new(create_runner(processes, outline, selection)))
+    }
+}
+
+struct BridgeWorker {
+    bridge: Addr<Bridge>,
+    /// The files that it read at its start, and serves.
+    served: Option<OwnCopy>,
+}
+
+/// Opens a port for Locust workers. Those that were started with `-f -` get the locustfile of the options.
+pub async fn open_bridge(address: &str, options: &RunOptions) -> anyhow::Result<Arc<dyn UserSource>> {
+    let named = &options.scenario;
+    let files = if is_one(named) { files::read(named)? } else { Vec::new() };
+    let name = named.display();
+    ensure!(
+        files::are_distinct(&files),
+        "{name}: two files have the same name, and Locust workers receive no directories"
+    );
+    let bridge = external_runner::listen(address, files).await;
+    let bridge = bridge.with_context(|| TransientError::new(format!("{address} cannot be bound")))?;
+    let ignored = [
+        ("--allow-host", !options.allowed_hosts.is_empty(), "make their own connections"),
+        ("--resolve", !options.pinned_addresses.is_empty(), "make their own connections"),
+        ("--request-log", options.request_log.is_some(), "report no single requests"),
+    ];
+    for (flag, _, reason) in ignored.iter().filter(|(_, is_given, _)| *is_given) {
+        tracing::warn!("{flag} has no effect on a bridge: its Locust workers {reason}");
+    }
+    Ok(Arc::new(BridgeWorker { bridge, served: is_one(named).then(|| OwnCopy::read(named)) }))
+}
+
+impl UserSource for BridgeWorker {
+    fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+        let (name, selection) = (&run.bundle.name, &run.bundle.selection);
+        ensure!(
+            run.bundle.kind == BundleKind::Locustfile,
+            "this worker is a bridge to Locust, which cannot run {name}"
+        );
+        let mut runner = create_runner(Processes::Connected(self.bridge.clone()), &outline_in(run.bundle)?, selection);
+        let tags = [("tags", &selection.tags), ("exclude_tags", &selection.exclude_tags)];
+        let tags = tags.into_iter().filter(|(_, tags)| !tags.is_empty());
+        runner.options.extend(tags.map(|(name, tags)| (name.to_owned(), tags.clone().into())));
+        let options = RunOptions { allowed_hosts: Vec::new(), ..run.options.clone() };
+        prepare_users(run, &options, Arc::new(runner), self.served.as_ref())
+    }
+}
+
+fn create_runner(processes: Processes, outline: &Outline, selection: &BundleSelection) -> LocustRunner {
+    LocustRunner {
+        processes,
+        options: outline.options.clone(),
+        settings: classes::settings(outline, selection),
+        shape: outline.shapes.first().cloned(),
+        has_master_side: outline.has_master_side,
+    }
+}
+
+fn prepare_users(
+    run: &WorkerRun<'_>,
+    options: &RunOptions,
+    runner: Arc<dyn ExternalRunner>,
+    own_copy: Option<&OwnCopy>,
+) -> anyhow::Result<Users> {
+    let scenario = run.kind.unpack(run.bundle, run.read_large)?;
+    let external_runner = Some(client::restrict(runner, &scenario, options)?);
+    let warnings = own_copy.and_then(|own| own.differences(run.bundle, run.read_large)).into_iter().collect();
+    Ok(Users { scenario, external_runner, warnings })
+}

@@ -1,0 +1,157 @@
+//! Scenario files as a kind of test.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+
+use akrida_kind::bundle_file::{Files, Packed, ReadLarge, environment, file_in, in_folder_of, read_data};
+use akrida_kind::options::RunOptions;
+use akrida_kind::{Checked, FileKind, Test, TestKind, UserSource};
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::limits;
+use akrida_model::text_file::{self, EncodingError};
+use akrida_os::file::read_up_to;
+use akrida_scenario::model::Scenario;
+use akrida_scenario::problem::Problem;
+use akrida_scenario::select::select;
+use akrida_scenario::{Format, ReadFile, Source, load_with_steps};
+use akrida_users::session::functions;
+use akrida_users::steps::step_kinds::STEP_KINDS;
+use anyhow::{anyhow, bail, ensure};
+
+pub(super) struct ScenarioKind;
+
+impl TestKind for ScenarioKind {
+    fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+        let BundleKind::Scenario(format) = bundle.kind else { bail!("{} is no scenario file", bundle.name) };
+        ensure!(bundle.text.len() <= limits::SCENARIO_BYTES_MAX, "the scenario is too large");
+        let text = ScenarioText { name: bundle.name.to_string(), format, text: bundle.text.to_string() };
+        select_classes(bundle, &*text.compile(&|name| file_in(bundle, name, read_large))?)
+    }
+}
+
+impl FileKind for ScenarioKind {
+    fn create_test(&self) -> Arc<dyn Test> {
+        Arc::new(Self)
+    }
+
+    fn check(&self, file: &Path, _: Option<&Path>) -> anyhow::Result<Checked> {
+        Ok(Checked { scenario: read(file)?, loaded_by: None })
+    }
+}
+
+impl UserSource for ScenarioKind {}
+
+impl Test for ScenarioKind {
+    fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>> {
+        Ok(read(&options.scenario)?)
+    }
+
+    /// It is compiled on the way, so that its errors are reported here, with their lines.
+    fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed> {
+        let (text, files) = (text_of(&options.scenario)?, Files::default());
+        let all = text.compile(&|name| files.read(&options.scenario, name))?;
+        let bundle = Bundle {
+            name: text.name.into(),
+            kind: BundleKind::Scenario(text.format),
+            text: text.text.into(),
+            files: BTreeMap::new(),
+            selection: options.selection(),
+            large_files: BTreeMap::new(),
+        };
+        let scenario = select_classes(&bundle, &all)?;
+        Ok(files.packed_with(bundle, scenario))
+    }
+}
+
+/// What a bundle selects of its scenario.
+fn select_classes(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Scenario>> {
+    let wanted = &bundle.selection;
+    if let Some(host) = &wanted.host {
+        let scheme = url::Url::parse(host).map(|url| url.scheme().to_owned()).unwrap_or_default();
+        ensure!(["http", "https"].contains(&scheme.as_str()), "invalid host {host:?}: expected an HTTP base URL");
+    }
+    let selected = select(scenario, wanted).map_err(|error| anyhow!("{}: {error}", bundle.name))?;
+    Ok(Arc::new(selected.scenario))
+}
+
+/// Why there is no scenario.
+#[derive(Debug, thiserror::Error)]
+pub enum ScenarioFileError {
+    /// The file cannot be read.
+    #[error("{file}: {reason}")]
+    Unreadable {
+        /// The file.
+        file: String,
+        /// Why.
+        reason: io::Error,
+    },
+    /// These are several, as locustfiles may be.
+    #[error("{0}: a scenario is one file; what it includes is named in it, under `include`")]
+    Several(String),
+    /// It is no text.
+    #[error("{}:{}:{}: {}", .0, .1.line, .1.column, .1)]
+    NotText(String, EncodingError),
+    /// Its extension says nothing known.
+    #[error("{0}: the extension of a scenario file is one of .yml, .yaml, .json, .toml")]
+    UnknownExtension(String),
+    /// It was understood, and is wrong.
+    #[error("{}", lines(.0))]
+    Problems(Vec<Problem>),
+}
+
+fn lines(problems: &[Problem]) -> String {
+    problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+}
+
+/// Reads and understands a file.
+pub fn read(file: &Path) -> Result<Arc<Scenario>, ScenarioFileError> {
+    text_of(file)?.compile(&|name| match environment(name) {
+        Some(value) => value,
+        None => read_data(&in_folder_of(file, name)),
+    })
+}
+
+/// A scenario file that was read and not yet understood.
+#[derive(Debug)]
+pub struct ScenarioText {
+    /// The file as it was named.
+    pub name: String,
+    /// How it is written.
+    pub format: Format,
+    /// Its content.
+    pub text: String,
+}
+
+impl ScenarioText {
+    /// Understands it, and the files that it names.
+    pub fn compile(&self, read_file: &ReadFile<'_>) -> Result<Arc<Scenario>, ScenarioFileError> {
+        let source = Source { name: &self.name, text: &self.text, format: self.format };
+        load_with_steps(&source, functions::register, STEP_KINDS, read_file).map_err(ScenarioFileError::Problems)
+    }
+}
+
+/// Reads a file without understanding it.
+pub fn text_of(file: &Path) -> Result<ScenarioText, ScenarioFileError> {
+    let name = file.display().to_string();
+    if name.contains(',') && !file.exists() {
+        return Err(ScenarioFileError::Several(name));
+    }
+    let format = Format::of_name(&name).ok_or_else(|| ScenarioFileError::UnknownExtension(name.clone()))?;
+    let bytes = read_up_to(file, limits::SCENARIO_BYTES_MAX)
+        .map_err(|reason| ScenarioFileError::Unreadable { file: name.clone(), reason })?;
+    let text = text_file::decode(&bytes).map_err(|error| ScenarioFileError::NotText(name.clone(), error))?.into_owned();
+    Ok(ScenarioText { name, format, text })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn several_files_are_no_scenario() {
+        let error = text_of(Path::new("shop.yml,search.yml")).unwrap_err();
+        assert!(error.to_string().contains("a scenario is one file"), "{error}");
+    }
+}
