@@ -107,3 +107,9 @@ pub const LAST_LINES: usize = 80;
 
 /// Longest line of a process that is logged.
 pub const LINE_BYTES_MAX: u64 = 4_096;
+
+/// Arrivals, rows and orders that wait for a Locust process, and draws that wait for a row. A greenlet has a few at most.
+pub const EXTENSION_QUEUE_MAX: usize = 1_000_000;
+
+/// Statuses of a user that wait for its actor. It has one for each arrival, and a last one.
+pub const USER_STATUSES_MAX: usize = 4;

@@ -8,6 +8,7 @@
 //! - `processes`: which process runs which user of an open model
 //! - `pool`: the users of the run, as the worker sees them
 
+mod outbox;
 mod pool;
 mod processes;
 mod protocol;

@@ -10,11 +10,9 @@ use akrida_users::shared::remote::{RemoteStatus, RemoteUser, RemoteUsers};
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::{Notify, mpsc};
 
+use super::outbox::Outbox;
 use super::protocol::ToProcess;
-
-/// The way to a process. It holds a few messages for each user at most: a user gets its next arrival, or its next row, only
-/// after the process has answered or asked.
-pub(super) type Outbox = mpsc::UnboundedSender<ToProcess>;
+use crate::limits;
 
 /// A handle to the processes of a run.
 #[derive(Clone, Debug)]
@@ -39,14 +37,14 @@ struct Table {
 struct Process {
     outbox: Outbox,
     is_available: bool,
-    users: HashMap<u64, mpsc::UnboundedSender<RemoteStatus>>,
+    users: HashMap<u64, mpsc::Sender<RemoteStatus>>,
 }
 
 /// A user in a process.
 struct PythonUser {
     id: u64,
     outbox: Outbox,
-    statuses: mpsc::UnboundedReceiver<RemoteStatus>,
+    statuses: mpsc::Receiver<RemoteStatus>,
 }
 
 impl Processes {
@@ -78,16 +76,15 @@ impl Processes {
     pub(super) fn report(&self, process: u64, user: u64, status: RemoteStatus) {
         let mut table = self.table();
         let Some(process) = table.processes.get_mut(&process) else { return };
-        // Its actor may have ended.
-        let _ = process.users.get(&user).map(|statuses| statuses.send(status));
-        if status != RemoteStatus::Idle {
+        let is_sent = process.users.get(&user).is_some_and(|statuses| statuses.try_send(status).is_ok());
+        if !is_sent || status != RemoteStatus::Idle {
             process.users.remove(&user);
         }
     }
 
     /// Tells all processes that no arrival is left.
     pub(super) fn finish(&self) {
-        self.table().processes.values().for_each(|process| send(&process.outbox, ToProcess::Finish {}));
+        self.table().processes.values().for_each(|process| process.outbox.send(ToProcess::Finish {}));
     }
 
     /// Starts a user in the process that has the fewest; `None` if no process takes any.
@@ -97,9 +94,9 @@ impl Processes {
         let id = table.last_id;
         let available = table.processes.values_mut().filter(|process| process.is_available);
         let process = available.min_by_key(|process| process.users.len())?;
-        let (sender, statuses) = mpsc::unbounded_channel();
+        let (sender, statuses) = mpsc::channel(limits::USER_STATUSES_MAX);
         process.users.insert(id, sender);
-        send(&process.outbox, ToProcess::Start { user: id, class: Arc::clone(&self.0.classes[class]) });
+        process.outbox.send(ToProcess::Start { user: id, class: Arc::clone(&self.0.classes[class]) });
         Some(PythonUser { id, outbox: process.outbox.clone(), statuses })
     }
 
@@ -126,11 +123,11 @@ impl RemoteUsers for Processes {
 impl RemoteUser for PythonUser {
     fn serve(&self, lag: Duration) {
         let (sent_s, lag_s) = (monotonic_now().as_secs_f64(), lag.as_secs_f64());
-        send(&self.outbox, ToProcess::Serve { user: self.id, sent_s, lag_s });
+        self.outbox.send(ToProcess::Serve { user: self.id, sent_s, lag_s });
     }
 
     fn stop(&self) {
-        send(&self.outbox, ToProcess::Stop { user: self.id });
+        self.outbox.send(ToProcess::Stop { user: self.id });
     }
 
     fn next_status(&mut self) -> LocalBoxFuture<'_, RemoteStatus> {
@@ -146,11 +143,6 @@ impl Drop for PythonUser {
     }
 }
 
-/// Of a process that is gone, the end of its connection tells.
-pub(super) fn send(outbox: &Outbox, message: ToProcess) {
-    let _ = outbox.send(message);
-}
-
 #[cfg(test)]
 mod tests {
     use futures_util::FutureExt;
@@ -160,7 +152,7 @@ mod tests {
     #[test]
     fn users_wait_for_a_process_are_spread_evenly_and_are_lost_with_theirs() {
         let processes = Processes::new(vec!["Visitor".into()]);
-        let [(one, to_one), (other, to_other)] = [(); 2].map(|()| mpsc::unbounded_channel());
+        let [(one, to_one), (other, to_other)] = [(); 2].map(|()| Outbox::new(8));
         let [one, other] = [one, other].map(|outbox| processes.add(outbox));
         let mut first = processes.start(0);
         assert!(first.as_mut().now_or_never().is_none(), "test_start has not returned");

@@ -16,7 +16,8 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::processes::{Outbox, Processes, send};
+use super::outbox::Outbox;
+use super::processes::Processes;
 use super::protocol::{FromProcess, ToProcess};
 use crate::limits;
 use crate::python::frames;
@@ -36,7 +37,7 @@ struct Connection {
     feeders: Arc<RunFeeders>,
     outbox: Outbox,
     /// A task for each user that has asked for rows, since it may have to wait for one.
-    holders: HashMap<u64, (mpsc::UnboundedSender<(u64, String)>, AbortHandle)>,
+    holders: HashMap<u64, (mpsc::Sender<(u64, String)>, AbortHandle)>,
 }
 
 impl Server {
@@ -83,12 +84,13 @@ async fn accept(listener: blocking::UnixListener, processes: Processes, feeders:
 }
 
 async fn serve(stream: UnixStream, processes: Processes, feeders: Arc<RunFeeders>) {
-    let ((reader, writer), (outbox, queued)) = (stream.into_split(), mpsc::unbounded_channel());
+    let ((reader, writer), (outbox, queued)) = (stream.into_split(), Outbox::new(limits::EXTENSION_QUEUE_MAX));
     let id = processes.add(outbox.clone());
-    let mut connection = Connection { id, processes, feeders, outbox, holders: HashMap::new() };
+    let mut connection = Connection { id, processes, feeders, outbox: outbox.clone(), holders: HashMap::new() };
     let ended = tokio::select! {
         ended = connection.read(reader) => ended,
         ended = write(writer, queued) => ended,
+        () = outbox.await_overflow() => return tracing::error!("a Locust process is too far behind, and is disconnected"),
     };
     // Whoever has started the process reports its death.
     if let Err(error) = ended {
@@ -96,7 +98,7 @@ async fn serve(stream: UnixStream, processes: Processes, feeders: Arc<RunFeeders
     }
 }
 
-async fn write(mut writer: OwnedWriteHalf, mut queued: mpsc::UnboundedReceiver<ToProcess>) -> io::Result<()> {
+async fn write(mut writer: OwnedWriteHalf, mut queued: mpsc::Receiver<ToProcess>) -> io::Result<()> {
     let (mut batch, mut bytes) = (Vec::new(), BytesMut::new());
     while queued.recv_many(&mut batch, limits::QUEUE_MAX).await > 0 {
         batch.drain(..).for_each(|message| frames::put_control(&mut bytes, &message));
@@ -129,12 +131,13 @@ impl Connection {
             FromProcess::Refused(user) => report(user, RemoteStatus::Lost),
             FromProcess::Draw { id, holder, feeder } => {
                 let (draws, _) = self.holders.entry(holder).or_insert_with(|| {
-                    let (draws, queued) = mpsc::unbounded_channel();
+                    let (draws, queued) = mpsc::channel(limits::EXTENSION_QUEUE_MAX);
                     let holder = RowHolder::new(Arc::clone(&self.feeders));
                     (draws, tokio::spawn(draw_rows(holder, queued, self.outbox.clone())).abort_handle())
                 });
-                // The task ends only with its entry.
-                let _ = draws.send((id, feeder));
+                if draws.try_send((id, feeder)).is_err() {
+                    self.outbox.send(ToProcess::NoRow { id, is_exhausted: false });
+                }
             }
             FromProcess::Release(holder) => self.holders.remove(&holder).iter().for_each(|(_, task)| task.abort()),
         }
@@ -148,12 +151,12 @@ impl Drop for Connection {
     }
 }
 
-async fn draw_rows(mut holder: RowHolder, mut draws: mpsc::UnboundedReceiver<(u64, String)>, outbox: Outbox) {
+async fn draw_rows(mut holder: RowHolder, mut draws: mpsc::Receiver<(u64, String)>, outbox: Outbox) {
     while let Some((id, feeder)) = draws.recv().await {
         let answer = match holder.next(&feeder).await {
             Ok(row) => ToProcess::Row { id, row },
             Err(reason) => ToProcess::NoRow { id, is_exhausted: reason == NoRow::Exhausted },
         };
-        send(&outbox, answer);
+        outbox.send(answer);
     }
 }
