@@ -1,13 +1,12 @@
 //! Requests about named scenarios, repeats, trends and baselines.
 
-use std::fmt::Write as _;
-
 use akrida_api::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, Trend};
 use akrida_api::{ApiError, Done, MSGPACK, Started, paths};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use awc::http::Method;
 use bytes::Bytes;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -113,12 +112,6 @@ fn post(path: &str, body: &impl Serialize) -> Request {
 }
 
 fn percent_encode(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut encoded, byte| {
-        if byte.is_ascii_alphanumeric() || b"._-".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            let _ = write!(encoded, "%{byte:02X}");
-        }
-        encoded
-    })
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'-');
+    utf8_percent_encode(text, ENCODED).to_string()
 }

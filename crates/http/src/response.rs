@@ -1,12 +1,12 @@
 //! A response that was read to its end.
 
 use std::borrow::Cow;
-use std::fmt::Write as _;
 
 use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
 use akrida_model::http::coding::codings_of;
 use akrida_model::http::headers::Headers;
 use bytes::Bytes;
+use percent_encoding::{AsciiSet, percent_encode};
 
 use crate::decompress::decompress;
 use crate::lean::content::{Content, EXCERPT_BYTES_MAX};
@@ -131,18 +131,7 @@ impl ResponseHeaders {
     /// Where a redirect leads, if it says so. What is no text is written as in a URL, as browsers do.
     pub(super) fn location(&self) -> Option<Cow<'_, str>> {
         let value = self.values(LOCATION.as_str()).next().filter(|value| !value.is_empty())?;
-        if let Ok(text) = std::str::from_utf8(value) {
-            return Some(text.into());
-        }
-        let mut escaped = String::new();
-        for &byte in value {
-            if byte.is_ascii() {
-                escaped.push(char::from(byte));
-            } else {
-                let _ = write!(escaped, "%{byte:02X}");
-            }
-        }
-        Some(escaped.into())
+        Some(std::str::from_utf8(value).map_or_else(|_| percent_encode(value, &AsciiSet::EMPTY).into(), Cow::Borrowed))
     }
 
     /// The values of all `Set-Cookie` headers.

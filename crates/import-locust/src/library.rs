@@ -1,10 +1,12 @@
 //! Functions of Python, its standard library and Locust that a scenario has a counterpart of.
 
+use akrida_draft::draft::{Action, Step};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use crate::call::Arguments;
 use crate::render::{RANDOM, quote};
 use crate::translator::Translator;
 use crate::value::{Kind, Part, Value, insert};
-use akrida_draft::draft::{Action, Step};
 
 /// The items of a list that is written out, such as a `range`.
 const ITEMS_MAX: usize = 10_000;
@@ -210,8 +212,8 @@ impl Translator<'_> {
 }
 
 fn percent_encode(text: &str) -> String {
-    let is_kept = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-~/".contains(&byte);
-    text.bytes().map(|byte| if is_kept(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'.').remove(b'-').remove(b'~').remove(b'/');
+    utf8_percent_encode(text, ENCODED).to_string()
 }
 
 fn range(arguments: &[Value]) -> Option<Vec<Value>> {

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
-use serde_json::{Map, Value, json};
 
 /// `fast 975 (97.5 %), stock 25 (2.5 %)`; `None` without requests.
 pub(crate) fn shares(paths: &ClientPaths) -> Option<String> {
@@ -31,17 +30,6 @@ pub(crate) fn fallbacks(paths: &ClientPaths) -> Vec<Fallback<'_>> {
     let mut fallbacks: Vec<_> = paths.fallbacks().collect();
     fallbacks.sort_by_key(|fallback| Reverse(fallback.requests));
     fallbacks
-}
-
-/// `locust_client` of the summary.
-pub(crate) fn to_json(paths: &ClientPaths) -> Value {
-    let counts = ClientPath::ALL.map(|path| (path.as_str().to_owned(), Value::from(paths.requests(path))));
-    let reasons = fallbacks(paths).into_iter().map(
-        |Fallback { path, reason, requests }| json!({"path": path.as_str(), "reason": reason, "requests": requests}),
-    );
-    let mut object = Map::from_iter(counts);
-    object.insert("reasons".to_owned(), reasons.collect());
-    Value::Object(object)
 }
 
 #[cfg(test)]

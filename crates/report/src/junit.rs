@@ -52,20 +52,9 @@ fn case(class: &str, name: &str, seconds: f64, failure: Option<&str>) -> String 
 
 /// A text for XML, which cannot say control characters.
 fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            '\n' | '\r' | '\t' => escaped.push(' '),
-            '\u{fffe}' | '\u{ffff}' => escaped.push('\u{fffd}'),
-            _ if character.is_control() => escaped.push('\u{fffd}'),
-            _ => escaped.push(character),
-        }
-    }
-    escaped
+    let is_invalid = |character: char| character.is_control() || matches!(character, '\u{fffe}' | '\u{ffff}');
+    let valid = text.replace(['\n', '\r', '\t'], " ").replace(is_invalid, "\u{fffd}");
+    html_escape::encode_double_quoted_attribute(&valid).into_owned()
 }
 
 #[cfg(test)]

@@ -2,15 +2,15 @@
 //! bit by bit.
 
 use akrida_state::view::{EndpointView, RunView};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::numbers::finite;
-use crate::summary;
+use crate::summary::Overview;
 
 /// The run as it is now.
 #[must_use]
 pub fn live_run(view: &RunView) -> Value {
-    let mut run = summary::without_series(view);
+    let mut run = json!(Overview::new(view));
     let lines = [("endpoints", &view.endpoints), ("groups", &view.groups)];
     for (key, lines) in lines {
         let objects = run.get_mut(key).and_then(Value::as_array_mut).into_iter().flatten();
@@ -19,7 +19,7 @@ pub fn live_run(view: &RunView) -> Value {
     if let Some(totals) = run.get_mut("totals") {
         add_current(totals, &view.total);
     }
-    Value::Object(run)
+    run
 }
 
 fn add_current(object: &mut Value, line: &EndpointView) {

@@ -1,11 +1,9 @@
-//! The loads of a run that has several, or counts iterations: in words, and in the summary.
+//! The loads of a run that has several, or counts iterations, in words.
 
 use akrida_state::view::loads::{IterationsView, LoadView};
 use akrida_state::view::{RunView, Status};
-use serde_json::{Value, json};
 
 use crate::numbers::{finite, grouped};
-use crate::summary::shortfall;
 
 /// "Importer: 5 users, from 60 s to 72.4 s".
 pub(crate) fn in_words(load: &LoadView) -> String {
@@ -31,28 +29,5 @@ pub(crate) fn iterations_in_words(view: &RunView) -> impl Iterator<Item = String
         let counts = [(planned, "planned"), (completed, "completed")].into_iter().chain(rest);
         let counts: Vec<_> = counts.map(|(count, what)| format!("{count} {what}")).collect();
         Some(format!("{}: {}", load.classes.join(", "), counts.join(", ")))
-    })
-}
-
-pub(crate) fn to_json(load: &LoadView) -> Value {
-    let iterations = |iterations: IterationsView| {
-        json!({
-            "planned": iterations.planned,
-            "per_user": iterations.per_user,
-            "completed": iterations.completed,
-            "interrupted": iterations.interrupted,
-            "unaccounted": iterations.unaccounted,
-            "remaining": iterations.remaining(),
-        })
-    };
-    json!({
-        "classes": load.classes.iter().map(|class| &**class).collect::<Vec<_>>(),
-        "peak_rate_per_s": load.peak.map(|peak| peak.as_per_second()),
-        "users_max": load.users_max,
-        "from_s": load.from_s.map(finite),
-        "to_s": load.to_s.map(finite),
-        "after": load.after.as_deref(),
-        "iterations": load.iterations.map(iterations),
-        "shortfall": load.shortfall.as_ref().map(shortfall),
     })
 }

@@ -2,10 +2,7 @@
 
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_state::view::RunView;
-use serde_json::{Map, Value, json};
 
-use crate::numbers::finite;
-use crate::percentiles::IN_SUMMARY;
 use crate::table::{self, Column};
 
 /// The columns of [`rows`].
@@ -16,17 +13,17 @@ pub(crate) const TITLES: [&str; 13] =
 pub(crate) const TEXT_COLUMNS: usize = 3;
 
 /// The figures that a metric of its kind has.
-struct Figures {
+pub(crate) struct Figures {
     /// A counter's total, a rate's share or a gauge's last value.
-    value: Option<Fixed>,
-    sum: Option<Fixed>,
-    min: Option<Fixed>,
-    mean: Option<Fixed>,
-    max: Option<Fixed>,
+    pub(crate) value: Option<Fixed>,
+    pub(crate) sum: Option<Fixed>,
+    pub(crate) min: Option<Fixed>,
+    pub(crate) mean: Option<Fixed>,
+    pub(crate) max: Option<Fixed>,
 }
 
 impl Figures {
-    fn of(values: &MetricValues) -> Self {
+    pub(crate) fn of(values: &MetricValues) -> Self {
         let (sum, min, mean, max) = (Some(values.sum()), values.min(), values.mean(), values.max());
         let none = Self { value: None, sum: None, min: None, mean: None, max: None };
         match values.kind() {
@@ -70,39 +67,12 @@ pub(crate) fn console(view: &RunView) -> String {
     format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(view))))
 }
 
-/// `metrics` of the summary.
-pub(crate) fn to_json(view: &RunView) -> Value {
-    let span_s = |name: &str| view.metric_spans_s.get(name).copied().unwrap_or(view.elapsed_s);
-    view.metrics.0.iter().map(|(name, values)| entry(name, values, span_s(name))).collect()
-}
-
-fn entry(name: &str, values: &MetricValues, elapsed_s: f64) -> Value {
-    let kind = values.kind();
-    let is_time = kind == MetricKind::Time;
-    let number = |number: Option<Fixed>| match number {
-        Some(seconds) if is_time => json!(u64::try_from(seconds.0).ok()),
-        number => json!(number.map(Fixed::to_f64)),
-    };
-    let Figures { value, sum, min, mean, max } = Figures::of(values);
-    let unit = match kind {
-        MetricKind::Time => "us",
-        MetricKind::Rate => "ratio",
-        _ => "number",
-    };
-    let per_s = (kind == MetricKind::Counter).then(|| finite(values.sum().to_f64() / elapsed_s));
-    let facts = [("name", json!(name)), ("type", json!(kind.as_str())), ("unit", json!(unit))];
-    let counts = [("count", json!(values.count())), ("per_s", json!(per_s))];
-    let percentiles = IN_SUMMARY.map(|(quantile, key)| (key, values.percentile((quantile * 1e5).round() as u32)));
-    let figures = [("value", value), ("sum", sum), ("min", min), ("mean", mean), ("max", max)];
-    let figures = figures.into_iter().chain(percentiles).map(|(key, figure)| (key, number(figure)));
-    let all = facts.into_iter().chain(counts).chain(figures).map(|(key, value)| (key.to_owned(), value));
-    Value::Object(all.collect::<Map<_, _>>())
-}
-
 #[cfg(test)]
 mod tests {
     use akrida_criteria::threshold::quantity::Quantity;
     use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
+
+    use serde_json::json;
 
     use super::*;
     use crate::{console, csv, html, sample_view, summary};

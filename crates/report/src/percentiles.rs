@@ -31,10 +31,6 @@ pub const IN_HTML: [(f64, &str); 10] = [
     (1.0, "100%"),
 ];
 
-/// The keys of a distribution in the summary.
-pub const IN_SUMMARY: [(f64, &str); 7] =
-    [(0.5, "p50"), (0.75, "p75"), (0.9, "p90"), (0.95, "p95"), (0.99, "p99"), (0.999, "p99.9"), (0.9999, "p99.99")];
-
 /// The percentile in microseconds; `None` for want of samples. The last one is the exact maximum, also where Locust has rounded
 /// the times.
 #[must_use]

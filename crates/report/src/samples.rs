@@ -4,15 +4,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use akrida_model::limits::OTHER;
-use akrida_model::samples::{FIRST_FAILURES_MAX, Message, RequestSample, SLOWEST_MAX, SampleList};
+use akrida_model::samples::{FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, SampleList};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_state::view::RunView;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use crate::utc;
+use crate::summary::samples::Samples;
 
 /// A sample with its own endpoint, which differs from that of its row under "(other)".
-type Entry<'v> = (&'v EndpointKey, &'v RequestSample);
+pub(crate) type Entry<'v> = (&'v EndpointKey, &'v RequestSample);
 
 /// All samples.
 #[must_use]
@@ -22,24 +22,8 @@ pub fn to_json(view: &RunView) -> Value {
 
 /// The samples of the rows with this method, name and failure, as far as these are given.
 #[must_use]
-pub fn select_json(view: &RunView, [method, name, error]: [Option<&str>; 3]) -> Value {
-    let is = |wanted: Option<&str>, text: &str| wanted.is_none_or(|wanted| wanted == text);
-    let list = |entries: Vec<Entry<'_>>| entries.into_iter().map(|entry| sample(view, entry)).collect::<Value>();
-    let failures = failures(view).into_iter().map(|(row, entries)| (&view.errors[row], entries));
-    let failures = failures.filter(|(row, _)| is(method, &row.method) && is(name, &row.name) && is(error, &row.error));
-    let failures = failures.map(|(row, entries)| {
-        json!({"method": &*row.method, "name": &*row.name, "error": &*row.error, "samples": list(entries)})
-    });
-    let slowest = slowest(view).into_iter().map(|(row, entries)| (&view.endpoints[row], entries));
-    let slowest = slowest.filter(|(row, _)| is(method, &row.method) && is(name, &row.name) && error.is_none());
-    let slowest =
-        slowest.map(|(row, entries)| json!({"method": &*row.method, "name": &*row.name, "samples": list(entries)}));
-    json!({
-        "enabled": !view.samples.settings.no_samples,
-        "dropped_log_lines": view.samples.kept.dropped_log_lines,
-        "failures": failures.collect::<Value>(),
-        "slowest": slowest.collect::<Value>(),
-    })
+pub fn select_json(view: &RunView, filter: [Option<&str>; 3]) -> Value {
+    json!(Samples::new(view, filter))
 }
 
 fn entries<'v>(endpoint: &'v EndpointKey, list: &'v SampleList) -> impl Iterator<Item = Entry<'v>> {
@@ -66,7 +50,7 @@ pub(crate) fn failures(view: &RunView) -> BTreeMap<usize, Vec<Entry<'_>>> {
 }
 
 /// By the index of a row of `view.endpoints`.
-fn slowest(view: &RunView) -> BTreeMap<usize, Vec<Entry<'_>>> {
+pub(crate) fn slowest(view: &RunView) -> BTreeMap<usize, Vec<Entry<'_>>> {
     let rows = view.endpoints.iter().enumerate().map(|(at, row)| ((&*row.method, &*row.name), at));
     let (rows, mut by_row) = (rows.collect::<BTreeMap<_, _>>(), BTreeMap::<_, Vec<_>>::new());
     for (endpoint, list) in &view.samples.kept.slowest {
@@ -81,50 +65,11 @@ fn slowest(view: &RunView) -> BTreeMap<usize, Vec<Entry<'_>>> {
     by_row
 }
 
-fn sample(view: &RunView, (endpoint, sample): Entry<'_>) -> Value {
-    let unix_ms = view.run.started_unix_ms.saturating_add(sample.ended_us / 1_000);
-    let [connect_us, tls_us, first_byte_us] = sample.phases_us;
-    let trace = sample.request.as_ref().and_then(|request| request.trace).map(
-        |trace| json!({"id": trace.id(), "sampled": trace.is_sampled, "url": view.samples.settings.trace_link(trace)}),
-    );
-    let request = sample
-        .request
-        .as_ref()
-        .map(|request| message([("method", json!(request.method)), ("url", json!(request.url))], &request.message));
-    json!({
-        "method": &*endpoint.method,
-        "name": &*endpoint.name,
-        "error": sample.error.as_deref(),
-        "time": utc::to_seconds(unix_ms),
-        "unix_ms": unix_ms,
-        "latency_us": sample.latency_us,
-        "connect_us": connect_us,
-        "tls_us": tls_us,
-        "first_byte_us": first_byte_us,
-        "worker": &*sample.worker,
-        "user": sample.user,
-        "user_class": sample.user_class.as_deref(),
-        "trace": trace,
-        "request": request,
-        "response": sample.response.as_ref().map(|response| message([("status", json!(response.status))], &response.message)),
-    })
-}
-
-fn message(first: impl IntoIterator<Item = (&'static str, Value)>, message: &Message) -> Map<String, Value> {
-    let rest = [
-        ("headers", json!(message.headers().collect::<Vec<_>>())),
-        ("body", json!(Some(&message.body).filter(|body| !body.is_empty()))),
-        ("body_bytes", json!(message.body_bytes)),
-        ("body_truncated", json!(message.is_truncated)),
-    ];
-    first.into_iter().chain(rest).map(|(key, value)| (key.to_owned(), value)).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
-    use akrida_model::samples::{ReceivedResponse, SentRequest, TraceContext};
+    use akrida_model::samples::{Message, ReceivedResponse, SentRequest, TraceContext};
     use akrida_model::stats::measurements::ErrorKey;
     use akrida_state::view::ErrorView;
 

@@ -1,8 +1,7 @@
 //! A capacity search as reports show it: its result, and a row for each step.
 
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_state::view::search::{Outcome, SearchView, cause};
-use serde_json::{Value, json};
+use akrida_state::view::search::{SearchView, cause};
 
 use crate::milliseconds;
 use crate::numbers::grouped;
@@ -57,50 +56,6 @@ pub(crate) fn to_text(search: &SearchView) -> String {
     format!("Capacity search {}\n{}\n", parameters(search), table::render(&columns, rows))
 }
 
-/// `search` of the summary.
-pub(crate) fn to_json(search: &SearchView) -> Value {
-    let (spec, bracket) = (search.spec, search.bracket());
-    let outcome = match search.outcome {
-        Outcome::Running(_) => "running",
-        Outcome::Found => "found",
-        Outcome::AboveRange => "above_range",
-        Outcome::BelowRange => "below_range",
-        Outcome::GeneratorLimited => "generator_limited",
-        Outcome::NotRecovered => "not_recovered",
-        Outcome::Disturbed => "disturbed",
-        Outcome::Stopped => "stopped",
-    };
-    json!({
-        "outcome": outcome,
-        "conclusion": search.conclusion(),
-        "rate_per_s": bracket.held.map(|step| step.rate.as_per_second()),
-        "limit_per_s": bracket.limit.map(|step| step.rate.as_per_second()),
-        "lowest_per_s": spec.lowest.as_per_second(),
-        "highest_per_s": spec.highest.as_per_second(),
-        "step_s": spec.step_s,
-        "precision": spec.precision_ppm as f64 / 1e6,
-        "steps": search.steps.iter().map(step_json).collect::<Vec<_>>(),
-    })
-}
-
-fn step_json(step: &Step) -> Value {
-    let [p50_us, p95_us, p99_us] = step.percentiles_us.map_or([None; 3], |us| us.map(Some));
-    json!({
-        "planned_per_s": step.rate.as_per_second(),
-        "achieved_per_s": achieved_per_s(step),
-        "from_s": step.from_s,
-        "measured_s": step.measured_s,
-        "ended_early": step.ended_early,
-        "requests": step.requests,
-        "failures": step.failures,
-        "p50_us": p50_us,
-        "p95_us": p95_us,
-        "p99_us": p99_us,
-        "verdict": verdict(step),
-        "cause": cause(step),
-    })
-}
-
 /// The steps of the curve of latency over throughput, by planned rate: of several attempts the last that counts.
 pub(crate) fn curve(search: &SearchView) -> Vec<&Step> {
     let counts = |step: &&Step| !matches!(step.verdict, StepVerdict::Disturbed(_)) && step.percentiles_us.is_some();
@@ -116,6 +71,8 @@ mod tests {
     use akrida_criteria::search::step::{Disturbance, TargetLimit};
     use akrida_model::plan::arrivals::ArrivalRate;
     use akrida_state::view::RunView;
+    use akrida_state::view::search::Outcome;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::console::{self, Layout};

@@ -4,17 +4,23 @@ use std::cmp::Reverse;
 
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::view::RunView;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// Those of one name.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct UnansweredRow<'a> {
     method: &'a str,
     name: &'a str,
+    /// All of this name.
     count: u64,
+    /// Streams among them whose events still came.
     streaming: u64,
+    /// Those among them that were meant to wait.
     waiting: u64,
+    /// How long ago the youngest was sent.
     min_age_us: u64,
+    /// How long ago the oldest was sent.
     max_age_us: u64,
 }
 

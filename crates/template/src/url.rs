@@ -3,8 +3,9 @@
 //! A value may be plain text, a piece of a URL, or already encoded. So only characters that would change the URL's
 //! structure are encoded here; the URL parser does the others, such as spaces.
 
-use std::fmt::Write as _;
 use std::ops::Range;
+
+use percent_encoding::percent_encode_byte;
 
 use super::tokens::{Kind, tokenize};
 
@@ -140,7 +141,7 @@ fn push_encoded(value: &str, reserved: &str, url: &mut String) {
     // The URL parser drops line breaks and tabs: rightly at the ends of a value that came with its line end.
     for character in value.trim_matches(['\r', '\n', '\t']).chars() {
         if reserved.contains(character) || character.is_ascii_control() || (character == '%' && encodes_percent) {
-            let _ = write!(url, "%{:02X}", u32::from(character));
+            url.push_str(percent_encode_byte(character as u8));
         } else {
             url.push(character);
         }

@@ -11,6 +11,8 @@ mod operations;
 mod run_summary;
 mod scenarios;
 mod series;
+#[cfg(test)]
+mod typescript_tests;
 mod writer;
 
 use serde_json::Value;

@@ -1,6 +1,7 @@
 //! Writes a value as XML, as the `xml` keywords of its schema specify.
 
 use akrida_model::document::problem::Position;
+use html_escape::encode_double_quoted_attribute as escape;
 use serde_json::Value;
 
 use super::reference::Document;
@@ -83,8 +84,4 @@ fn qualified_name(default: &str, schema: &Schema<'_>) -> String {
 fn namespace(schema: &Schema<'_>) -> Option<String> {
     let prefix = setting(schema, "prefix").map(|prefix| format!(":{prefix}")).unwrap_or_default();
     Some(format!(" xmlns{prefix}=\"{}\"", escape(setting(schema, "namespace")?)))
-}
-
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

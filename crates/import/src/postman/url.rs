@@ -2,6 +2,8 @@
 //!
 //! The query stays in the URL: Postman sends it as it is written, with the escapes that it has.
 
+use percent_encoding::percent_encode_byte;
+
 use super::variables::{Place, find_reference, name_in};
 use super::{Import, enabled, text_of};
 use crate::node::Node;
@@ -116,7 +118,7 @@ pub(super) fn escape(text: &str, reserved: &[char]) -> String {
         let reference = find_reference(text, start).unwrap_or(text.len()..text.len());
         for character in text[start..reference.start].chars() {
             if reserved.contains(&character) || character.is_ascii_control() {
-                escaped.push_str(&format!("%{:02X}", u32::from(character)));
+                escaped.push_str(percent_encode_byte(character as u8));
             } else {
                 escaped.push(character);
             }

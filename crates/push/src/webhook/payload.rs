@@ -85,7 +85,7 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
 /// Slack reads `<…>` as a link or mention. Servers that accept its format also read a bare `@channel` as one, which a
 /// zero-width space prevents.
 fn escape_for_slack(line: &str) -> String {
-    one_line(line).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('@', "@\u{200b}")
+    html_escape::encode_text(&one_line(line)).replace('@', "@\u{200b}")
 }
 
 #[cfg(test)]

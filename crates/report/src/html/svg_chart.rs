@@ -5,6 +5,8 @@
 
 use std::fmt::Write;
 
+use html_escape::encode_quoted_attribute as escape;
+
 use super::axis::Tick;
 
 /// What a chart shows.
@@ -50,23 +52,23 @@ pub(super) fn figure(chart: &Chart) -> String {
 pub(super) fn dotted_figure(chart: &Chart) -> String {
     let dots = chart.lines.iter().map(|line| {
         let dots: String = line.points.chunks(1).map(path).collect();
-        format!("<path class=\"line dots {}\" d=\"{dots}\"/>", escaped(line.class))
+        format!("<path class=\"line dots {}\" d=\"{dots}\"/>", escape(line.class))
     });
     figure_with(chart, &dots.collect::<String>())
 }
 
 fn figure_with(chart: &Chart, marks: &str) -> String {
-    let mut html = format!("<figure class=\"chart\"><figcaption><h3>{}</h3>", escaped(chart.title));
+    let mut html = format!("<figure class=\"chart\"><figcaption><h3>{}</h3>", escape(chart.title));
     html += "<ul class=\"legend\">";
     for line in &chart.lines {
-        html += &format!("<li class=\"{}\"><i></i>{}</li>", escaped(line.class), escaped(line.name));
+        html += &format!("<li class=\"{}\"><i></i>{}</li>", escape(line.class), escape(line.name));
     }
     html += "</ul></figcaption>";
-    html += &format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{}\">", escaped(chart.title));
+    html += &format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{}\">", escape(chart.title));
     html += &warm_up(chart.warm_up_until);
     html += &axes(chart);
     for line in &chart.lines {
-        html += &format!("<path class=\"line {}\" d=\"{}\"/>", escaped(line.class), path(&line.points));
+        html += &format!("<path class=\"line {}\" d=\"{}\"/>", escape(line.class), path(&line.points));
     }
     html += marks;
     html += &tooltips(&chart.tooltips);
@@ -86,16 +88,16 @@ fn warm_up(until: f64) -> String {
 
 fn axes(chart: &Chart) -> String {
     let (right, bottom) = (WIDTH - RIGHT, HEIGHT - BOTTOM);
-    let mut svg = format!("<text class=\"unit\" x=\"{:.0}\" y=\"16\">{}</text>", LEFT - 8.0, escaped(chart.unit));
+    let mut svg = format!("<text class=\"unit\" x=\"{:.0}\" y=\"16\">{}</text>", LEFT - 8.0, escape(chart.unit));
     for tick in &chart.y_ticks {
-        let (y, label) = (y_of(tick.at), escaped(&tick.label));
+        let (y, label) = (y_of(tick.at), escape(&tick.label));
         let class = if tick.at == 0.0 { "base" } else { "grid" };
         let text_x = LEFT - 8.0;
         let _ = write!(svg, "<line class=\"{class}\" x1=\"{LEFT}\" y1=\"{y:.1}\" x2=\"{right}\" y2=\"{y:.1}\"/>");
         let _ = write!(svg, "<text class=\"y\" x=\"{text_x}\" y=\"{y:.1}\" dy=\".35em\">{label}</text>");
     }
     for tick in &chart.x_ticks {
-        let (x, label) = (x_of(tick.at), escaped(&tick.label));
+        let (x, label) = (x_of(tick.at), escape(&tick.label));
         let (mark_end, text_y) = (bottom + 5.0, bottom + 26.0);
         let _ = write!(svg, "<line class=\"base\" x1=\"{x:.1}\" y1=\"{bottom}\" x2=\"{x:.1}\" y2=\"{mark_end}\"/>");
         let _ = write!(svg, "<text class=\"x\" x=\"{x:.1}\" y=\"{text_y}\">{label}</text>");
@@ -125,7 +127,7 @@ fn tooltips(tooltips: &[Tooltip]) -> String {
         let from = if at == 0 { 0.0 } else { middle(&tooltips[at - 1], tooltip) };
         let to = tooltips.get(at + 1).map_or(1.0, |next| middle(tooltip, next));
         let (x, width, height) = (x_of(from), (x_of(to) - x_of(from)).max(0.0), HEIGHT - TOP - BOTTOM);
-        let text = escaped(&tooltip.text);
+        let text = escape(&tooltip.text);
         let _ = write!(
             svg,
             "<g class=\"moment\"><title>{text}</title>\
@@ -141,21 +143,6 @@ fn x_of(fraction: f64) -> f64 {
 
 fn y_of(fraction: f64) -> f64 {
     HEIGHT - BOTTOM - fraction.clamp(0.0, 1.0) * (HEIGHT - TOP - BOTTOM)
-}
-
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '<' => escaped += "&lt;",
-            '>' => escaped += "&gt;",
-            '&' => escaped += "&amp;",
-            '"' => escaped += "&quot;",
-            '\'' => escaped += "&#x27;",
-            _ => escaped.push(c),
-        }
-    }
-    escaped
 }
 
 #[cfg(test)]

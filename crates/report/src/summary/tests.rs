@@ -1,6 +1,9 @@
 //! Tests of the summary.
 
 use akrida_model::ids::WorkerId;
+use akrida_state::view::LostWorkerView;
+use akrida_state::view::master_side::LostHostView;
+use akrida_state::view::shortfall::{LoadUnit, Shortfall};
 use akrida_state::worker::LossReason;
 
 use super::*;

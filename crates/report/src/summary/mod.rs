@@ -1,0 +1,167 @@
+//! `--summary-json FILE`: everything about a run in Akrida's own form.
+//!
+//! `docs/summary.schema.json` is generated from these types, with their comments as descriptions. A key that earlier
+//! versions did not write is marked `optional`, so that their summaries stay valid.
+
+mod figures;
+mod incidents;
+mod results;
+mod run;
+pub(crate) mod samples;
+#[cfg(test)]
+mod schema_tests;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::sync::Arc;
+
+use akrida_state::view::{HistoryPoint, RunView};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use self::figures::{Distribution, Exception, Failure, Line, Metric, Point, Totals};
+use self::incidents::{Drill, Incidents};
+use self::results::{RunVerdict, Search, Threshold, Validity};
+use self::run::{Arrivals, Hooks, LocustClient, Run};
+use self::samples::Samples;
+use crate::unanswered::{self, UnansweredRow};
+
+/// The version of the form; it changes when a key changes its meaning or goes, not when one is added.
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// The summary as indented JSON with a line end.
+#[must_use]
+pub fn to_text(view: &RunView) -> String {
+    format!("{:#}\n", summary(view))
+}
+
+/// The summary of a run.
+#[must_use]
+pub fn summary(view: &RunView) -> Value {
+    json!(Summary::new(view))
+}
+
+/// The time series of a run.
+#[must_use]
+pub fn series(points: &[HistoryPoint]) -> Value {
+    json!(points.iter().map(Point::new).collect::<Vec<_>>())
+}
+
+/// What --summary-json writes, schema version 1. Times are microseconds unless the key says otherwise; points in time
+/// are UTC. Readers should ignore keys that they do not know: later versions of Akrida may add some without a new
+/// schema version.
+#[derive(Serialize, JsonSchema)]
+struct Summary<'v> {
+    #[serde(flatten)]
+    overview: Overview<'v>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Samples")]
+    samples: Option<Samples>,
+    /// The time series, oldest first, warm-up included (points before run.statistics_since_unix_ms). In long runs old
+    /// points cover several seconds; a part of a second at the end, or where a warm-up was cut off, is added to the
+    /// whole second beside it. Times are null where no request ended.
+    series: Vec<Point>,
+}
+
+impl<'v> Summary<'v> {
+    fn new(view: &'v RunView) -> Self {
+        Self {
+            overview: Overview::new(view),
+            samples: (!view.samples.is_empty()).then(|| Samples::new(view, [None; 3])),
+            series: view.history.iter().map(Point::new).collect(),
+        }
+    }
+}
+
+/// The part that the live feed has, too.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Overview<'v> {
+    #[schemars(extend("const" = SCHEMA_VERSION))]
+    schema_version: u32,
+    /// The version that wrote the file.
+    akrida_version: &'static str,
+    /// Whether the run has passed; null until that is final.
+    #[schemars(extend("optional" = true))]
+    verdict: Option<RunVerdict>,
+    /// Whether the generator spoiled the measurement; the verdict is the worst of the reasons.
+    validity: Validity,
+    /// Which run this is and how it was started.
+    run: Run,
+    /// All requests together, transactions not included.
+    totals: Totals,
+    /// Requests by name and method.
+    endpoints: Vec<Line>,
+    /// Transactions by name; the method is GROUP. Not part of the totals.
+    groups: Vec<Line>,
+    /// Kinds of failures.
+    errors: Vec<Failure>,
+    /// Errors of the scenario itself, with the workers they occurred on.
+    exceptions: Vec<Exception>,
+    /// What the generator itself could not do; not among the requests.
+    generator_errors: Vec<GeneratorError>,
+    /// How late the generator started what it had planned; null if nothing was planned.
+    schedule_lag_us: Option<Distribution>,
+    /// What became of the arrivals of an open model since the start of the statistics; null in a closed model.
+    arrivals: Option<Arrivals>,
+    /// What the run was held to, in the order of the scenario. Only those with the verdict `passed` were kept.
+    thresholds: Vec<Threshold>,
+    /// What happened in mid-run to the cluster that generated the load, in seconds since the run began.
+    incidents: Incidents,
+    /// Drills that were done to the cluster in mid-run, in their order.
+    drills: Vec<Drill>,
+    /// The interrupted requests by name, the oldest first.
+    #[schemars(extend("optional" = true))]
+    unanswered: Vec<UnansweredRow<'v>>,
+    /// Custom metrics and the trends of streams, by name; absent without any. A figure that a metric does not have is
+    /// null.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    metrics: Vec<Metric>,
+    /// Setup and teardown; absent if the run has neither.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Hooks")]
+    hooks: Option<Hooks>,
+    /// How the requests of a locustfile's self.client were sent; absent without any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "LocustClient")]
+    locust_client: Option<LocustClient>,
+    /// The capacity search; absent without one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Search")]
+    search: Option<Search>,
+}
+
+impl<'v> Overview<'v> {
+    pub(super) fn new(view: &'v RunView) -> Self {
+        let generator_errors = view.generator_errors.iter().cloned();
+        Self {
+            schema_version: SCHEMA_VERSION,
+            akrida_version: env!("CARGO_PKG_VERSION"),
+            verdict: view.verdict.exit_code.map(|code| RunVerdict::new(&view.verdict, code)),
+            validity: Validity::new(&view.validity),
+            run: Run::new(view),
+            totals: Totals::new(view),
+            endpoints: view.endpoints.iter().map(Line::new).collect(),
+            groups: view.groups.iter().map(Line::new).collect(),
+            errors: view.errors.iter().map(Failure::new).collect(),
+            exceptions: view.exceptions.iter().map(Exception::new).collect(),
+            generator_errors: generator_errors.map(|(kind, count)| GeneratorError { kind, count }).collect(),
+            schedule_lag_us: view.schedule_lag.as_ref().map(Distribution::new),
+            arrivals: view.arrivals.as_ref().map(Arrivals::new),
+            thresholds: view.thresholds.iter().map(Threshold::new).collect(),
+            incidents: Incidents::new(&view.incidents),
+            drills: view.incidents.drills.iter().map(Drill::new).collect(),
+            unanswered: unanswered::rows(view),
+            metrics: view.metrics.0.iter().map(|(name, values)| Metric::new(name, values, view)).collect(),
+            hooks: (!view.hooks.is_empty()).then(|| Hooks::new(&view.hooks)),
+            locust_client: (!view.client_paths.is_empty()).then(|| LocustClient::new(&view.client_paths)),
+            search: view.search.as_ref().map(Search::new),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct GeneratorError {
+    kind: Arc<str>,
+    count: u64,
+}
