@@ -21,7 +21,7 @@ pub fn locust_talk(bytes: &[u8]) {
         Session::new(SessionOptions { end_with_run: kind & 1 == 1, absence_max, began_s: 1_000.0, files: Vec::new() });
     let (mut now, mut orders) = (Duration::ZERO, Orders::default());
     for number in 0..2 {
-        session.join(&format!("host_{number}"), ConnectionId::of(number), now);
+        session.join(&format!("host_{number}"), ConnectionId::new(number), now);
     }
     if kind & 2 == 0 {
         begin(&mut session, now);
@@ -37,7 +37,7 @@ pub fn locust_talk(bytes: &[u8]) {
         if message.is_empty() {
             now += Duration::from_millis(250 * u64::from(header[0]));
         } else if let Ok(said) = read(message) {
-            let answer = session.hear(ConnectionId::of(u64::from(header[0] % 3)), said, now, 1);
+            let answer = session.hear(ConnectionId::new(u64::from(header[0] % 3)), said, now, 1);
             orders.check(answer);
         }
         orders.check(session.tick(now));

@@ -39,7 +39,7 @@ pub fn worker_talk(mut bytes: &[u8]) {
     let written = leader.state.to_bytes();
     assert_eq!(ClusterState::from_bytes(&written).expect("its own state").to_bytes(), written);
     if let Some(run) = leader.state.run() {
-        let _ = RunView::of(run);
+        let _ = RunView::from_run(run);
     }
 }
 

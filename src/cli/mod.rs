@@ -288,7 +288,7 @@ fn parse_layers(
     let (settings, value_problems) = layers::with_valid_values(settings, command.clone());
     let all_options_are_usable = value_problems.iter().all(|problem| flags::removed::refusal(&problem.key).is_none());
     problems.extend(value_problems);
-    let effective = Effective::of(settings);
+    let effective = Effective::from_settings(settings);
     let reject = |problems: &[Problem]| CliError::of_problems(problems).with_reports_in(&effective.arguments());
     let flags = match typed(effective.arguments(), command) {
         Ok(flags) => flags,

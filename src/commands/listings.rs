@@ -11,7 +11,7 @@ pub(super) fn list(scenario: &Scenario) -> String {
 
 /// The shares of classes and tasks in a run with this many users, as `--show-task-ratio` prints them.
 pub(super) fn task_ratio(scenario: &Scenario, users: u64, json: bool) -> String {
-    let ratios = Ratios::of(scenario, &ratio::shares_in_run(scenario, users));
+    let ratios = Ratios::compute(scenario, &ratio::shares_in_run(scenario, users));
     if json { format!("{:#}\n", ratios.to_json()) } else { ratio_tables(&ratios) }
 }
 

@@ -58,7 +58,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
                     active.run.id
                 ));
             }
-            let comparison = Comparison::of(&base, &new, *tolerance);
+            let comparison = Comparison::between(&base, &new, *tolerance);
             print_all(if *json { format!("{:#}\n", comparison.to_json()) } else { comparison.to_text() })?;
             if comparison.has_regressed() || comparison.has_no_base() {
                 return Ok(Exit::Failed { code: 1 });

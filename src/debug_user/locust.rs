@@ -12,7 +12,7 @@ use super::text::{self, Shown};
 
 /// What is written for an event.
 pub(super) fn output(event: DebugEvent, shown: Shown) -> Vec<u8> {
-    let of = |event| text::of(&event, shown);
+    let of = |event| text::format_event(&event, shown);
     let lines = match event {
         DebugEvent::Print(bytes) => return bytes,
         DebugEvent::Begin(ref name) => of(Event::Begins(name)),
@@ -44,7 +44,7 @@ fn lines_of(Exchange { request, outcome, times }: Exchange, shown: Shown) -> Str
     };
     let Times { connect_us, tls_us, first_byte_us, total_us } = times;
     let phases = [connect_us, tls_us, first_byte_us, total_us].map(|us| us.map(Duration::from_micros));
-    text::of(&Event::Sends(&sent), shown) + &received + &text::phases(phases)
+    text::format_event(&Event::Sends(&sent), shown) + &received + &text::phases(phases)
 }
 
 #[derive(Debug)]

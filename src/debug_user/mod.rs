@@ -93,7 +93,7 @@ impl DebugPrinter {
     fn lines(&self, event: &Event<'_>) -> String {
         match event {
             Event::Variables(variables) => text::changes(&mut self.variables.borrow_mut(), variables),
-            other => text::of(other, self.shown),
+            other => text::format_event(other, self.shown),
         }
     }
 }

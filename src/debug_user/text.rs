@@ -35,7 +35,7 @@ impl Default for Shown {
 }
 
 /// The lines of an event that needs no memory of the ones before.
-pub(super) fn of(event: &Event<'_>, shown: Shown) -> String {
+pub(super) fn format_event(event: &Event<'_>, shown: Shown) -> String {
     match event {
         Event::Begins(name) => format!("\n== {name}\n"),
         Event::Sends(sent) => request(sent, shown),
@@ -136,7 +136,7 @@ pub(super) fn response(
         let _ = writeln!(lines, "< {name}: {}", masked(name, value, shown.secrets));
     }
     // As checks see it, whatever its charset.
-    lines + &body(ParsedBody::of(view).text_bytes(), view.body_cut, '<', shown)
+    lines + &body(ParsedBody::new(view).text_bytes(), view.body_cut, '<', shown)
 }
 
 /// A body with a mark before each line, cut where it is long, and its size alone where it is no text.

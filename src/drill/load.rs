@@ -25,7 +25,7 @@ impl Load {
     ///
     /// No clock decides what was before: it is what the run knew when the drill began.
     #[must_use]
-    pub fn of(views: [&RunView; 3]) -> Option<Self> {
+    pub fn from_views(views: [&RunView; 3]) -> Option<Self> {
         let [start, begin, end] = views;
         let settled = |view: &RunView| view.history.last().map_or(0, |last| last.second.saturating_sub(UNSETTLED_S));
         let (from, until, last) = (settled(start), settled(begin), settled(end));
@@ -95,7 +95,7 @@ mod tests {
         let start = run(&[0, 100, 100, 50]);
         let begin = run(&[0, 100, 100, 100, 100, 100, 100, 50]);
         let end = run(&[0, 100, 100, 100, 100, 100, 100, 60, 100, 100, 100, 70, 20]);
-        let load = Load::of([&start, &begin, &end]).expect("load");
+        let load = Load::from_views([&start, &begin, &end]).expect("load");
         assert_eq!((load.before_per_s, load.during_per_s, load.worst_per_s), (100.0, 92.0, 60.0));
         assert_eq!((load.share(), load.worst_share()), (0.92, 0.6));
     }
@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn without_load_there_is_nothing_to_compare() {
         let none = run(&[]);
-        assert_eq!(Load::of([&none, &none, &none]), None);
-        assert_eq!(Load::of([&run(&[0; 3]), &run(&[0; 6]), &run(&[0; 12])]), None);
+        assert_eq!(Load::from_views([&none, &none, &none]), None);
+        assert_eq!(Load::from_views([&run(&[0; 3]), &run(&[0; 6]), &run(&[0; 12])]), None);
     }
 }

@@ -40,7 +40,7 @@ fn refusal(address: &str, hello: Hello) -> Refusal {
     decoder.buffer().extend_from_slice(&say(address, &bytes));
     let frame = decoder.take().expect("frames").expect("an answer");
     assert_eq!(frame.kind, FrameKind::Refused);
-    Refusal::of(&frame)
+    Refusal::from_frame(&frame)
 }
 
 fn await_log(cluster: &Cluster, text: &str) {

@@ -33,7 +33,7 @@ fn write_rows(cluster: &Cluster) {
     let mut text = String::from("id,padding\n");
     (0..ROWS).for_each(|row| writeln!(text, "{row},{padding}{row}").expect("memory"));
     assert!(text.len() > BUNDLE_BYTES_MAX);
-    assert_eq!(ChunkedFile::of(text.as_bytes()).chunks.len(), PARTS);
+    assert_eq!(ChunkedFile::from_content(text.as_bytes()).chunks.len(), PARTS);
     fs::write(cluster.folder().join("rows.csv"), text).expect("a file");
 }
 
@@ -71,7 +71,7 @@ fn start(cluster: &Cluster, bytes: usize, chunk: &str) -> Reply {
 fn a_damaged_part_of_a_file_in_use_is_fetched_anew() {
     let cluster = Cluster::with_workers(&["worker-1"]);
     let content = b"id\n1\n";
-    let chunk = ChunkHash::of(content).to_string();
+    let chunk = ChunkHash::compute(content).to_string();
     assert_eq!(put(&cluster, &chunk, content).status, 200);
     assert_eq!(start(&cluster, content.len(), &chunk).status, 201, "{}", cluster.logs());
     let has_it = || cluster.worker_log(0).contains("; 1 of its 1 ").then_some(());
@@ -90,7 +90,7 @@ fn a_damaged_part_of_a_file_in_use_is_fetched_anew() {
 fn what_is_not_what_was_said_is_refused() {
     let cluster = Cluster::with_workers(&["worker-1"]);
     let put = |hash: &str, content: &[u8]| put(&cluster, hash, content);
-    let chunk = ChunkHash::of(b"id\n1\n").to_string();
+    let chunk = ChunkHash::compute(b"id\n1\n").to_string();
     let lying = put(&chunk, b"id\n2\n");
     assert_eq!((lying.status, &lying.json()["error"]), (422, &json!("other_content")));
     assert_eq!(put("abc", b"id\n1\n").status, 400);

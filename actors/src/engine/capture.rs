@@ -15,7 +15,7 @@ impl Engine {
     pub(crate) fn capture(&self, worker: &WorkerId, assignment: &Assignment) -> Arc<RunCapture> {
         let own = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
         let sent = assignment.bundle.iter().flat_map(|bundle| &bundle.files).filter_map(|(key, content)| {
-            Some((EnvironmentVariable::of(key)?.name.to_owned(), String::from_utf8_lossy(&content.0).into_owned()))
+            Some((EnvironmentVariable::parse(key)?.name.to_owned(), String::from_utf8_lossy(&content.0).into_owned()))
         });
         let place = (assignment.run, &*worker.0, assignment.workers);
         Arc::new(RunCapture::new(&self.options.capture, &assignment.capture, place, Masker::new(own.chain(sent))))

@@ -115,7 +115,7 @@ impl WorkerActor {
     /// The same with a log of which it tells the leader the last lines.
     #[must_use]
     pub fn with_log(self, read: ReadLog) -> Self {
-        Self { log: LogTail::of(read), ..self }
+        Self { log: LogTail::new(read), ..self }
     }
 
     pub(super) fn masters(&mut self) -> &mut Masters {

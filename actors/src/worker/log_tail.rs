@@ -17,7 +17,7 @@ pub(super) struct LogTail {
 
 impl LogTail {
     /// A tail of this log.
-    pub(super) fn of(read: ReadLog) -> Self {
+    pub(super) fn new(read: ReadLog) -> Self {
         Self { read: Some(read), told: None }
     }
 
@@ -45,7 +45,7 @@ mod tests {
 
     #[test]
     fn a_leader_is_told_once_and_a_new_one_again() {
-        let mut tail = LogTail::of(|| (0..500).map(|number| format!("line {number}")).collect());
+        let mut tail = LogTail::new(|| (0..500).map(|number| format!("line {number}")).collect());
         let told = |news: Option<FromWorker>| match news {
             Some(FromWorker::Log { lines }) => Some((lines.len(), lines.last().map(ToString::to_string))),
             _ => None,

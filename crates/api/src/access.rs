@@ -37,14 +37,14 @@ pub struct Identity {
 impl Identity {
     /// Somebody who has signed in.
     #[must_use]
-    pub fn of(name: &str, role: Role) -> Self {
+    pub fn new(name: &str, role: Role) -> Self {
         Self { name: name.to_owned(), role, may_sign_out: true, is_read_only: false, address: None }
     }
 
     /// A user who has signed in without a quorum.
     #[must_use]
     pub fn read_only(name: &str) -> Self {
-        Self { is_read_only: true, ..Self::of(name, Role::Viewer) }
+        Self { is_read_only: true, ..Self::new(name, Role::Viewer) }
     }
 }
 
@@ -107,7 +107,7 @@ pub struct TokenListed {
 impl TokenListed {
     /// A token as it is listed.
     #[must_use]
-    pub fn of(name: &str, token: &ApiToken) -> Self {
+    pub fn new(name: &str, token: &ApiToken) -> Self {
         let restricted_to = Some(token.role).filter(|role| *role == Role::Tester);
         Self {
             name: name.to_owned(),
@@ -136,7 +136,7 @@ pub struct SessionListed {
 impl SessionListed {
     /// A session as it is listed.
     #[must_use]
-    pub fn of(session: &Session) -> Self {
+    pub fn from_session(session: &Session) -> Self {
         Self {
             user: session.user.to_string(),
             from: session.from.to_string(),
@@ -168,7 +168,7 @@ pub struct AuditListed {
 impl AuditListed {
     /// An action as it is listed.
     #[must_use]
-    pub fn of(audited: &Audited) -> Self {
+    pub fn from_audited(audited: &Audited) -> Self {
         Self {
             number: audited.number,
             unix_ms: audited.time_ms,

@@ -85,7 +85,7 @@ pub struct QueueStatus {
 impl QueueStatus {
     /// The status of a run; `None` if it is unknown.
     #[must_use]
-    pub fn of(state: &ClusterState, run: RunId) -> Option<Self> {
+    pub fn find(state: &ClusterState, run: RunId) -> Option<Self> {
         let (status, position, reason) = match state.find_queued(run) {
             Ok((ahead, _)) => (QUEUED, Some(ahead as u64 + 1), None),
             Err(Refusal::RunWasStarted) => (STARTED, None, None),

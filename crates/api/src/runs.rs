@@ -166,7 +166,7 @@ pub struct RunVerdict {
 impl RunListed {
     /// The line of a run.
     #[must_use]
-    pub fn of(line: &RunLine) -> Self {
+    pub fn from_line(line: &RunLine) -> Self {
         Self {
             id: line.run.id.to_string(),
             scenario: line.run.scenario.to_string(),

@@ -137,7 +137,7 @@ pub struct ScenarioListed {
 impl ScenarioListed {
     /// The line of a scenario.
     #[must_use]
-    pub fn of(name: &str, named: &NamedScenario, baseline: Option<RunId>) -> Self {
+    pub fn new(name: &str, named: &NamedScenario, baseline: Option<RunId>) -> Self {
         let bundle = &named.saved.bundle;
         let inline_bytes = bundle.text.len() + bundle.files.values().map(|file| file.0.len()).sum::<usize>();
         Self {
@@ -215,19 +215,19 @@ pub struct TrendRun {
 impl Trend {
     /// The trend of these runs, the oldest first.
     #[must_use]
-    pub fn of(scenario: String, points: impl Iterator<Item = TrendPoint>) -> Self {
-        let runs: Vec<_> = points.map(|point| TrendRun::of(&point)).collect();
+    pub fn new(scenario: String, points: impl Iterator<Item = TrendPoint>) -> Self {
+        let runs: Vec<_> = points.map(|point| TrendRun::from_point(&point)).collect();
         let baseline = runs.iter().find(|run| run.listed.is_baseline).map(|run| run.listed.id.clone());
         Self { scenario, baseline, runs }
     }
 }
 
 impl TrendRun {
-    fn of(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
+    fn from_point(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
         let ratio = |count: u64, whole: f64| if whole > 0.0 { count as f64 / whole } else { 0.0 };
         let [p50_us, p95_us, p99_us] = *percentiles_us;
         Self {
-            listed: RunListed::of(line),
+            listed: RunListed::from_line(line),
             users_max: line.run.users_max,
             elapsed_s: *elapsed_s,
             rps: ratio(line.requests, *elapsed_s),

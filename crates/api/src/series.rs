@@ -115,7 +115,7 @@ impl TimeSeries {
     pub fn of_endpoint(view: &RunView, method: &str, name: &str) -> Option<Self> {
         let breakdown = view.breakdown.get();
         let found = breakdown.endpoint_series(|key| (&*key.method, &*key.name) == (method, name)).into_iter().next();
-        let series = Self::of(view, found.map(|(_, points)| points), breakdown.endpoint_width_s())?;
+        let series = Self::from_points(view, found.map(|(_, points)| points), breakdown.endpoint_width_s())?;
         Some(Self { percentile_width_s: Some(breakdown.percentile_width_s()), ..series })
     }
 
@@ -127,22 +127,22 @@ impl TimeSeries {
             name.is_none_or(|name| &*worker.name.0 == name)
                 && tag.is_none_or(|tag| worker.tags.iter().any(|own| &**own == tag))
         });
-        Self::of(view, found, breakdown.worker_width_s())
+        Self::from_points(view, found, breakdown.worker_width_s())
     }
 
-    fn of(view: &RunView, points: Option<Vec<Point>>, width_s: u64) -> Option<Self> {
+    fn from_points(view: &RunView, points: Option<Vec<Point>>, width_s: u64) -> Option<Self> {
         let points = points.or_else(|| (!view.breakdown.is_recorded()).then(Vec::new))?;
         Some(Self {
             unavailable: view.series_unavailable().map(str::to_owned),
             width_s,
             percentile_width_s: None,
-            points: view.series_points(&points).iter().map(TimeSeriesPoint::of).collect(),
+            points: view.series_points(&points).iter().map(TimeSeriesPoint::from_point).collect(),
         })
     }
 }
 
 impl TimeSeriesPoint {
-    fn of(point: &breakdown::SeriesPoint) -> Self {
+    fn from_point(point: &breakdown::SeriesPoint) -> Self {
         let [p50_us, p90_us, p95_us, p99_us] = point.percentiles_us.map_or([None; 4], |all| all.map(Some));
         Self {
             unix_ms: point.unix_ms,
@@ -165,7 +165,7 @@ impl TimeSeriesPoint {
 impl WorkerRanking {
     /// Ranks the workers of a run, or those with a tag.
     #[must_use]
-    pub fn of(view: &RunView, order: WorkerOrder, tag: Option<&str>, limit: usize) -> Self {
+    pub fn rank(view: &RunView, order: WorkerOrder, tag: Option<&str>, limit: usize) -> Self {
         let breakdown::WorkerRanking { workers, tags } = view.rank_workers(order, tag);
         let totals = |counts: &Counts| WorkerTotals {
             requests: counts.requests,

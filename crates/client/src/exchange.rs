@@ -164,7 +164,7 @@ impl Masters {
         }
         let began = Instant::now();
         let exchange = async {
-            let mut answer = sending.send_body(body).await.map_err(|error| Fault::of(&error))?;
+            let mut answer = sending.send_body(body).await.map_err(|error| Fault::from_error(&error))?;
             let status = answer.status().as_u16();
             let body = answer.body().limit(request.answer_bytes_max).await;
             Ok::<_, Fault>((status, body.map_err(|error| Fault::passing(error.to_string()))?))

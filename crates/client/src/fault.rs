@@ -19,7 +19,7 @@ impl Fault {
     }
 
     /// Why a request was not answered.
-    pub(super) fn of(error: &SendRequestError) -> Self {
+    pub(super) fn from_error(error: &SendRequestError) -> Self {
         match error {
             SendRequestError::Connect(ConnectError::Io(cause)) => {
                 fault::of_stream(cause).map_or_else(|| Self::passing(error.to_string()), Self::of_tls)
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     fn of_stream(error: io::Error) -> Fault {
-        Fault::of(&SendRequestError::Connect(ConnectError::Io(error)))
+        Fault::from_error(&SendRequestError::Connect(ConnectError::Io(error)))
     }
 
     fn of_certificate(reason: CertificateError) -> Fault {

@@ -69,7 +69,7 @@ async fn find(
 
 async fn probe(http: &awc::Client, url: &str) -> Result<Service, Fault> {
     let exchange = async {
-        let mut response = http.get(url).send().await.map_err(|error| Fault::of(&error))?;
+        let mut response = http.get(url).send().await.map_err(|error| Fault::from_error(&error))?;
         let body = response.body().limit(api_limits::WEB_ANSWER_BYTES_MAX).await;
         let body = body.map_err(|error| Fault::passing(error.to_string()))?;
         let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok());

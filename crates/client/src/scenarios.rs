@@ -88,7 +88,7 @@ impl ClusterClient {
     pub async fn chunk(&self, chunk: ChunkHash) -> Result<Option<Bytes>, ClientError> {
         let path = paths::of_chunk(&chunk.to_string());
         match self.masters.send(&Request { answer_wait: limits::CLIENT_LONG_ANSWER_WAIT, ..get(&path) }).await {
-            Ok(answer) if ChunkHash::of(&answer.body) == chunk => Ok(Some(answer.body)),
+            Ok(answer) if ChunkHash::compute(&answer.body) == chunk => Ok(Some(answer.body)),
             Ok(answer) => Err(ClientError::Malformed { master: answer.master, reason: format!("not chunk {chunk}") }),
             Err(error) if error.is_files_lacking() => Ok(None),
             Err(error) => Err(error),

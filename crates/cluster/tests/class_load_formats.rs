@@ -80,7 +80,7 @@ fn loads_keep_their_bytes_and_need_their_version() {
 #[test]
 fn a_repeated_lease_counts_once_and_each_load_has_its_own_shortfall() {
     let end = Command::EndRun { run: RUN, missing: vec![WorkerId("w1".into())] };
-    let view = RunView::of(state_after([commands(), vec![end]].concat()).run().unwrap());
+    let view = RunView::from_run(state_after([commands(), vec![end]].concat()).run().unwrap());
     let counts = view.loads[0].iterations.unwrap();
     assert_eq!((counts.completed, counts.unaccounted, counts.remaining()), (4, 1, 5));
     let missing: Vec<_> = view.loads.iter().map(|load| load.shortfall.as_ref().map(|short| short.missing)).collect();

@@ -22,13 +22,13 @@ fn bundle() -> Bundle {
         text: "{}".into(),
         files: [("l.py".into(), FileContent(b"code".as_slice().into()))].into(),
         selection: BundleSelection::default(),
-        large_files: [("data/rows".into(), ChunkedFile::of(b"rows"))].into(),
+        large_files: [("data/rows".into(), ChunkedFile::from_content(b"rows"))].into(),
     }
 }
 
 /// A command that saves a scenario.
 pub(crate) fn save() -> LibraryChange {
-    let (version, saved_by) = (Content::of(&bundle()).version(), Owner { name: "ann".into(), address: None });
+    let (version, saved_by) = (Content::from_bundle(&bundle()).version(), Owner { name: "ann".into(), address: None });
     let scenario = SavedScenario { bundle: Arc::new(bundle()), version, params: "{}".into(), saved_by };
     LibraryChange::Save { name: "shop".into(), scenario }
 }
@@ -36,7 +36,7 @@ pub(crate) fn save() -> LibraryChange {
 #[test]
 fn the_library_keeps_its_bytes() {
     let pin = LibraryChange::SetBaseline { run: RunId(7), is_baseline: true };
-    let content = Content::of(&bundle());
+    let content = Content::from_bundle(&bundle());
     let recipe = Recipe {
         file: "l.py".into(),
         outline: Some("{}".into()),

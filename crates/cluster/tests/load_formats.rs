@@ -55,7 +55,7 @@ fn state() -> ClusterState {
 
 #[test]
 fn load_reports_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
-    let incidents = RunView::of(state().run().unwrap()).incidents;
+    let incidents = RunView::from_run(state().run().unwrap()).incidents;
     assert_eq!(incidents.shortfall.as_ref().map(|shortfall| shortfall.missing), Some(3.0));
     let samples = [
         sample_of("delta", &FromWorker::Delta(Box::new(delta()))),

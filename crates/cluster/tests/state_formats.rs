@@ -344,7 +344,7 @@ fn an_earlier_log_gives_the_same_state() {
 #[test]
 fn the_view_of_a_run_keeps_its_fields() {
     let state = applied(records());
-    let view = |run| RunView::of(state.find_run(run).unwrap());
+    let view = |run| RunView::from_run(state.find_run(run).unwrap());
     let runs = [("closed-model", RUN), ("open-model", OPEN_RUN), ("hosted", HOSTED_RUN), ("unclaimed", UNCLAIMED_RUN)];
     assert_fields_kept("run-view", &runs.map(|(name, run)| (name, view(run))));
 }

@@ -141,7 +141,7 @@ fn formation(member: &NamedMember) -> Vec<Sample> {
 }
 
 fn chunks() -> Vec<Sample> {
-    let (hash, content) = (ChunkHash::of(b"rows"), ByteBuf::from(b"rows".to_vec()));
+    let (hash, content) = (ChunkHash::compute(b"rows"), ByteBuf::from(b"rows".to_vec()));
     let contents = [
         ChunkContent::Give(hash),
         ChunkContent::Compare(vec![hash]),

@@ -108,7 +108,7 @@ impl Draw {
                 changes: vec![],
                 host_was_shown: self.flag,
             },
-            large_files: [(self.text(), ChunkedFile::of(&self.bytes))].into(),
+            large_files: [(self.text(), ChunkedFile::from_content(&self.bytes))].into(),
         }
     }
 

@@ -69,7 +69,7 @@ pub enum ConfigFile {
 /// Every problem of the file, in the order of its lines.
 pub fn read(file: &Path, text: &str, surroundings: &ConfigContext<'_>) -> Result<ConfigFile, Vec<Problem>> {
     let name = file.display().to_string();
-    let mut problems = Problems::of(&name);
+    let mut problems = Problems::new(&name);
     if text.len() > CONFIG_BYTES_MAX {
         problems.add(Position::START, "", format!("the file is too large; allowed: {CONFIG_BYTES_MAX} bytes"));
         return Err(problems.in_order());

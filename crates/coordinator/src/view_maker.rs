@@ -65,7 +65,7 @@ fn make_all(
         let wanted = run.as_ref().map_or_else(Weak::new, Arc::downgrade);
         // Most entries of a shared cluster are about other runs.
         if !wanted.ptr_eq(&shown) {
-            (shown, view) = (wanted, run.map(|run| Arc::new(RunView::of(&run))));
+            (shown, view) = (wanted, run.map(|run| Arc::new(RunView::from_run(&run))));
         }
         views.send_replace(view.clone());
         // Whoever waits for an entry looks at either.

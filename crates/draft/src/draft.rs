@@ -256,7 +256,7 @@ fn is_header(name: &str, template: &str) -> bool {
 
 impl Step {
     /// A step without comments.
-    pub fn of(action: Action) -> Self {
+    pub fn new(action: Action) -> Self {
         Self { comments: Vec::new(), action }
     }
 }

@@ -58,7 +58,7 @@ impl RowHolder {
                 return Err(NoRow::Exhausted);
             }
         }
-        self.rows.get(&at).and_then(|number| Row::of(&source.feeder.table, *number)).ok_or(NoRow::Exhausted)
+        self.rows.get(&at).and_then(|number| Row::find(&source.feeder.table, *number)).ok_or(NoRow::Exhausted)
     }
 }
 

@@ -54,8 +54,8 @@ impl RunFeeders {
     #[must_use]
     pub fn on_cluster(scenario: &Scenario, assignment: &Assignment, worker: &Arc<dyn WorkerLink>) -> Self {
         let new = |(number, feeder)| {
-            let plan = DrawPlan::of(scenario, number, assignment);
-            RunFeeder::new(number, feeder, Source::of(assignment), plan, Some(Arc::clone(worker)))
+            let plan = DrawPlan::new(scenario, number, assignment);
+            RunFeeder::new(number, feeder, Source::from_assignment(assignment), plan, Some(Arc::clone(worker)))
         };
         Self { feeders: scenario.feeders.iter().enumerate().map(new).collect() }
     }

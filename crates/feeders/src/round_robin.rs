@@ -31,7 +31,7 @@ impl DrawPlan {
         Self { leased_draws: None, rotation: Rotation::even(feeder.table.rows(), 0, 1), repeat_after: REPEAT_AFTER }
     }
 
-    pub(crate) fn of(scenario: &Scenario, number: usize, assignment: &Assignment) -> Self {
+    pub(crate) fn new(scenario: &Scenario, number: usize, assignment: &Assignment) -> Self {
         let feeder = &scenario.feeders[number];
         let (rows, position, workers) = (feeder.table.rows(), assignment.position as u64, assignment.workers as u64);
         let rotation = Rotation::even(rows, position, workers);

@@ -41,7 +41,7 @@ pub enum Source {
 impl Source {
     /// That of a worker of a cluster.
     #[must_use]
-    pub fn of(assignment: &Assignment) -> Self {
+    pub fn from_assignment(assignment: &Assignment) -> Self {
         if assignment.shares_rows { Self::Exchanges { position: assignment.position } } else { Self::Leases }
     }
 }

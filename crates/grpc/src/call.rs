@@ -365,7 +365,7 @@ impl Call {
         let headers = &self.metadata.headers;
         if status != 200 {
             let of_http = || Status { code: Code::of_http(status), message: format!("HTTP status {status}") };
-            return Ok(Some(Status::of(headers).filter(|status| status.code != Code::Ok).unwrap_or_else(of_http)));
+            return Ok(Some(Status::parse(headers).filter(|status| status.code != Code::Ok).unwrap_or_else(of_http)));
         }
         let content_type = headers.get(CONTENT_TYPE).map_or(&[][..], |value| value.as_bytes());
         if !content_type.starts_with(b"application/grpc") && !headers.contains_key("grpc-status") {
@@ -408,7 +408,7 @@ impl Call {
         let is_trailers_only = trailers.is_none() && self.content_bytes == 0;
         self.metadata.trailers = trailers.unwrap_or_default();
         let fields = if is_trailers_only { &self.metadata.headers } else { &self.metadata.trailers };
-        let status = Status::of(fields).ok_or_else(|| CallError::invalid("it ended without grpc-status"))?;
+        let status = Status::parse(fields).ok_or_else(|| CallError::invalid("it ended without grpc-status"))?;
         if status.code == Code::Ok && self.deframer.is_within_message() {
             return Err(CallError::invalid("it ended within a message"));
         }

@@ -95,7 +95,7 @@ impl Status {
     pub const OK: Self = Self { code: Code::Ok, message: String::new() };
 
     /// The status in trailers, or in the headers of a response that has nothing else.
-    pub(crate) fn of(fields: &HeaderMap) -> Option<Self> {
+    pub(crate) fn parse(fields: &HeaderMap) -> Option<Self> {
         let number = fields.get("grpc-status")?.to_str().ok().and_then(|text| text.parse::<usize>().ok());
         let code = number.and_then(|number| Code::ALL.get(number)).copied().unwrap_or(Code::Unknown);
         let message = fields.get("grpc-message").map(|text| percent_decode(text.as_bytes()).decode_utf8_lossy());

@@ -145,7 +145,7 @@ async fn look_up(name: &str) -> Result<Rc<[IpAddr]>, HttpError> {
 }
 
 fn failure(name: &str, error: &io::Error) -> HttpError {
-    if let Some(fault) = GeneratorFault::of(error) {
+    if let Some(fault) = GeneratorFault::from_error(error) {
         return HttpError::Generator(fault);
     }
     // The standard library gives the resolver's answer as text only.

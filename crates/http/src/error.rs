@@ -187,13 +187,13 @@ impl GeneratorFault {
         match error.kind() {
             io::ErrorKind::AddrNotAvailable => Some(Self::SourceAddress),
             io::ErrorKind::AddrInUse => Some(Self::LocalPorts),
-            _ => Self::of(error),
+            _ => Self::from_error(error),
         }
     }
 
     /// Whether an error of the operating system is about this machine.
     #[must_use]
-    pub fn of(error: &io::Error) -> Option<Self> {
+    pub fn from_error(error: &io::Error) -> Option<Self> {
         Some(match Errno::from_raw(error.raw_os_error()?) {
             Errno::EMFILE => Self::FilesOfProcess,
             Errno::ENFILE => Self::FilesOfSystem,
@@ -236,7 +236,7 @@ impl HttpError {
     /// From an error of a socket.
     #[must_use]
     pub fn from_io(error: &io::Error) -> Self {
-        if let Some(fault) = GeneratorFault::of(error) {
+        if let Some(fault) = GeneratorFault::from_error(error) {
             return Self::Generator(fault);
         }
         match error.kind() {

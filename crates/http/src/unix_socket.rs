@@ -24,7 +24,7 @@ pub(super) async fn connect(path: &str) -> Result<TcpStream, HttpError> {
     let stream = connected.and_then(|stream| TcpStream::from_std(OwnedFd::from(stream.into_std()?).into()));
     stream.map_err(|error| match error.kind() {
         io::ErrorKind::ConnectionRefused => HttpError::ConnectionRefused,
-        kind => GeneratorFault::of(&error)
+        kind => GeneratorFault::from_error(&error)
             .map_or_else(|| HttpError::Io(format!("Unix socket {path}: {kind}").into()), HttpError::Generator),
     })
 }

@@ -307,7 +307,7 @@ impl Translator<'_> {
             return None;
         }
         if steps.is_empty() {
-            steps.push(Step::of(Action::Wait(NO_WAIT.to_owned())));
+            steps.push(Step::new(Action::Wait(NO_WAIT.to_owned())));
         }
         Some(Task { comments: self.take_comments(), name, tags, steps, ..Task::default() })
     }
@@ -344,7 +344,7 @@ impl Translator<'_> {
         if set.tasks.iter().any(|task| !task.tags.is_empty()) {
             self.note_at(node, "`on_start` and `on_stop` of this set are tasks without tags, which --tags leaves out");
         }
-        on_stop.push(Step::of(Action::Interrupt));
+        on_stop.push(Step::new(Action::Interrupt));
         let hook = |name: &str, steps: Vec<Step>| {
             (!steps.is_empty()).then(|| Task { name: name.to_owned(), steps, ..Task::default() })
         };

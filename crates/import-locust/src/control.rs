@@ -105,7 +105,7 @@ impl<'t> Translator<'t> {
         };
         let variable = self.new_variable(hint);
         for ((branch, _), json) in sides.into_iter().filter(|(_, value)| value.is_some()).zip(jsons) {
-            branch.steps.push(Step::of(Action::Set(variable.clone(), json)));
+            branch.steps.push(Step::new(Action::Set(variable.clone(), json)));
         }
         Value::variable(variable, kind)
     }
@@ -174,7 +174,7 @@ impl<'t> Translator<'t> {
                 self.roll_back(&checkpoint);
                 continue;
             }
-            steps.extend(updates.into_iter().map(|(variable, json)| Step::of(Action::Set(variable, json))));
+            steps.extend(updates.into_iter().map(|(variable, json)| Step::new(Action::Set(variable, json))));
             self.bindings.extend(at_start.into_iter().filter(|(key, _)| carried.contains_key(key)));
             if !steps.is_empty() {
                 self.steps.push(Step { comments, action: Action::Repeat(count, steps) });

@@ -114,7 +114,7 @@ impl Translator<'_> {
                     Value::Uniform(low, high) => Action::Wait(seconds_range(*low, *high)),
                     // `wait` takes no template.
                     Value::Computed(whole) if whole.kind == Kind::Int => {
-                        Action::Repeat(self.template(time)?, vec![Step::of(Action::Wait(seconds(1.0)))])
+                        Action::Repeat(self.template(time)?, vec![Step::new(Action::Wait(seconds(1.0)))])
                     }
                     _ => Action::Wait(seconds(time.as_f64()?)),
                 };

@@ -176,7 +176,7 @@ impl<'t> Translator<'t> {
             Some(false) => self.emit(fail),
             None => {
                 let code = self.code(&condition.negate())?;
-                self.emit(Action::If(without_parentheses(&code).to_owned(), vec![Step::of(fail)], Vec::new()));
+                self.emit(Action::If(without_parentheses(&code).to_owned(), vec![Step::new(fail)], Vec::new()));
             }
         }
         Some(())

@@ -110,7 +110,7 @@ pub fn import_with(
     read_file: &ReadFile<'_>,
 ) -> Result<Imported, ImportError> {
     let refused = |at, message: String| {
-        let mut problems = Problems::of(file);
+        let mut problems = Problems::new(file);
         problems.add(at, "", message);
         ImportError::Problems(problems.in_order())
     };
@@ -123,7 +123,7 @@ pub fn import_with(
         let mut document = parse(file, text)?;
         let tool = match tool {
             Some(tool) => tool,
-            None => tool::of(&document).map_err(|reason| refused(Position::START, reason))?,
+            None => tool::detect(&document).map_err(|reason| refused(Position::START, reason))?,
         };
         let (draft, irrelevant) = match tool {
             Tool::Har => (har::draft(&document, options, &mut notes).map_err(nothing)?, har::IRRELEVANT),
@@ -131,7 +131,7 @@ pub fn import_with(
                 let files = openapi::load_files(&mut document, file, text, read_file, &mut notes);
                 (openapi::draft(&document, &files, &mut notes).map_err(nothing)?, openapi::IRRELEVANT)
             }
-            // `tool::of` never names Locust, whose files are no documents.
+            // `tool::detect` never names Locust, whose files are no documents.
             Tool::Postman | Tool::Locust => {
                 (postman::draft(file, &document, &options.environments, &mut notes)?, postman::IRRELEVANT)
             }
@@ -155,7 +155,7 @@ pub fn import_with(
 
 /// Parses JSON or YAML.
 fn parse(file: &str, text: &str) -> Result<Node, ImportError> {
-    let mut problems = Problems::of(file);
+    let mut problems = Problems::new(file);
     let format = if text.trim_start().starts_with(['{', '[']) { Format::Json } else { Format::Yaml };
     match read_up_to(&Source { name: file, text, format }, IMPORT_BYTES_MAX, &mut problems) {
         Some(document) if problems.is_empty() => Ok(document.into()),

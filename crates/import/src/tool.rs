@@ -32,7 +32,7 @@ impl Tool {
 ///
 /// # Errors
 /// Why it is of none that is known.
-pub(crate) fn of(document: &Node) -> Result<Tool, String> {
+pub(crate) fn detect(document: &Node) -> Result<Tool, String> {
     let has = |key| document.field(key).is_some();
     if document.path(&["log", "entries"]).is_some() {
         Ok(Tool::Har)

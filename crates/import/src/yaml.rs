@@ -195,7 +195,7 @@ mod tests {
             "a: b": 1.5, "5": true, "": "", "<<": "x", "- x": 1
         });
         let text = document(&Yaml::Value(value.clone()));
-        let mut problems = Problems::of("test");
+        let mut problems = Problems::new("test");
         let node = read(&Source { name: "test", text: &text, format: Format::Yaml }, &mut problems);
         assert!(problems.is_empty(), "{:#?}\n{text}", problems.in_order());
         assert_eq!(Node::from(node.expect("a document")).json(), value, "{text}");

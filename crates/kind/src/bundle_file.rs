@@ -50,7 +50,7 @@ impl LargeFile {
         let mut chunked = ChunkedFile { bytes: 0, chunks: Vec::new() };
         while (&mut file).take(limits::CHUNK_BYTES as u64).read_to_end(&mut chunk)? > 0 {
             chunked.bytes += chunk.len() as u64;
-            chunked.chunks.push(ChunkHash::of(&chunk));
+            chunked.chunks.push(ChunkHash::compute(&chunk));
             chunk.clear();
         }
         Ok(Self { content: Content::File(path.to_owned()), chunked })
@@ -58,7 +58,7 @@ impl LargeFile {
 
     /// One that exists only in memory.
     pub fn of_bytes(bytes: Vec<u8>) -> Self {
-        Self { chunked: ChunkedFile::of(&bytes), content: Content::Memory(FileContent(bytes.into())) }
+        Self { chunked: ChunkedFile::from_content(&bytes), content: Content::Memory(FileContent(bytes.into())) }
     }
 
     /// Reads one of its chunks again.
@@ -76,7 +76,7 @@ impl LargeFile {
         let path = file.display();
         let unread = |error: io::Error| io::Error::new(error.kind(), format!("{path}: {error}"));
         File::open(file).and_then(|file| file.read_exact_at(&mut content, before)).map_err(unread)?;
-        if self.chunked.chunks.get(at) == Some(&ChunkHash::of(&content)) {
+        if self.chunked.chunks.get(at) == Some(&ChunkHash::compute(&content)) {
             return Ok(content);
         }
         Err(io::Error::other(format!("{path} has changed since it was read; start again")))
@@ -124,7 +124,7 @@ impl Files {
             self.inline_bytes.set(inline_bytes);
             self.inline.borrow_mut().insert(name.into(), FileContent(content.clone().into()));
         } else {
-            let chunked = ChunkedFile::of(&content);
+            let chunked = ChunkedFile::from_content(&content);
             self.large.borrow_mut().insert(name.into(), LargeFile { content: Content::File(path), chunked });
         }
         Ok(content)
@@ -170,7 +170,7 @@ impl Notes {
 
 /// The value of a variable of the environment that a scenario names in place of a data file.
 pub fn environment(name: &str) -> Option<io::Result<Vec<u8>>> {
-    let variable = EnvironmentVariable::of(name)?;
+    let variable = EnvironmentVariable::parse(name)?;
     let value = std::env::var_os(variable.name).map(OsString::into_encoded_bytes);
     Some(value.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "it is not set")))
 }

@@ -20,7 +20,7 @@ pub struct ChosenClasses {
 impl ChosenClasses {
     /// The choices of a shape among the classes of a run, which have these names and weights; `None` if it makes none.
     #[must_use]
-    pub fn of(shape: &Shape, plan: &Plan, names: &[Arc<str>], shares: &[ClassShare]) -> Option<Self> {
+    pub fn new(shape: &Shape, plan: &Plan, names: &[Arc<str>], shares: &[ClassShare]) -> Option<Self> {
         let (mut starts_at_us, mut choices) = (0_u64, Vec::new());
         for stage in &shape.stages {
             let share = |(name, share): (&Arc<str>, &ClassShare)| {
@@ -67,7 +67,7 @@ mod tests {
         let plan = plan.edited(30_000_000, 6, rate);
         let names: [Arc<str>; 3] = ["A", "B", "C"].map(Arc::from);
         let shares = [ClassShare { fixed_count: 0, weight_milli: 1_000 }; 3];
-        let chosen = ChosenClasses::of(&shape, &plan, &names, &shares).expect("choices");
+        let chosen = ChosenClasses::new(&shape, &plan, &names, &shares).expect("choices");
         let at = |now_us: u64, users: std::ops::Range<u64>| -> Vec<_> {
             users.map(|user| chosen.class_of(user, now_us)).collect()
         };

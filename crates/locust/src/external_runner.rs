@@ -124,7 +124,7 @@ impl ExternalRunner for LocustRunner {
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
         let stop_timeout = Duration::from_millis(assignment.stop_timeout_ms).max(STOP_GRACE);
         let plan = &assignment.plan;
-        let chosen = shape.and_then(|shape| ChosenClasses::of(&shape, plan, &classes, &assignment.shares));
+        let chosen = shape.and_then(|shape| ChosenClasses::new(&shape, plan, &classes, &assignment.shares));
         settings.retain(|settings| classes.iter().any(|class| **class == *settings.class));
         let host = common_host(&settings);
         options.extend(options_of_run(plan, host.as_deref()));

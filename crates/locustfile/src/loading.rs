@@ -48,7 +48,7 @@ pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Con
         outline: OutlineRequest {
             arguments: Some(options.of_locustfile.clone()),
             contested: options.contested.clone(),
-            ..questions::of(&options.params, &options.selection())
+            ..questions::build_request(&options.params, &options.selection())
         },
     };
     with_classes(request).map_err(|error| with_places(&error, &options.unknown_keys))

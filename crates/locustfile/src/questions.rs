@@ -20,7 +20,7 @@ pub(super) fn seconds(run_time: Option<Duration>) -> Option<u64> {
 }
 
 /// What is asked of a locustfile for a run with these parameters and this selection. Nobody says arguments yet.
-pub(super) fn of(params: &RunParams, selection: &BundleSelection) -> OutlineRequest {
+pub(super) fn build_request(params: &RunParams, selection: &BundleSelection) -> OutlineRequest {
     let run_time = seconds(params.run_time);
     let tags = |tags: &[String]| if tags.is_empty() { Value::Null } else { json!(tags) };
     // A form and Locust's command line have different names for the users.

@@ -49,7 +49,7 @@ pub(crate) fn for_request(bundle: Arc<Bundle>, start: &StartRun, is_hosted: bool
         outline.set_options(&start.options).with_context(|| name.to_string())?;
     }
     outline.choose_shape(chosen).with_context(|| name.to_string())?;
-    let mut options = questions::of(&start.params, &bundle.selection).options;
+    let mut options = questions::build_request(&start.params, &bundle.selection).options;
     if start.params.run_time.is_none() {
         // As in Locust, the shape of a run without one sees that of the command line.
         options.remove(RUN_TIME);

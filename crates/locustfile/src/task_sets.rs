@@ -53,7 +53,7 @@ mod tests {
         let outline: Outline = serde_json::from_value(json!({"version": "2.47.0", "classes": classes})).expect("one");
         let scenario = select_classes(&outline, "l.py", &BundleSelection::default()).expect("a scenario").scenario;
         assert!(scenario.classes.iter().all(UserClass::is_native));
-        let ratios = Ratios::of(&scenario, &shares_by_weight(&scenario)).to_json();
+        let ratios = Ratios::compute(&scenario, &shares_by_weight(&scenario)).to_json();
         let within = |look: f64, buy: f64| json!({"look": {"ratio": look}, "buy": {"ratio": buy}});
         let of_a = |tree: &str| ratios[tree]["A"]["tasks"].clone();
         let per_class = json!({"Buying": {"ratio": 0.5, "tasks": within(0.75, 0.25)}, "home": {"ratio": 0.5}});

@@ -40,7 +40,7 @@ impl FileKind for LocustfileKind {
 
     fn check(&self, file: &Path, python: Option<&Path>) -> anyhow::Result<Checked> {
         let all = BundleSelection::default();
-        let outline = loading::inspect(file, python, questions::of(&RunParams::default(), &all))?;
+        let outline = loading::inspect(file, python, questions::build_request(&RunParams::default(), &all))?;
         if let Some(problem) = outline.broken_shape() {
             bail!("{}: {problem}", file.display());
         }

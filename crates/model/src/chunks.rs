@@ -19,7 +19,7 @@ pub struct ChunkHash([u8; 32]);
 impl ChunkHash {
     /// That of a chunk with this content.
     #[must_use]
-    pub fn of(content: &[u8]) -> Self {
+    pub fn compute(content: &[u8]) -> Self {
         Self(Sha256::digest(content).into())
     }
 }
@@ -88,8 +88,8 @@ pub struct ChunkedFile {
 impl ChunkedFile {
     /// A file with this content.
     #[must_use]
-    pub fn of(content: &[u8]) -> Self {
-        Self { bytes: content.len() as u64, chunks: content.chunks(CHUNK_BYTES).map(ChunkHash::of).collect() }
+    pub fn from_content(content: &[u8]) -> Self {
+        Self { bytes: content.len() as u64, chunks: content.chunks(CHUNK_BYTES).map(ChunkHash::compute).collect() }
     }
 
     /// Whether it has as many chunks as a file of its size, and is not too large.
@@ -105,7 +105,7 @@ mod tests {
 
     #[test]
     fn a_hash_is_read_as_it_is_written_and_only_so() {
-        let hash = ChunkHash::of(b"abc");
+        let hash = ChunkHash::compute(b"abc");
         assert!(hash.to_string().starts_with("ba7816bf8f01cfea"), "{hash}");
         assert_eq!(hash.to_string().parse(), Ok(hash));
         assert_eq!(serde_json::from_str::<ChunkHash>(&format!("\"{hash}\"")).expect("a hash"), hash);
@@ -120,11 +120,11 @@ mod tests {
 
     #[test]
     fn a_file_has_as_many_chunks_as_its_size_says() {
-        let file = ChunkedFile::of(&vec![7; 2 * CHUNK_BYTES + 1]);
+        let file = ChunkedFile::from_content(&vec![7; 2 * CHUNK_BYTES + 1]);
         assert_eq!((file.chunks.len(), file.is_sound()), (3, true));
         assert_eq!(file.chunks[0], file.chunks[1]);
         assert!(!ChunkedFile { bytes: 1, ..file.clone() }.is_sound());
         assert!(!ChunkedFile { bytes: u64::MAX, ..file }.is_sound());
-        assert!(ChunkedFile::of(b"").is_sound());
+        assert!(ChunkedFile::from_content(b"").is_sound());
     }
 }

@@ -20,7 +20,7 @@ pub struct EnvironmentVariable<'t> {
 impl<'t> EnvironmentVariable<'t> {
     /// The variable that a whole text stands for.
     #[must_use]
-    pub fn of(text: &'t str) -> Option<Self> {
+    pub fn parse(text: &'t str) -> Option<Self> {
         Self::named(text.strip_prefix("${")?.strip_suffix('}')?)
     }
 
@@ -75,14 +75,14 @@ mod tests {
 
     #[test]
     fn a_variable_is_all_of_a_text() {
-        let of = |text| EnvironmentVariable::of(text).map(|variable| (variable.name, variable.default));
+        let of = |text| EnvironmentVariable::parse(text).map(|variable| (variable.name, variable.default));
         assert_eq!(of("${SHOP_USER}"), Some(("SHOP_USER", None)));
         assert_eq!(of("${URL:-http://x/{a}}"), Some(("URL", Some("http://x/{a}"))));
         assert_eq!(of("${A:-}"), Some(("A", Some(""))));
         for text in ["$A", "${}", "${1A}", "a${A}", "${A} ", "${A-b}", "{{ A }}", "${A}${B}"] {
             assert_eq!(of(text), None, "{text}");
         }
-        assert_eq!(EnvironmentVariable::of("${A:-b}").map(|variable| variable.key()).as_deref(), Some("${A}"));
+        assert_eq!(EnvironmentVariable::parse("${A:-b}").map(|variable| variable.key()).as_deref(), Some("${A}"));
     }
 
     #[test]

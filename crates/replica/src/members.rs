@@ -90,10 +90,10 @@ impl MemberNames {
 
     /// What cannot be read names nobody: the group works without names.
     pub(super) fn decode(bytes: &[u8]) -> Self {
-        Self::of(rmp_serde::from_slice::<Vec<NamedMember>>(bytes).unwrap_or_default())
+        Self::new(rmp_serde::from_slice::<Vec<NamedMember>>(bytes).unwrap_or_default())
     }
 
-    pub(super) fn of(members: Vec<NamedMember>) -> Self {
+    pub(super) fn new(members: Vec<NamedMember>) -> Self {
         Self(members.into_iter().map(|member| (member.id.0, member.name)).collect())
     }
 

@@ -23,5 +23,5 @@ pub(super) fn encode(names: &MemberNames, state: &[u8]) -> Bytes {
 /// The parts of a snapshot's data; `None` if it is none.
 pub(super) fn decode(data: &[u8]) -> Option<(MemberNames, Bytes)> {
     let body: Body = rmp_serde::from_slice(data).ok()?;
-    Some((MemberNames::of(body.members), body.state.into()))
+    Some((MemberNames::new(body.members), body.state.into()))
 }

@@ -72,7 +72,7 @@ impl Stored {
     #[must_use]
     pub fn begun_anew(founder: &NamedMember, index: u64, term: u64, state: &[u8]) -> Self {
         let (index, term) = (index.max(1), term.max(FOUNDING_TERM));
-        let names = MemberNames::of(vec![founder.clone()]);
+        let names = MemberNames::new(vec![founder.clone()]);
         let conf_state = ConfState { voters: vec![founder.id.0], ..ConfState::default() };
         let snapshot = StoredSnapshot { index, term, conf_state, data: snapshots::encode(&names, state) };
         let hard_state = HardState { term, commit: index, ..HardState::default() };

@@ -59,7 +59,7 @@ enum Figure {
 impl Comparison {
     /// Compares a run with one before it. `tolerance` is a share: 0.1 lets figures be a tenth worse.
     #[must_use]
-    pub fn of(base: &RunView, new: &RunView, tolerance: f64) -> Self {
+    pub fn between(base: &RunView, new: &RunView, tolerance: f64) -> Self {
         let mut lines = lines(Some(&base.total), Some(&new.total), tolerance);
         for line in &base.endpoints {
             lines.extend(self::lines(Some(line), same(&new.endpoints, line), tolerance));
@@ -151,7 +151,7 @@ fn lines(base: Option<&EndpointView>, new: Option<&EndpointView>, tolerance: f64
     let name = base.or(new).map(|line| format!("{} {}", line.method, line.name)).unwrap_or_default();
     let endpoint = name.trim().replace(char::is_control, "?");
     let line = |figure: Figure| {
-        let values = [base, new].map(|line| line.and_then(|line| figure.of(line)));
+        let values = [base, new].map(|line| line.and_then(|line| figure.measure(line)));
         let is_chance = base.zip(new).is_some_and(|(base, new)| figure.may_be_chance(base, new, tolerance));
         let is_worse = figure.is_worse(values, tolerance);
         let is_regression = is_worse && !is_chance && !figure.is_small(values);
@@ -186,7 +186,7 @@ impl Line {
 }
 
 impl Figure {
-    fn of(self, line: &EndpointView) -> Option<f64> {
+    fn measure(self, line: &EndpointView) -> Option<f64> {
         match self {
             Self::P50 | Self::P95 | Self::P99 => line.latency.quantile_us(self.quantile()?).map(|us| us as f64),
             Self::FailRatio => (line.requests > 0).then(|| line.fail_ratio()),
@@ -206,7 +206,7 @@ impl Figure {
     /// Whether two runs of the same target may well differ as much in a percentile. Beyond the percentile of the first run,
     /// with the tolerance, the second one is expected to have no greater share of its requests than the first.
     fn may_be_chance(self, base: &EndpointView, new: &EndpointView, tolerance: f64) -> bool {
-        let Some((quantile, base_us)) = self.quantile().zip(self.of(base)) else { return false };
+        let Some((quantile, base_us)) = self.quantile().zip(self.measure(base)) else { return false };
         let limit_us = base_us * (1.0 + tolerance);
         let slower = new.latency.buckets().filter(|(_, highest_us, _)| *highest_us as f64 > limit_us);
         let slower = slower.map(|(_, _, count)| count as f64).sum::<f64>();

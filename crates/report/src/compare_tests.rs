@@ -17,7 +17,7 @@ fn one(latency_us: u64, failures: usize, seconds: f64) -> RunView {
 }
 
 fn worse(base: &RunView, new: &RunView) -> Vec<(String, &'static str)> {
-    let comparison = Comparison::of(base, new, 0.1);
+    let comparison = Comparison::between(base, new, 0.1);
     let worse = comparison.lines.iter().filter(|line| line.is_regression && line.endpoint != "Aggregated");
     worse.map(|line| (line.endpoint.clone(), line.figure.name())).collect()
 }
@@ -25,16 +25,16 @@ fn worse(base: &RunView, new: &RunView) -> Vec<(String, &'static str)> {
 #[test]
 fn a_run_is_no_worse_than_itself() {
     for view in [small(), empty(), crate::sample_view::hostile()] {
-        let comparison = Comparison::of(&view, &view, 0.0);
+        let comparison = Comparison::between(&view, &view, 0.0);
         assert!(!comparison.has_regressed(), "{}", comparison.to_text());
     }
 }
 
 #[test]
 fn a_run_without_requests_is_nothing_to_compare_with() {
-    let comparison = Comparison::of(&empty(), &small(), 0.1);
+    let comparison = Comparison::between(&empty(), &small(), 0.1);
     assert!(comparison.has_no_base() && comparison.to_text().ends_with("there is nothing to compare B with\n"));
-    assert!(!Comparison::of(&small(), &empty(), 0.1).has_no_base());
+    assert!(!Comparison::between(&small(), &empty(), 0.1).has_no_base());
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn only_what_is_worse_beyond_the_tolerance_counts() {
 
 #[test]
 fn a_tolerance_is_shown_as_it_was_given() {
-    let text = Comparison::of(&small(), &small(), 0.07).to_text();
+    let text = Comparison::between(&small(), &small(), 0.07).to_text();
     assert!(text.ends_with("worse by more than 7 %\n"), "{text}");
 }
 
@@ -65,7 +65,7 @@ fn few_requests_count_if_each_is_slower_than_all_before() {
 #[test]
 fn noise_never_counts() {
     assert_eq!(worse(&one(400, 0, 60.0), &one(900, 0, 60.0)), [], "half a millisecond");
-    let text = Comparison::of(&one(400, 0, 60.0), &one(900, 0, 60.0), 0.1).to_text();
+    let text = Comparison::between(&one(400, 0, 60.0), &one(900, 0, 60.0), 0.1).to_text();
     assert_eq!(text.matches("+125.0 %  noise\n").count(), 6, "it says why that much does not count: {text}");
     assert_eq!(worse(&one(400, 0, 60.0), &one(2_400, 0, 60.0)).len(), 3);
     let rare = |failures| run(1, vec![endpoint("GET", "/", &[1_000; 5_000], failures, 60.0)]);
@@ -101,7 +101,7 @@ fn a_comparison_is_a_table() {
         0xb,
         vec![endpoint("GET", "/", &[150_000; 1_000], 5, 60.0), endpoint("POST", "/basket", &[2_500; 100], 0, 60.0)],
     );
-    let comparison = Comparison::of(&base, &new, 0.1);
+    let comparison = Comparison::between(&base, &new, 0.1);
     assert_eq!(
         comparison.to_text(),
         "\

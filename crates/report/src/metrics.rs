@@ -23,7 +23,7 @@ pub(crate) struct Figures {
 }
 
 impl Figures {
-    pub(crate) fn of(values: &MetricValues) -> Self {
+    pub(crate) fn from_values(values: &MetricValues) -> Self {
         let (sum, min, mean, max) = (Some(values.sum()), values.min(), values.mean(), values.max());
         let none = Self { value: None, sum: None, min: None, mean: None, max: None };
         match values.kind() {
@@ -46,7 +46,7 @@ pub(crate) fn rows(view: &RunView) -> Vec<Vec<String>> {
         let text = |number: Option<Fixed>, scale: i128| {
             number.map_or_else(String::new, |number| Fixed(number.0.saturating_mul(scale)).to_string())
         };
-        let Figures { value, sum, min, mean, max } = Figures::of(values);
+        let Figures { value, sum, min, mean, max } = Figures::from_values(values);
         let [p50, p90, p95, p99] = [50_000, 90_000, 95_000, 99_000].map(|at| values.percentile(at));
         let mut row = [name, values.kind().as_str(), unit].map(str::to_owned).to_vec();
         row.extend([values.count().to_string(), text(value, value_scale)]);

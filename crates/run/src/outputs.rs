@@ -117,9 +117,9 @@ pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
     });
     let users: Vec<f64> = users.collect();
     Some(if users.iter().any(|users| *users > 0.0) {
-        Ratios::of(scenario, &users)
+        Ratios::compute(scenario, &users)
     } else {
-        Ratios::of(scenario, &akrida_scenario::ratio::shares_by_weight(scenario))
+        Ratios::compute(scenario, &akrida_scenario::ratio::shares_by_weight(scenario))
     })
 }
 

@@ -34,7 +34,7 @@ enum Secret {
 
 /// The provenance of a run of this bundle, as far as the bundle tells it.
 pub(crate) fn record(bundle: &Bundle, params: &RunParams, is_hosted: bool) -> Provenance {
-    let version = Content::of(bundle).version();
+    let version = Content::from_bundle(bundle).version();
     let (public, secrets) = split_secrets(bundle, version);
     let recipe = Recipe {
         outline: public.kind.has_outline().then(|| Arc::clone(&public.text)),
@@ -76,7 +76,7 @@ pub struct Repeat {
 impl Repeat {
     /// That of a run with this specification.
     #[must_use]
-    pub fn of(spec: &RunSpec, state: &ClusterState) -> Self {
+    pub fn new(spec: &RunSpec, state: &ClusterState) -> Self {
         let source = spec.provenance.as_ref().and_then(|provenance| match &provenance.source {
             Source::Request => None,
             Source::Masters => state.scenario(),
@@ -99,7 +99,8 @@ impl Repeat {
         })?;
         let mut bundle = content.into_bundle(&recipe);
         let source = source.filter(|_| !recipe.secrets.is_empty() && !recipe.has_own_secrets);
-        let stored = source.map(|source| split_secrets(&source, Content::of(&source).version()).1).unwrap_or_default();
+        let stored =
+            source.map(|source| split_secrets(&source, Content::from_bundle(&source).version()).1).unwrap_or_default();
         let missing: Vec<_> = recipe.secrets.iter().filter(|name| !stored.contains_key(*name)).cloned().collect();
         ensure!(
             missing.is_empty(),
@@ -126,7 +127,7 @@ impl Repeat {
 /// A bundle without its secrets, and these. Secret options fit only the `version` of the code that defines them.
 fn split_secrets(bundle: &Bundle, version: Version) -> (Bundle, Secrets) {
     let mut public = bundle.clone();
-    let variables = public.files.extract_if(.., |name, _| EnvironmentVariable::of(name).is_some());
+    let variables = public.files.extract_if(.., |name, _| EnvironmentVariable::parse(name).is_some());
     let mut secrets: Secrets = variables.map(|(name, value)| (name, Secret::Variable(value))).collect();
     let of_classes = public.selection.changes.iter_mut().map(|change| (Some(change.class.clone()), &mut change.host));
     for (class, host) in of_classes.chain([(None, &mut public.selection.host)]) {

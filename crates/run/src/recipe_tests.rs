@@ -66,7 +66,7 @@ fn named(bundle: &Arc<Bundle>) -> StartRun {
 }
 
 fn repeat(spec: &RunSpec, source: Option<&Arc<Bundle>>) -> Result<RunSpec, String> {
-    let content = spec.bundle.as_deref().map(Content::of);
+    let content = spec.bundle.as_deref().map(Content::from_bundle);
     let stored = format!("{:?} {content:?}", spec.provenance);
     assert!(!stored.contains(SECRET) && !stored.contains("\"${PASSWORD}\": "), "{stored}");
     let repeat = Repeat { spec: RunSpec { bundle: None, ..spec.clone() }, content, source: source.cloned() };
@@ -124,7 +124,7 @@ fn a_locustfile_keeps_its_options_and_its_version_does_not_depend_on_them() {
     for key in [Value::Null, SECRET.into()] {
         let stored = locustfile(key.clone(), false);
         let spec = build(&StartRun { options: options.clone(), ..named(&stored) }).unwrap();
-        assert_eq!(spec.version(), Some(Content::of(&locustfile(Value::Null, false)).version()));
+        assert_eq!(spec.version(), Some(Content::from_bundle(&locustfile(Value::Null, false)).version()));
         assert_eq!(repeat(&spec, None).is_ok(), key.is_null());
         assert_eq!(repeat(&spec, Some(&stored)), Ok(spec));
     }
@@ -142,7 +142,7 @@ fn master_side_code_that_ran_needs_a_host_again() {
 #[test]
 fn a_run_whose_version_is_unknown_or_gone_is_not_repeated() {
     let spec = build(&named(&scenario_file("x"))).unwrap();
-    let reason = |spec: &RunSpec| Repeat::of(spec, &ClusterState::default()).into_start().unwrap_err().to_string();
+    let reason = |spec: &RunSpec| Repeat::new(spec, &ClusterState::default()).into_start().unwrap_err().to_string();
     assert!(reason(&spec).ends_with("of shop is no longer stored"), "{}", reason(&spec));
     assert!(reason(&RunSpec { provenance: None, ..spec }).contains("before all masters recorded versions"));
 }

@@ -35,7 +35,7 @@ pub struct ParsedBody<'a> {
 impl<'a> ParsedBody<'a> {
     /// The body of a response; nothing is parsed yet.
     #[must_use]
-    pub fn of(response: &ResponseView<'a>) -> Self {
+    pub fn new(response: &ResponseView<'a>) -> Self {
         Self {
             bytes: response.body,
             cut: response.body_cut,
@@ -171,7 +171,7 @@ impl<'a> ParsedBody<'a> {
         if self.cut {
             return None;
         }
-        JsonOutline::of(std::str::from_utf8(without_mark(self.bytes)).ok()?)
+        JsonOutline::parse(std::str::from_utf8(without_mark(self.bytes)).ok()?)
     }
 
     fn parse_json(&self) -> Result<JsonDocument, String> {

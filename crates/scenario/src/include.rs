@@ -28,7 +28,7 @@ pub(super) fn joined(mut document: Node, read_file: &ReadFile<'_>, problems: &mu
                     problems.add(at, "include", message);
                     break;
                 }
-                let mut own = Problems::of(&name);
+                let mut own = Problems::new(&name);
                 let part = read(&Source { name: &name, text: &text, format }, &mut own);
                 problems.append(own);
                 if let Some(part) = part {

@@ -51,7 +51,7 @@ fn expected_values(text: &str) -> usize {
 
 impl<'t> JsonOutline<'t> {
     /// Outlines a text; `None` if it is not JSON, or perhaps not.
-    pub(super) fn of(text: &'t str) -> Option<Self> {
+    pub(super) fn parse(text: &'t str) -> Option<Self> {
         u32::try_from(text.len()).ok()?;
         let bytes = text.as_bytes();
         let mut scan = Scan { values: Vec::with_capacity(expected_values(text)), has_escapes: false };

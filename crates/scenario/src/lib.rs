@@ -87,7 +87,7 @@ pub fn load_with_steps(
     step_kinds: &'static [step_kind::StepRegistration],
     read_file: &ReadFile<'_>,
 ) -> Result<Arc<model::Scenario>, Vec<Problem>> {
-    let mut problems = Problems::of(source.name);
+    let mut problems = Problems::new(source.name);
     let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let Some(document) = include::joined(document, read_file, &mut problems) else { return Err(problems.in_order()) };
     let outside = decode::DecodeContext {

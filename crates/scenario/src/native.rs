@@ -90,7 +90,7 @@ pub fn settings(
     register: RegisterFunctions,
     read_file: &ReadFile<'_>,
 ) -> Result<Settings, Vec<Problem>> {
-    let mut problems = Problems::of(source.name);
+    let mut problems = Problems::new(source.name);
     let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let outside =
         decode::DecodeContext { file: source.name, templates: Templates::new(register), step_kinds: &[], read_file };

@@ -31,7 +31,7 @@ impl Ratios {
     /// The ratios when the classes have these shares: numbers of users, or weights. A class without a share has 0; with
     /// no shares at all every class has 0.
     #[must_use]
-    pub fn of(scenario: &Scenario, shares: &[f64]) -> Self {
+    pub fn compute(scenario: &Scenario, shares: &[f64]) -> Self {
         let sum: f64 = shares.iter().sum();
         let share = |index: usize| if sum > 0.0 { shares.get(index).copied().unwrap_or(0.0) / sum } else { 0.0 };
         let tree = |multiplied: bool| {

@@ -46,7 +46,7 @@ mod tests {
                 _ => continue,
             };
             let text = std::fs::read_to_string(&path).expect("text");
-            let mut problems = Problems::of("example");
+            let mut problems = Problems::new("example");
             let node = read(&Source { name: "example", text: &text, format }, &mut problems).expect("a document");
             let document = json_of(&node);
             let errors: Vec<String> =

@@ -74,7 +74,7 @@ pub(crate) fn failures(check: &str, response: &Response) -> Vec<String> {
     let variables = minijinja::context! { id => 7, word => "two" };
     let renderer = Renderer { templates: &scenario.templates, variables: &variables };
     let view = response.view();
-    let body = ParsedBody::of(&view);
+    let body = ParsedBody::new(&view);
     let checks = &request(&scenario).checks;
     assert!(!checks.is_empty(), "{check}");
     checks.iter().filter_map(|check| check.evaluate(&view, &body, &renderer).err()).collect()
@@ -87,7 +87,7 @@ pub(crate) fn extracted(from: &str, response: &Response) -> Result<Value, String
 pub(crate) fn extracted_value(from: &str, response: &Response) -> Result<minijinja::Value, String> {
     let scenario = scenario(&format!("extract: {{ v: {from} }}"));
     let view = response.view();
-    request(&scenario).extracts[0].apply(&view, &ParsedBody::of(&view))
+    request(&scenario).extracts[0].apply(&view, &ParsedBody::new(&view))
 }
 
 const BODY: &str = r#"{"id": 7, "name": "one two", "items": [{"n": 1.0}, {"n": 2}], "none": null}"#;

@@ -107,7 +107,7 @@ users: { A: { tasks: { t: [ { log: '{{ users.name }}:{{ users[\"pass\"] }} {{ wo
     );
     let TaskBody::Steps(steps) = &scenario.classes[0].tasks.tasks[0].body else { panic!("steps") };
     let [Step::Log(line)] = steps.as_slice() else { panic!("one line") };
-    let row = |feeder: usize, number| Row::of(&scenario.feeders[feeder].table, number).unwrap().into_value();
+    let row = |feeder: usize, number| Row::find(&scenario.feeders[feeder].table, number).unwrap().into_value();
     let variables = Value::from_pairs([("users", row(0, 1)), ("words", row(1, 0))]);
     let renderer = Renderer { templates: &scenario.templates, variables: &variables };
     assert_eq!(renderer.text(line).unwrap(), "bo:b2 2");
@@ -244,7 +244,7 @@ fn an_ambiguous_file_is_refused_with_the_key_that_makes_it_load() {
         )
     };
     let first_name = |feeder: &str| {
-        Row::of(&scenario(&text(feeder)).feeders[0].table, 0).unwrap().value("name").unwrap().to_string()
+        Row::find(&scenario(&text(feeder)).feeders[0].table, 0).unwrap().value("name").unwrap().to_string()
     };
     for (file, key, value, name) in [
         ("titled.csv", "header_line", "2", "ann"),
@@ -273,7 +273,7 @@ fn rows_of_units_and_totals_get_a_warning() {
 #[test]
 fn long_integers_of_json_keep_their_digits() {
     let scenario = scenario("data: { a: long.jsonl }\nusers: { A: { tasks: { t: / } } }");
-    let row = Row::of(&scenario.feeders[0].table, 0).unwrap();
+    let row = Row::find(&scenario.feeders[0].table, 0).unwrap();
     let values = ["id", "all", "zip"].map(|column| row.value(column).unwrap().to_string());
     assert_eq!(values, ["123456789012345678901234567890", "[18446744073709551617]", "007"]);
 }

@@ -223,7 +223,7 @@ fn classes_that_spawn_nobody_are_refused() {
 
 #[test]
 fn ratios_are_trees_as_in_locust() {
-    let ratios = Ratios::of(&scenario(), &[6.0, 2.0, 0.0]).to_json();
+    let ratios = Ratios::compute(&scenario(), &[6.0, 2.0, 0.0]).to_json();
     assert_eq!(
         ratios,
         json!({
@@ -243,7 +243,7 @@ fn ratios_are_trees_as_in_locust() {
             },
         })
     );
-    let nobody = Ratios::of(&scenario(), &[0.0, 0.0, 0.0]);
+    let nobody = Ratios::compute(&scenario(), &[0.0, 0.0, 0.0]);
     assert!(nobody.per_class.iter().all(|class| class.ratio == 0.0));
     assert_eq!(nobody.per_class[0].tasks.as_ref().unwrap()[0].ratio, 0.75);
 }
@@ -258,7 +258,7 @@ fn shares_without_a_number_of_users_are_the_weights() {
 #[test]
 fn fixed_counts_take_their_users_before_the_weights_share_the_rest() {
     let ratios = |scenario: &Scenario, users| -> Vec<f64> {
-        let ratios = Ratios::of(scenario, &shares_in_run(scenario, users));
+        let ratios = Ratios::compute(scenario, &shares_in_run(scenario, users));
         ratios.total.iter().map(|class| class.ratio).collect()
     };
     assert_eq!(ratios(&scenario(), 10), [0.6, 0.2, 0.2]);

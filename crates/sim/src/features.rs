@@ -31,7 +31,7 @@ pub(crate) struct AutostartOptions {
 
 impl Features {
     /// The features of a seed with so many workers.
-    pub(crate) fn of(seed: u64, workers: usize) -> Self {
+    pub(crate) fn from_seed(seed: u64, workers: usize) -> Self {
         let mut random = Rng::with_seed(seed ^ SALT);
         let max_wait = random.bool().then(|| Duration::from_secs(random.u64(2..20)));
         let options = AutostartOptions { expect_workers: random.usize(1..=workers), max_wait };

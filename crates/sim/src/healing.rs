@@ -255,7 +255,7 @@ impl World {
         if run.plan().arrivals().is_some() {
             return self.serves_arrivals(run);
         }
-        (0..run.plan().last_target()).all(|user| self.oracle.slots.of(run.id(), user).len() == 1)
+        (0..run.plan().last_target()).all(|user| self.oracle.slots.find_runners(run.id(), user).len() == 1)
     }
 
     /// Whether every slot is where it stays, and whoever has slots has served an arrival since this stage began.

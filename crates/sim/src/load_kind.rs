@@ -24,7 +24,7 @@ pub(crate) struct LoadKind {
 impl LoadKind {
     /// The kind of a seed. It has random numbers of its own, so that nothing else in a seed depends on whether there
     /// are kinds.
-    pub(crate) fn of(seed: u64) -> Self {
+    pub(crate) fn from_seed(seed: u64) -> Self {
         let mut random = Rng::with_seed(seed ^ SALT);
         let late = if random.bool() { LatePolicy::Queue } else { LatePolicy::Drop };
         let late = (random.u32(..5) == 0).then_some(late);

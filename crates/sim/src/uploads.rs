@@ -30,7 +30,7 @@ impl Upload {
     }
 
     fn chunks(&self) -> Vec<ChunkHash> {
-        self.contents.iter().map(|content| ChunkHash::of(content)).collect()
+        self.contents.iter().map(|content| ChunkHash::compute(content)).collect()
     }
 
     /// A scenario that names the file.

@@ -108,7 +108,7 @@ impl World {
         let masters = some_masters(&mut random, count);
         let workers = some_workers(&mut random);
         let mut world = Self {
-            features: Features::of(seed, workers.len()),
+            features: Features::from_seed(seed, workers.len()),
             schedule: Schedule::default(),
             network: Network::good(),
             links: Links::default(),
@@ -122,7 +122,7 @@ impl World {
             oracle: Oracle::default(),
             settings: some_settings(seed, &mut random),
             pace: Intensity::some(&mut random),
-            load_kind: LoadKind::of(seed),
+            load_kind: LoadKind::from_seed(seed),
             stage: Stage::Chaos,
             bug,
             last_batch: None,

@@ -24,7 +24,7 @@ impl<'a> Capacity<'a> {
     /// For the run behind so many queued ones.
     fn behind(state: &'a ClusterState, queued: usize) -> Self {
         let occupancy = state.occupancy();
-        let free = state.selected(&[]).filter(|(id, worker)| occupancy.is_free(id, worker)).collect();
+        let free = state.select_workers(&[]).filter(|(id, worker)| occupancy.is_free(id, worker)).collect();
         let mut capacity = Self { state, free, ahead: state.active_runs().map(|run| run.spec()).collect() };
         state.queue().take(queued).for_each(|entry| capacity.reserve(&entry.spec));
         capacity
@@ -38,7 +38,7 @@ impl<'a> Capacity<'a> {
     /// The participants that a run gets now.
     fn allocate(&self, spec: &RunSpec) -> Result<Vec<Participant>, Refusal> {
         let policy = &spec.distribution;
-        let connected = self.state.selected(&policy.select_tags).count() as u64;
+        let connected = self.state.select_workers(&policy.select_tags).count() as u64;
         let needed = policy.workers.map_or(connected, |workers| workers.max(1).into());
         let mut chosen: Vec<_> = self.free.iter().filter(|(_, worker)| policy.selects(worker)).collect();
         let free = chosen.len() as u64;

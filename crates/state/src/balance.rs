@@ -87,7 +87,7 @@ impl ClusterState {
             known.is_some_and(|state| !matches!(state, ParticipantState::Lost(_)))
         };
         let occupancy = self.occupancy();
-        let selected = self.selected(&run.spec.distribution.select_tags);
+        let selected = self.select_workers(&run.spec.distribution.select_tags);
         let free = selected.filter(|(id, worker)| occupancy.is_available_to(run, id, worker));
         let held = run.participants.iter().filter(|known| known.is_held()).count();
         let lacking = run.spec.distribution.workers.map_or(usize::MAX, |wanted| (wanted as usize).saturating_sub(held));

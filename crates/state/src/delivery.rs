@@ -201,7 +201,7 @@ impl Delivery {
             self.compared_until_us = span.to_us;
             let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
             if span.from_us >= self.counted_from_us() && span.from_us.max(start_us) < span.to_us {
-                self.compare(span, &Demand::of(span, spec, load));
+                self.compare(span, &Demand::from_span(span, spec, load));
             }
         }
     }
@@ -241,7 +241,7 @@ impl Gap {
 }
 
 impl Demand {
-    fn of(LoadSpan { from_us, to_us, time }: LoadSpan, spec: &RunSpec, load: Option<&ClassLoad>) -> Self {
+    fn from_span(LoadSpan { from_us, to_us, time }: LoadSpan, spec: &RunSpec, load: Option<&ClassLoad>) -> Self {
         let (plan, width_us) = (load.map_or(&spec.plan, ClassLoad::plan), to_us - from_us);
         if load.is_some_and(|load| matches!(load.iterations, Some(IterationCount::PerUser(_)))) {
             // The users of a lost worker may have been done. What they owed is counted in iterations.

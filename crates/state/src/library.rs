@@ -90,7 +90,7 @@ impl Library {
     pub fn content(&self, version: Version) -> Option<Content> {
         let of_run = self.contents.iter().find(|(known, _)| *known == version).map(|(_, content)| content.clone());
         let named = || self.scenarios.values().find(|named| named.saved.version == version);
-        of_run.or_else(|| named().map(|named| Content::of(&named.saved.bundle)))
+        of_run.or_else(|| named().map(|named| Content::from_bundle(&named.saved.bundle)))
     }
 
     pub(super) fn bundles(&self) -> impl Iterator<Item = &Arc<Bundle>> {
@@ -162,7 +162,8 @@ impl ClusterState {
 
     /// Stores the content of a run that has just started, and evicts what is unused or beyond the limit.
     pub(super) fn store_content(&mut self, run: RunId) {
-        let content = self.spec_of(run).and_then(|spec| Some((spec.version()?, Content::of(spec.bundle.as_ref()?))));
+        let content =
+            self.spec_of(run).and_then(|spec| Some((spec.version()?, Content::from_bundle(spec.bundle.as_ref()?))));
         let Some((version, content)) = content else { return };
         let used: BTreeSet<_> = self.runs().filter_map(|run| run.spec().version()).collect();
         self.library.contents.retain(|(known, _)| *known != version && used.contains(known));

@@ -77,9 +77,9 @@ pub struct Content {
 impl Content {
     /// The content of a bundle.
     #[must_use]
-    pub fn of(bundle: &Bundle) -> Self {
+    pub fn from_bundle(bundle: &Bundle) -> Self {
         let mut files = bundle.files.clone();
-        files.retain(|name, _| EnvironmentVariable::of(name).is_none());
+        files.retain(|name, _| EnvironmentVariable::parse(name).is_none());
         let text = if bundle.kind.has_outline() { "".into() } else { Arc::clone(&bundle.text) };
         Self { kind: bundle.kind, text, files, large_files: bundle.large_files.clone() }
     }
@@ -87,7 +87,7 @@ impl Content {
     /// Its hash.
     #[must_use]
     pub fn version(&self) -> Version {
-        ChunkHash::of(&rmp_serde::to_vec(self).expect("writing to memory does not fail"))
+        ChunkHash::compute(&rmp_serde::to_vec(self).expect("writing to memory does not fail"))
     }
 
     /// The bundle of a run that had this content and this recipe, without its secrets.

@@ -44,7 +44,7 @@ impl ClusterState {
     }
 
     /// Present workers with all these tags, in the order of their names.
-    pub fn selected<'a>(&'a self, tags: &'a [Arc<str>]) -> impl Iterator<Item = (&'a WorkerId, &'a Worker)> {
+    pub fn select_workers<'a>(&'a self, tags: &'a [Arc<str>]) -> impl Iterator<Item = (&'a WorkerId, &'a Worker)> {
         self.workers.iter().filter(move |(_, worker)| worker.is_present && worker.profile.has_tags(tags))
     }
 

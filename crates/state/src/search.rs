@@ -68,7 +68,7 @@ impl Run {
             violation: None,
             reason: Some("no step of the search was completed".into()),
         };
-        let step = Bracket::of(self.search()?.steps()).reported();
+        let step = Bracket::from_steps(self.search()?.steps()).reported();
         Some(step.map_or_else(|| self.spec.thresholds.iter().map(unknown).collect(), |step| step.thresholds.clone()))
     }
 }

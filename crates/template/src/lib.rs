@@ -191,7 +191,7 @@ impl Templates {
         }
         check_text(source).map_err(|reason| too_long(source, reason))?;
         let compiled = self.add(source, source.to_owned())?;
-        let plain = PlainTemplate::of(source, &|name, arguments| self.plain_call(name, arguments));
+        let plain = PlainTemplate::parse(source, &|name, arguments| self.plain_call(name, arguments));
         Ok(Template::Dynamic(Compiled { plain, ..compiled }))
     }
 

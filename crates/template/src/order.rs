@@ -43,7 +43,8 @@ fn key_by_number(list: &Value, kwargs: &Kwargs) -> Option<Vec<(Value, Value)>> {
         Err(_) => value.get_attr(name).ok(),
     };
     let with_key = |item: Value| {
-        let key = number::of(&attribute.into_iter().flat_map(|path| path.split('.')).try_fold(item.clone(), step)?)?;
+        let key =
+            number::coerce(&attribute.into_iter().flat_map(|path| path.split('.')).try_fold(item.clone(), step)?)?;
         f64::try_from(key.clone()).ok().is_none_or(f64::is_finite).then_some((key, item))
     };
     list.try_iter().ok()?.map(with_key).collect()

@@ -46,7 +46,7 @@ impl fmt::Debug for Piece {
 impl PlainTemplate {
     /// Reads a template; `None` if it holds anything but names of variables and attributes, and calls that need no
     /// engine.
-    pub(crate) fn of(source: &str, prepare: &PrepareCall<'_>) -> Option<Self> {
+    pub(crate) fn parse(source: &str, prepare: &PrepareCall<'_>) -> Option<Self> {
         if source.contains("{%") || source.contains("{#") {
             return None;
         }
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn calls_with_whole_numbers_are_plain() {
-        let render = |source: &str, variables: Value| PlainTemplate::of(source, &sum_alone)?.render(&variables);
+        let render = |source: &str, variables: Value| PlainTemplate::parse(source, &sum_alone)?.render(&variables);
         assert_eq!(render("{{ sum() }}", context! {}).as_deref(), Some("0"));
         assert_eq!(render("a{{sum( -1,20 )}}{{ b }}", context! { b => "x" }).as_deref(), Some("a19x"));
         for source in [
@@ -188,7 +188,7 @@ mod tests {
             "{{ sum(n=1) }}",
             "{{ sum(-) }}",
         ] {
-            assert!(PlainTemplate::of(source, &sum_alone).is_none(), "{source}");
+            assert!(PlainTemplate::parse(source, &sum_alone).is_none(), "{source}");
         }
         // The engine has to say that a string cannot be called, or that a variable is missing.
         assert_eq!(render("{{ sum() }}", context! { sum => "x" }), None);
@@ -198,7 +198,7 @@ mod tests {
     #[test]
     fn only_names_are_plain() {
         for source in ["{{ a }}", "x{{a.b}}y{{ c_1 }}\n", "{{ user.index }}"] {
-            assert!(PlainTemplate::of(source, &no_functions).is_some(), "{source}");
+            assert!(PlainTemplate::parse(source, &no_functions).is_some(), "{source}");
         }
         for source in [
             "{{ a + 1 }}",
@@ -211,14 +211,14 @@ mod tests {
             "{% if a %}",
             "{{ 1 }}",
         ] {
-            assert!(PlainTemplate::of(source, &no_functions).is_none(), "{source}");
+            assert!(PlainTemplate::parse(source, &no_functions).is_none(), "{source}");
         }
     }
 
     #[test]
     fn what_is_not_there_is_left_to_the_engine() {
         let render =
-            |source, variables: Value| PlainTemplate::of(source, &no_functions).expect("plain").render(&variables);
+            |source, variables: Value| PlainTemplate::parse(source, &no_functions).expect("plain").render(&variables);
         assert_eq!(render("{{ a }}", context! {}), None);
         assert_eq!(render("{{ a.b.c }}", context! { a => context! { b => 1 } }), None);
     }
@@ -243,7 +243,7 @@ mod tests {
             let source = format!("{text}{{{{ a }}}}-{{{{ m.b }}}}{text}.");
             let variables = context! { a, m => context! { b } };
             let expected = environment.render_str(&source, &variables).expect("renders");
-            prop_assert_eq!(PlainTemplate::of(&source, &no_functions).expect("plain").render(&variables), Some(expected));
+            prop_assert_eq!(PlainTemplate::parse(&source, &no_functions).expect("plain").render(&variables), Some(expected));
         }
     }
 }

@@ -28,7 +28,7 @@ pub(crate) fn code_of(source: &str) -> Vec<(Range<usize>, bool)> {
 }
 
 fn scan(source: &str) -> Scan<'_> {
-    let mut scan = Scan::of(source);
+    let mut scan = Scan::new(source);
     let mut statements = 0;
     while let Some(mark) = scan.next_mark() {
         let start = source.len() - scan.rest.len();
@@ -51,7 +51,7 @@ fn scan(source: &str) -> Scan<'_> {
 /// # Errors
 /// When it is too long.
 pub(crate) fn check_expression(source: &str) -> Result<(), String> {
-    bounded(Scan::of(source).code(""))
+    bounded(Scan::new(source).code(""))
 }
 
 fn bounded(bytes: usize) -> Result<(), String> {
@@ -74,7 +74,7 @@ struct Scan<'a> {
 }
 
 impl<'a> Scan<'a> {
-    fn of(source: &'a str) -> Self {
+    fn new(source: &'a str) -> Self {
         Self { rest: source, balance: 0, filters: Vec::new(), code: Vec::new(), bytes: 0 }
     }
 

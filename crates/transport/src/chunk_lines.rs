@@ -82,7 +82,7 @@ impl Line {
         let ChunkContent::Found(content) = self.questions.ask(ChunkContent::Give(chunk), send).await? else {
             return None;
         };
-        if ChunkHash::of(&content) == chunk {
+        if ChunkHash::compute(&content) == chunk {
             return Some(content.into_vec());
         }
         tracing::warn!(%chunk, "a master returned the wrong chunk; retrying with the others");

@@ -77,7 +77,7 @@ pub(super) async fn let_in(mut connection: Connection, mut master: Acceptor) -> 
     let answer = connection.read().await?;
     match answer.kind {
         FrameKind::Ping => Ok((connection, version)),
-        FrameKind::Refused => Err(HandshakeError::Refused(Refusal::of(&answer)).into()),
+        FrameKind::Refused => Err(HandshakeError::Refused(Refusal::from_frame(&answer)).into()),
         other => Err(LinkError::NotAllowed(other)),
     }
 }

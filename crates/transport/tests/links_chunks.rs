@@ -20,7 +20,7 @@ async fn a_worker_believes_no_master_that_gives_another_chunk() {
     let folder = tempfile::tempdir().unwrap();
     let store = ChunkStore::open(folder.path()).unwrap();
     let content = vec![7; CHUNK_BYTES];
-    let chunk = ChunkHash::of(&content);
+    let chunk = ChunkHash::compute(&content);
     store.keep(chunk, &content).unwrap();
     let honest = Master::start(ServerOptions { chunks: Some(Arc::new(store)), ..local("a") });
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -308,7 +308,7 @@ async fn second_master_is_told(second: PeerHello) -> Refusal {
     assert_eq!(last.kind, FrameKind::Refused);
     assert!(other.has_ended().await);
     assert!(worker.has_heard_nothing());
-    Refusal::of(&last)
+    Refusal::from_frame(&last)
 }
 
 #[actix::test]

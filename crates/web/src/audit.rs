@@ -14,7 +14,7 @@ pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Result<H
     let relayed = Relayed::reading(&request);
     let local = async || {
         site.cluster().read_barrier().await?;
-        let audit: Vec<_> = site.cluster().audit().await?.iter().map(AuditListed::of).collect();
+        let audit: Vec<_> = site.cluster().audit().await?.iter().map(AuditListed::from_audited).collect();
         Ok(HttpResponse::Ok().json(audit))
     };
     site.at_leader(&relayed, limits::WEB_HOLD, local).await

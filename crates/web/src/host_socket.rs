@@ -34,11 +34,11 @@ pub(super) async fn open(
     if site.cluster().health().is_draining {
         return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "draining", "this master is shutting down"));
     }
-    site.check_owner(&Caller::of(&request), run).await?;
+    site.check_owner(&Caller::from_request(&request), run).await?;
     let permit = site.turns.hosts.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Failure::busy("this master has reached its limit of hosts"))?;
     let HostLink { sender, receiver } = site.cluster().open_host_link().ok_or_else(Failure::no_such_run)?;
-    let (caller, opened) = (Caller::of(&request), Instant::now());
+    let (caller, opened) = (Caller::from_request(&request), Instant::now());
     let socket =
         HostSocket { run, sender, receiver: Some(receiver), site, caller, opened, heard: opened, _permit: permit };
     let started = WsResponseBuilder::new(socket, &request, payload).frame_size(HOST_MESSAGE_BYTES_MAX).start();

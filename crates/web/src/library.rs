@@ -50,7 +50,7 @@ pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, site:
         if relayed.caller.role == Role::Viewer {
             outline["text"] = Value::Null;
         }
-        Ok(HttpResponse::Ok().json(ScenarioDetails { listed: ScenarioListed::of(&name, &named, baseline), outline }))
+        Ok(HttpResponse::Ok().json(ScenarioDetails { listed: ScenarioListed::new(&name, &named, baseline), outline }))
     };
     site.at_leader(&relayed, WEB_START_WAIT, local).await
 }
@@ -169,7 +169,7 @@ impl AppState {
         };
         let base = request.bundle.or(current.map(|current| current.bundle));
         let bundle = self.valid_bundle(&name, base, request.text).await?;
-        let content = Content::of(&bundle);
+        let content = Content::from_bundle(&bundle);
         let version = self.made_apart(move || content.version()).await?;
         let scenario =
             SavedScenario { bundle, version, params, saved_by: relayed.caller.owner(request.user.as_deref()) };
@@ -177,7 +177,7 @@ impl AppState {
             .change_library(LibraryChange::Save { name: Arc::clone(&name), scenario }, relayed.request_key())
             .await?;
         let (named, baseline) = library.named_scenario(Arc::clone(&name)).await?;
-        Ok(HttpResponse::Ok().json(ScenarioListed::of(&name, &named, baseline)))
+        Ok(HttpResponse::Ok().json(ScenarioListed::new(&name, &named, baseline)))
     }
 
     async fn valid_bundle(

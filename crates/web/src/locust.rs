@@ -48,7 +48,7 @@ pub(super) async fn stats_requests(request: HttpRequest, site: Data<AppState>) -
     let local = async || {
         site.cluster().read_barrier().await?;
         let view = site.view_of(relayed.named_run()?).await?;
-        let body = statistics::of(view, &site).await?;
+        let body = statistics::render_view(view, &site).await?;
         Ok(HttpResponse::Ok().content_type(JSON).body(body))
     };
     site.at_leader(&relayed, WEB_HOLD, local).await

@@ -42,7 +42,7 @@ impl Relayed {
         Self {
             method: request.method().clone(),
             was_forwarded: request.headers().contains_key(FORWARDED_BY),
-            ..Self::asking(path, Caller::of(request))
+            ..Self::asking(path, Caller::from_request(request))
         }
     }
 

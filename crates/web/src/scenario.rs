@@ -37,7 +37,7 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> An
     };
     let bundle = site.cluster().scenario().await?.ok_or_else(none)?;
     let mut outline = site.outline(bundle).await?;
-    if Caller::of(&request).role == Role::Viewer {
+    if Caller::from_request(&request).role == Role::Viewer {
         outline["text"] = Value::Null;
     }
     Ok(HttpResponse::Ok().json(outline))

@@ -69,7 +69,7 @@ struct RankingQuery {
 async fn ranking(id: Path<String>, query: Query<RankingQuery>, site: Data<AppState>) -> Answer {
     let (view, RankingQuery { sort, tag, limit }) = (view_of(&id, &site).await?, query.into_inner());
     let limit = limit.unwrap_or(RANKING_LIMIT) as usize;
-    Ok(HttpResponse::Ok().json(off_thread(move || WorkerRanking::of(&view, sort, tag.as_deref(), limit)).await?))
+    Ok(HttpResponse::Ok().json(off_thread(move || WorkerRanking::rank(&view, sort, tag.as_deref(), limit)).await?))
 }
 
 async fn view_of(id: &str, site: &AppState) -> Result<Arc<RunView>, Failure> {

@@ -66,7 +66,7 @@ fn has_only_grown(known: &RunView, view: &RunView) -> bool {
 }
 
 /// The statistics of a run as this master has applied it.
-pub(super) async fn of(view: Option<Arc<RunView>>, site: &Data<AppState>) -> Result<Bytes, ControlError> {
+pub(super) async fn render_view(view: Option<Arc<RunView>>, site: &Data<AppState>) -> Result<Bytes, ControlError> {
     match view.as_ref().and_then(|view| site.statistics.again(view)) {
         Some(Again { body, is_due }) => {
             if is_due {

@@ -76,7 +76,7 @@ impl FrameKind {
         Self::MasterSide,
     ];
 
-    fn of(byte: u8) -> Option<Self> {
+    fn from_byte(byte: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| *kind as u8 == byte)
     }
 }
@@ -217,7 +217,7 @@ impl Decoder {
     pub fn take(&mut self) -> Result<Option<Frame>, FrameError> {
         loop {
             let Some((kind, version, body)) = self.take_any()? else { return Ok(None) };
-            match FrameKind::of(kind) {
+            match FrameKind::from_byte(kind) {
                 Some(kind) => return Ok(Some(Frame { kind, version, body })),
                 None => self.skipped += 1,
             }

@@ -16,7 +16,7 @@ pub struct Effective(BTreeMap<&'static str, Setting>);
 impl Effective {
     /// Of settings from the weakest to the strongest.
     #[must_use]
-    pub fn of(settings: Vec<Setting>) -> Self {
+    pub fn from_settings(settings: Vec<Setting>) -> Self {
         Self(settings.into_iter().map(|setting| (setting.option.key.as_str(), setting)).collect())
     }
 

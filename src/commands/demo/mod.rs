@@ -57,7 +57,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
              leader is killed half-way\n",
             target.url()
         ));
-        let pages = Pages::of(&cluster).await?;
+        let pages = Pages::from_cluster(&cluster).await?;
         if let Some(pages) = &pages {
             print_to_stderr(&pages.invitation());
         }

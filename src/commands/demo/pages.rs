@@ -21,7 +21,7 @@ impl Pages {
     ///
     /// # Errors
     /// When signals cannot be listened for.
-    pub(super) async fn of(cluster: &LocalCluster) -> io::Result<Option<Self>> {
+    pub(super) async fn from_cluster(cluster: &LocalCluster) -> io::Result<Option<Self>> {
         if !cfg!(feature = "ui") || !io::stderr().is_terminal() || !LiveView::is_possible() {
             return Ok(None);
         }

@@ -72,7 +72,7 @@ impl Course {
         let mut checked = Vec::new();
         for drill in drills {
             let context = || format!("no drill was run, because {drill} is not possible");
-            let plan = Plan::of(drill, &status, &leader).with_context(context)?;
+            let plan = Plan::new(drill, &status, &leader).with_context(context)?;
             leader.clone_from(&plan.next_leader);
             if !checked.contains(&plan) {
                 course.check(&plan).await.with_context(context)?;
@@ -95,7 +95,7 @@ impl Course {
     pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Outcome> {
         let status = await_whole(&self.client).await?;
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
-        let plan = Plan::of(drill, &status, &leader)?;
+        let plan = Plan::new(drill, &status, &leader)?;
         self.check(&plan).await?;
         let leader_probe = LeaderProbe::start(&self.masters);
         let listener = Listener::start(&self.masters, self.roster.place_of(&plan.nodes[0]).unwrap_or(0), run.is_some());
@@ -106,7 +106,7 @@ impl Course {
         let began = self.carry_out(&plan, &leader_probe).await?;
         let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
-        let mut workers = Workers::of(&status);
+        let mut workers = Workers::from_status(&status);
         workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
         let attached =
             || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes(drill).into()));
@@ -119,7 +119,7 @@ impl Course {
         sleep(SETTLED).await;
         let end = self.view(run).await?;
         let load = match (&start, &begin, &end) {
-            (Some(start), Some(begin), Some(end)) => Load::of([start, begin, end]),
+            (Some(start), Some(begin), Some(end)) => Load::from_views([start, begin, end]),
             _ => None,
         };
         let audit = end.map(|end| end.incidents.audit).unwrap_or_default();

@@ -68,7 +68,7 @@ pub(super) struct Workers {
 }
 
 impl Workers {
-    pub(super) fn of(status: &ClusterStatus) -> Self {
+    pub(super) fn from_status(status: &ClusterStatus) -> Self {
         let attached = status.workers.iter().filter(|worker| worker.is_attached()).count();
         Self { attached, losses: status.workers.iter().map(|worker| worker.losses).sum() }
     }
@@ -188,7 +188,7 @@ async fn led_by(client: &awc::Client, master: &MasterUrl) -> Option<Result<(Stri
 async fn workers_of(client: &awc::Client, master: &MasterUrl) -> Option<Workers> {
     let mut answer = client.get(master.url(&format!("{}?local=true", paths::CLUSTER))).send().await.ok()?;
     let status: ClusterStatus = serde_json::from_slice(&answer.body().await.ok()?).ok()?;
-    Some(Workers::of(&status))
+    Some(Workers::from_status(&status))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn of(drill: Drill, status: &ClusterStatus, leader: &str) -> anyhow::Result<Self> {
+    pub(super) fn new(drill: Drill, status: &ClusterStatus, leader: &str) -> anyhow::Result<Self> {
         let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
         followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
         let follower =

@@ -102,7 +102,7 @@ impl FakeMaster {
         let index = akrida_model::ids::LogIndex(behind.state.applied().0 + 1);
         let entry = Entry { index, time_ms: 1_000 * index.0, request, command };
         behind.state.apply(&entry).reply?;
-        let view = behind.state.run().map(|run| Arc::new(RunView::of(run)));
+        let view = behind.state.run().map(|run| Arc::new(RunView::from_run(run)));
         self.placed_views.send_replace(PlacedView { index, view: view.clone() });
         self.views.send_replace(view);
         Ok(Reply::Done)
@@ -221,7 +221,7 @@ impl MasterControl for FakeMaster {
     }
 
     fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>> {
-        Box::pin(async move { Ok(QueueStatus::of(&self.behind().state, run)) })
+        Box::pin(async move { Ok(QueueStatus::find(&self.behind().state, run)) })
     }
 
     fn renew_queued(&self, _: RunId) -> Answering<'_, ()> {
@@ -255,7 +255,7 @@ impl MasterControl for FakeMaster {
     }
 
     fn runs(&self) -> Answering<'_, Vec<RunListed>> {
-        let runs = self.views.borrow().iter().map(|view| RunListed::of(&RunLine::from(&**view))).collect();
+        let runs = self.views.borrow().iter().map(|view| RunListed::from_line(&RunLine::from(&**view))).collect();
         Box::pin(async move { Ok(runs) })
     }
 
@@ -279,7 +279,9 @@ impl MasterControl for FakeMaster {
     }
 
     fn keep_chunk(&self, chunk: ChunkHash, content: Bytes) -> Answering<'_, ()> {
-        Box::pin(async move { if ChunkHash::of(&content) == chunk { Ok(()) } else { Err(ControlError::OtherContent) } })
+        Box::pin(
+            async move { if ChunkHash::compute(&content) == chunk { Ok(()) } else { Err(ControlError::OtherContent) } },
+        )
     }
 
     fn gather_files(&self, bundle: Arc<Bundle>) -> Answering<'_, ()> {

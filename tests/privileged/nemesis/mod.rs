@@ -189,7 +189,7 @@ fn data_files_leave_the_log_room_on_the_disk() {
     let mut cluster = Cluster::start(&Options { data_dir: disk.folder(), ..Options::default() }, &[]);
     let refused = (0..tools::DISK_BYTES / CHUNK_BYTES as u64).find_map(|part| {
         let content = part.to_be_bytes().repeat(CHUNK_BYTES / 8);
-        let path = format!("/api/v1/chunks/{}", ChunkHash::of(&content));
+        let path = format!("/api/v1/chunks/{}", ChunkHash::compute(&content));
         let reply = raw_http::send(&cluster.url(0), "PUT", &path, &[], &content).expect("an answer");
         (reply.status != 200).then_some(reply)
     });

@@ -27,7 +27,7 @@ pub struct Observation {
 impl Observation {
     /// Reads it from the applied state, and from the coordinator if this master leads.
     #[must_use]
-    pub fn of(state: &ClusterState, coordinator: Option<&Coordinator>) -> Self {
+    pub fn new(state: &ClusterState, coordinator: Option<&Coordinator>) -> Self {
         Self {
             leads: coordinator.is_some(),
             intended: state.intended().cloned(),

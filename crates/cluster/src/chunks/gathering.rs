@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn every_other_member_is_asked_once_before_a_chunk_is_given_up() {
         let group = leader_of(vec![voter("a", 1), voter("b", 2), learner("c", 3)]);
-        let mut gathering = Gathering::new(vec![ChunkHash::of(b"x")]);
+        let mut gathering = Gathering::new(vec![ChunkHash::compute(b"x")]);
         for master in ["b", "c"] {
             let fetch = gathering.next_fetch(Some(&group)).unwrap().unwrap();
             assert_eq!(&*fetch.master, master);
@@ -90,7 +90,8 @@ mod tests {
     #[test]
     fn only_a_few_chunks_are_in_flight() {
         let group = leader_of_three();
-        let mut gathering = Gathering::new((0..=CHUNKS_AT_ONCE as u8).map(|byte| ChunkHash::of(&[byte])).collect());
+        let mut gathering =
+            Gathering::new((0..=CHUNKS_AT_ONCE as u8).map(|byte| ChunkHash::compute(&[byte])).collect());
         for expected in [CHUNKS_AT_ONCE, 1] {
             let fetches: Vec<_> = std::iter::from_fn(|| gathering.next_fetch(Some(&group)).unwrap()).collect();
             assert_eq!((fetches.len(), gathering.is_complete()), (expected, false));

@@ -53,7 +53,7 @@ mod tests {
 
     #[test]
     fn chunks_are_gathered_until_that_succeeds_and_again_after_damage() {
-        let (mut reconciler, needed) = (Reconciler::default(), BTreeSet::from([ChunkHash::of(b"x")]));
+        let (mut reconciler, needed) = (Reconciler::default(), BTreeSet::from([ChunkHash::compute(b"x")]));
         assert_eq!(reconciler.plan(&BTreeSet::new(), 0), None);
         let plan = reconciler.plan(&needed, 0).unwrap();
         assert_eq!(reconciler.plan(&needed, 0), Some(plan.clone()));

@@ -143,7 +143,7 @@ mod tests {
     use crate::fixtures::{leader_of, learner, voter};
 
     fn hashes(count: usize) -> Vec<ChunkHash> {
-        (0..count).map(|number| ChunkHash::of(&number.to_le_bytes())).collect()
+        (0..count).map(|number| ChunkHash::compute(&number.to_le_bytes())).collect()
     }
 
     /// Replicates one chunk to voters that store it (`s`), are full (`f`), are down (`d`) or have yet to answer (`?`).

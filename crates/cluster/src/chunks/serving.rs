@@ -29,7 +29,7 @@ pub fn answer(request: ChunkContent, disk: &mut impl ChunkDisk) -> Option<ChunkC
         }),
         ChunkContent::Compare(chunks) => Some(ChunkContent::Lacking(disk.find_missing(&chunks))),
         ChunkContent::Keep(content) => {
-            let chunk = ChunkHash::of(&content);
+            let chunk = ChunkHash::compute(&content);
             Some(ChunkContent::Lacking(if disk.store(chunk, &content) { Vec::new() } else { vec![chunk] }))
         }
         ChunkContent::Lacking(_) | ChunkContent::Found(_) => None,
@@ -58,7 +58,7 @@ mod tests {
 
     #[test]
     fn a_broken_disk_confirms_no_write_and_denies_no_chunk() {
-        let chunk = ChunkHash::of(b"x");
+        let chunk = ChunkHash::compute(b"x");
         let refused = answer(ChunkContent::Keep(b"x".to_vec().into()), &mut BrokenDisk);
         assert_eq!(refused, Some(ChunkContent::Lacking(vec![chunk])));
         assert_eq!(answer(ChunkContent::Give(chunk), &mut BrokenDisk), None);

@@ -56,7 +56,7 @@ impl Coordinator {
         let (Some(hooks), Some(hook)) = (run.hooks(), run.next_hook()) else { return Vec::new() };
         let of_setup = hooks.setup.as_ref().and_then(|setup| setup.worker.as_ref());
         let occupancy = at.state.occupancy();
-        let selected = at.state.selected(&run.spec().distribution.select_tags);
+        let selected = at.state.select_workers(&run.spec().distribution.select_tags);
         let selected = selected.filter(|(id, worker)| occupancy.is_available_to(run, id, worker));
         let ranked = selected.filter_map(|(id, worker)| {
             let rank = match run.participant(id, worker.incarnation).map(|(_, participant)| &participant.state) {

@@ -49,7 +49,7 @@ pub(super) enum Intent {
 }
 
 impl Intent {
-    pub(super) fn of(command: &Command) -> Self {
+    pub(super) fn from_command(command: &Command) -> Self {
         match command {
             Command::RegisterWorker { worker, incarnation, .. } => Self::Register(worker.clone(), *incarnation),
             Command::LoseWorker { worker, incarnation, .. } => Self::Lose(worker.clone(), *incarnation),

@@ -349,7 +349,7 @@ impl Coordinator {
     }
 
     fn applied(&mut self, command: &Command, applied: Applied, at: At<'_>) -> Vec<Output> {
-        self.under_way.remove(&Intent::of(command));
+        self.under_way.remove(&Intent::from_command(command));
         match (command, &applied.reply) {
             (Command::MergeDeltas(batch), Ok(_)) => self.control(batch.run, at).deltas.settle(),
             (Command::MergeDeltas(batch), Err(_)) => return self.start_over(batch.run, at),
@@ -385,13 +385,13 @@ impl Coordinator {
     }
 
     fn dropped(&mut self, command: &Command, at: At<'_>) -> Vec<Output> {
-        self.under_way.remove(&Intent::of(command));
+        self.under_way.remove(&Intent::from_command(command));
         if let Command::MergeDeltas(batch) = command { self.start_over(batch.run, at) } else { Vec::new() }
     }
 
     /// Proposes a command, unless the same is under way.
     fn propose(&mut self, command: Command) -> Vec<Output> {
-        let is_new = self.under_way.insert(Intent::of(&command));
+        let is_new = self.under_way.insert(Intent::from_command(&command));
         is_new.then_some(Output::Propose(command)).into_iter().collect()
     }
 }

@@ -99,7 +99,7 @@ impl Coordinator {
 /// One worker is enough. To wait for more is up to whoever starts a run.
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
     let tags = &spec.distribution.select_tags;
-    match (at.state.check_start(spec), at.state.selected(&[]).count() as u64) {
+    match (at.state.check_start(spec), at.state.select_workers(&[]).count() as u64) {
         (Err(Refusal::NoWorkers), connected @ 1..) => {
             Err(Refusal::NoWorkerHasTags { tags: tags.join(", "), connected })
         }

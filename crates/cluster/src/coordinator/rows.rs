@@ -12,7 +12,7 @@ use crate::limits::{LEASES_IN_FLIGHT_MAX, ROW_PROMPT_EVERY};
 impl Coordinator {
     /// Proposes a request for rows or iterations, unless too many of its worker and feeder are under way.
     pub(super) fn propose_lease(&mut self, command: Command) -> Vec<Output> {
-        if let Intent::LeaseRows(run, worker, feeder, _) = Intent::of(&command) {
+        if let Intent::LeaseRows(run, worker, feeder, _) = Intent::from_command(&command) {
             let numbered = |request| Intent::LeaseRows(run, worker.clone(), feeder, request);
             if self.under_way.range(numbered(0)..=numbered(u64::MAX)).count() >= LEASES_IN_FLIGHT_MAX {
                 return Vec::new();

@@ -211,7 +211,7 @@ impl Leader {
     }
 
     fn verdict(&self) -> (Verdict, String) {
-        let validity = RunView::of(self.run()).validity;
+        let validity = RunView::from_run(self.run()).validity;
         let reasons: Vec<String> = validity.reasons.into_iter().map(|(_, reason)| reason).collect();
         (validity.verdict, reasons.join("; "))
     }

@@ -68,7 +68,7 @@ pub struct StateExcerpt {
 impl StateExcerpt {
     /// Reads it.
     #[must_use]
-    pub fn of(state: &ClusterState, key: Option<&RequestKey>) -> Self {
+    pub fn new(state: &ClusterState, key: Option<&RequestKey>) -> Self {
         let outcome = key.and_then(|key| state.outcome_of(key));
         Self { members: state.members().to_vec(), cluster_version: state.cluster_version(), outcome }
     }

@@ -80,7 +80,7 @@ struct UserNumbers {
 }
 
 impl UserNumbers {
-    fn of(position: u64, place: ArbiterPosition) -> Self {
+    fn new(position: u64, place: ArbiterPosition) -> Self {
         Self { next: (position << 40) + place.arbiter, step: place.arbiters.max(1) }
     }
 }
@@ -109,7 +109,7 @@ impl OpenLoad {
             ends_at_us: assignment.plan.ends_at_us().unwrap_or(u64::MAX),
             all_users_max,
             users_max: 0,
-            users: UserNumbers::of(position, place),
+            users: UserNumbers::new(position, place),
         })
     }
 

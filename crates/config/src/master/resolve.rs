@@ -173,7 +173,7 @@ impl MasterFile {
             return Err(MasterError::NobodyMayLogIn);
         }
         refuse_ports_taken_twice(&config)?;
-        config.warnings = warnings::of(&config, self.bind_port, self.worker_timeout.is_some());
+        config.warnings = warnings::collect(&config, self.bind_port, self.worker_timeout.is_some());
         let alone = overrides.web_auth.as_ref();
         config.warnings.extend(alone.and_then(|alone| warnings::of_locked_out(&self.web.users, &alone.user)));
         Ok(config)

@@ -17,7 +17,7 @@ const SECRET_CHARS_MIN: usize = 16;
 
 /// The warnings of a configuration. `bind_port` is what `master.bind.port` says, and `has_worker_timeout` whether the
 /// file has one.
-pub(super) fn of(config: &MasterConfig, bind_port: Option<u16>, has_worker_timeout: bool) -> Vec<String> {
+pub(super) fn collect(config: &MasterConfig, bind_port: Option<u16>, has_worker_timeout: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     if !config.is_alone() {
         warnings.extend(of_group(config));

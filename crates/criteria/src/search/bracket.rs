@@ -29,7 +29,7 @@ pub(super) enum Next {
 impl<'a> Bracket<'a> {
     /// The bracket of these steps.
     #[must_use]
-    pub fn of(steps: &'a [Step]) -> Self {
+    pub fn from_steps(steps: &'a [Step]) -> Self {
         let held = steps.iter().filter(|step| step.verdict == StepVerdict::Passed).max_by_key(|step| step.rate);
         let is_limit = |step: &&Step| {
             matches!(step.verdict, StepVerdict::Failed(_) | StepVerdict::Limited(_))
@@ -49,7 +49,7 @@ pub(super) fn next(spec: &SearchSpec, steps: &[Step]) -> Next {
     if let Some(retry) = retry(steps) {
         return retry;
     }
-    let Bracket { held, limit } = Bracket::of(steps);
+    let Bracket { held, limit } = Bracket::from_steps(steps);
     let Some(low) = held.map(|step| step.rate.millionths()) else { return Next::End(Ending::Complete) };
     let rate = match limit.map(|step| step.rate.millionths()) {
         None => Some(low.saturating_mul(2).min(spec.highest.millionths())).filter(|rate| *rate > low),

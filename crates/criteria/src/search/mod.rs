@@ -225,7 +225,7 @@ impl Search {
                 let has_passed = step.verdict == StepVerdict::Passed;
                 self.steps.push(step);
                 // Without a step that has passed, nothing tells what recovery looks like.
-                (is_idle && (has_passed || Bracket::of(&self.steps).held.is_none()), !is_idle)
+                (is_idle && (has_passed || Bracket::from_steps(&self.steps).held.is_none()), !is_idle)
             }
         };
         self.stage = match bracket::next(criteria.spec, &self.steps) {

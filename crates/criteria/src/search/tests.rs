@@ -157,11 +157,11 @@ impl World {
 }
 
 fn found(search: &Search) -> f64 {
-    Bracket::of(search.steps()).held.map_or(0.0, |step| step.rate.as_per_second())
+    Bracket::from_steps(search.steps()).held.map_or(0.0, |step| step.rate.as_per_second())
 }
 
 fn limit(search: &Search) -> Option<StepVerdict> {
-    Bracket::of(search.steps()).limit.map(|step| step.verdict)
+    Bracket::from_steps(search.steps()).limit.map(|step| step.verdict)
 }
 
 #[track_caller]

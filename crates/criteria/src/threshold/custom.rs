@@ -27,11 +27,11 @@ pub(super) fn limit(metric: Metric, target: &str, text: &str) -> Option<Result<Q
     let number = text.strip_suffix("/s").filter(|_| is_event_rate).unwrap_or(text).parse().map(Quantity::decimal);
     match metric {
         Metric::Rate if text.ends_with("/s") => {
-            Some(limit_of(text, Unit::MillionthsPerSecond).map(|value| Unit::MillionthsPerSecond.of(value)))
+            Some(limit_of(text, Unit::MillionthsPerSecond).map(|value| Unit::MillionthsPerSecond.to_quantity(value)))
         }
         Metric::Rate => Some(
             ratio_ppm(text)
-                .map(|value| Unit::PartsPerMillion.of(value))
+                .map(|value| Unit::PartsPerMillion.to_quantity(value))
                 .map_err(|reason| format!("{reason}; the rate of a counter is written as 5/s")),
         ),
         Metric::Count | Metric::Sum | Metric::Value => {

@@ -68,7 +68,7 @@ impl Fraction {
     }
 
     /// `part × scale / whole`; nothing when the whole is 0.
-    fn of(part: u64, scale: u64, whole: u64) -> Option<Self> {
+    fn from_share(part: u64, scale: u64, whole: u64) -> Option<Self> {
         Self::new(i128::from(part) * i128::from(scale), whole)
     }
 
@@ -122,7 +122,7 @@ impl Threshold {
     pub(super) fn so_far(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
         let mut sample = self.sample(stats, &stats.total)?;
         if self.is_per_second() {
-            seconds.of(self, until_s..u64::MAX).for_each(|later| sample.count_less(later));
+            seconds.select(self, until_s..u64::MAX).for_each(|later| sample.count_less(later));
         }
         sample.figure(self, self.active_us(stats, stats.since_us..until_s.saturating_mul(1_000_000)))
     }
@@ -131,7 +131,7 @@ impl Threshold {
     pub(super) fn in_window(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
         let from_s = until_s.saturating_sub(CURRENT_WINDOW.as_secs());
         let from_us = stats.since_us.max(from_s * 1_000_000);
-        let mut measured = seconds.of(self, from_s..until_s);
+        let mut measured = seconds.select(self, from_s..until_s);
         let mut sample = measured.next()?.clone();
         measured.for_each(|second| sample.merge(second));
         sample.figure(self, self.active_us(stats, from_us..until_s * 1_000_000))
@@ -259,15 +259,15 @@ impl Sample {
             return threshold.custom_figure(values, width_us);
         }
         let latency = &self.latency;
-        let per_s = |count| Fraction::of(count, 1_000_000_000_000, width_us);
+        let per_s = |count| Fraction::from_share(count, 1_000_000_000_000, width_us);
         match threshold.metric {
             Metric::Percentile(thousandths) => {
                 latency.quantile_us(f64::from(thousandths) / 100_000.0).map(Fraction::whole)
             }
-            Metric::Mean => Fraction::of(latency.sum_us(), 1, latency.count()),
+            Metric::Mean => Fraction::from_share(latency.sum_us(), 1, latency.count()),
             Metric::Min => latency.min_us().map(Fraction::whole),
             Metric::Max => latency.max_us().map(Fraction::whole),
-            Metric::FailRatio => Fraction::of(self.failures, 1_000_000, self.requests),
+            Metric::FailRatio => Fraction::from_share(self.failures, 1_000_000, self.requests),
             Metric::Rps => per_s(self.requests),
             Metric::FailuresPerS => per_s(self.failures),
             Metric::Requests => Some(Fraction::whole(self.requests)),

@@ -240,7 +240,7 @@ impl<'t> Reader<'t> {
         let unit = metric.unit();
         let custom = target.and_then(|target| custom::limit(metric, target, text));
         custom
-            .unwrap_or_else(|| limit_of(text, unit).map(|value| unit.of(value)))
+            .unwrap_or_else(|| limit_of(text, unit).map(|value| unit.to_quantity(value)))
             .map_err(|reason| self.error(at, reason))
     }
 

@@ -43,7 +43,7 @@ impl Quantity {
         while digits > u64::MAX.into() && places > 0 {
             (digits, places) = (digits / 10, places - 1);
         }
-        Unit::Decimal { is_negative: number.0 < 0, places }.of(u64::try_from(digits).unwrap_or(u64::MAX))
+        Unit::Decimal { is_negative: number.0 < 0, places }.to_quantity(u64::try_from(digits).unwrap_or(u64::MAX))
     }
 
     /// The value with its sign; that of a plain number in millionths.
@@ -58,7 +58,7 @@ impl Quantity {
     pub(super) fn with_signed(self, value: i128) -> Self {
         match self.unit {
             Unit::Decimal { .. } => Self::decimal(Fixed(value)),
-            unit => unit.of(u64::try_from(value.max(0)).unwrap_or(u64::MAX)),
+            unit => unit.to_quantity(u64::try_from(value.max(0)).unwrap_or(u64::MAX)),
         }
     }
 }
@@ -66,7 +66,7 @@ impl Quantity {
 impl Unit {
     /// So many of this unit.
     #[must_use]
-    pub fn of(self, value: u64) -> Quantity {
+    pub fn to_quantity(self, value: u64) -> Quantity {
         Quantity { value, unit: self }
     }
 }
@@ -121,7 +121,7 @@ mod tests {
             (Unit::MillionthsPerSecond, 1, "0.000001/s"),
             (Unit::Count, 12, "12"),
         ] {
-            assert_eq!(unit.of(value).to_string(), text);
+            assert_eq!(unit.to_quantity(value).to_string(), text);
         }
     }
 }

@@ -45,7 +45,11 @@ impl Seconds {
     }
 
     /// What ended in some seconds at what a threshold looks at, second by second.
-    pub(super) fn of<'s>(&'s self, threshold: &'s Threshold, seconds: Range<u64>) -> impl Iterator<Item = &'s Sample> {
+    pub(super) fn select<'s>(
+        &'s self,
+        threshold: &'s Threshold,
+        seconds: Range<u64>,
+    ) -> impl Iterator<Item = &'s Sample> {
         self.0.range(seconds).filter_map(move |(_, samples)| samples.get(&threshold.target))
     }
 

@@ -179,7 +179,7 @@ impl Correlation {
             if let Some(filters) = cookie_filters {
                 let fresh = format!("{variable}_from_cookie");
                 let set = Action::Set(variable, format!("{{{{ {fresh}{filters} }}}}").into());
-                steps.insert(step + 1, Step::of(Action::If(fresh.clone(), vec![Step::of(set)], Vec::new())));
+                steps.insert(step + 1, Step::new(Action::If(fresh.clone(), vec![Step::new(set)], Vec::new())));
                 variable = fresh;
             }
             if let Action::Request(request) = &mut steps[step].action {
@@ -199,7 +199,7 @@ impl Response {
 /// The place of a value as `extract` has it, if it can be told from others.
 fn locate(value: &str, place: &Place, body: &str) -> Option<Value> {
     match place {
-        Place::Body(fallback) => value_path::of(value, body).or(fallback.clone()),
+        Place::Body(fallback) => value_path::locate(value, body).or(fallback.clone()),
         Place::InHeader(name, text) => Some(json!({ "header": name, "regex": value_path::pattern(value, text)? })),
         Place::Exact(from) | Place::Id(from, _) => Some(from.clone()),
         Place::Cookie(name, _) => Some(json!({ "cookie": name, "default": "" })),

@@ -125,7 +125,7 @@ impl Recording<'_> {
             let chain = chain.unwrap_or_else(|| vec![index]);
             let last = &self.entries[chain[chain.len() - 1]];
             if let Some(pause) = entry.pause_after(quiet_since).filter(|pause| *pause >= PAUSE_MIN) {
-                steps.push(Step::of(Action::Wait(seconds(pause.min(WAIT_MAX)))));
+                steps.push(Step::new(Action::Wait(seconds(pause.min(WAIT_MAX)))));
             }
             let request = translator.translate(entry, last, notes);
             translator.correlation.learn(last, Producer::Step(steps.len()));

@@ -11,7 +11,7 @@ const OCCURRENCES_MAX: usize = 8;
 const BEFORE_BYTES_MAX: usize = 200;
 
 /// The place of a word in a body, if it can be told from all others.
-pub(super) fn of(word: &str, body: &str) -> Option<Value> {
+pub(super) fn locate(word: &str, body: &str) -> Option<Value> {
     let in_json = serde_json::from_str::<Value>(body).ok().and_then(|body| path(&body, word));
     let by_pattern = || pattern(word, body).map(|pattern| json!({ "regex": pattern }));
     in_json.map(|path| Value::from(format!("${path}"))).or_else(by_pattern)
@@ -95,14 +95,14 @@ mod tests {
             ("https://a.test/in?code=0a1b2c3d4e5f6a7b8c&state=WORD", by_pattern(r"\&state=")),
             ("https://a.test:8443/customers/orders/WORD/pay", json!({ "regex": "/customers/orders/([A-Za-z0-9_-]+)" })),
         ] {
-            assert_eq!(of(WORD, &body.replace("WORD", WORD)), Some(place), "{body}");
+            assert_eq!(locate(WORD, &body.replace("WORD", WORD)), Some(place), "{body}");
         }
     }
 
     #[test]
     fn a_value_that_others_cannot_be_told_from_is_not_found() {
         for body in ["", "WORD", "<input value=\"a\"><input value=\"WORD\">", "id=WORD%20"] {
-            assert_eq!(of(WORD, &body.replace("WORD", WORD)), None, "{body}");
+            assert_eq!(locate(WORD, &body.replace("WORD", WORD)), None, "{body}");
         }
     }
 }

@@ -23,7 +23,7 @@ enum Syntax {
 }
 
 impl Syntax {
-    fn of(media_type: &str) -> Self {
+    fn from_media_type(media_type: &str) -> Self {
         let essence = media_type.split(';').next().unwrap_or_default().trim().to_lowercase();
         match &*essence {
             "application/x-www-form-urlencoded" => Self::Form,
@@ -41,7 +41,9 @@ pub(super) fn apply<'n>(values: &mut Values<'_, 'n>, body: &'n Node, request: &m
     body.field("required");
     let offered = body.field("content").and_then(|content| values.document.resolve(content, values.notes));
     let offered = offered.map_or(&[][..], Node::entries);
-    let Some(chosen) = offered.iter().min_by_key(|entry| (Syntax::of(&entry.key), entry.key.contains('*'))) else {
+    let Some(chosen) =
+        offered.iter().min_by_key(|entry| (Syntax::from_media_type(&entry.key), entry.key.contains('*')))
+    else {
         return values.notes.add(body.at, "the body is left out: it has no `content`");
     };
     if let Some(media) = values.document.resolve(&chosen.node, values.notes) {
@@ -54,7 +56,7 @@ pub(super) fn apply<'n>(values: &mut Values<'_, 'n>, body: &'n Node, request: &m
 }
 
 fn write<'n>(values: &mut Values<'_, 'n>, chosen: &Entry, media: &'n Node, request: &mut Request) {
-    let syntax = Syntax::of(&chosen.key);
+    let syntax = Syntax::from_media_type(&chosen.key);
     let schema = Schema::new(values.document, media.field("schema"));
     let mut examples = values.examples(media, &schema);
     if syntax == Syntax::Json && schema.kind() != Some("string") {
@@ -78,7 +80,7 @@ fn write<'n>(values: &mut Values<'_, 'n>, chosen: &Entry, media: &'n Node, reque
     };
     let is_structured = value.is_object() || value.is_array();
     let mut media_type = concrete(&chosen.key, is_structured);
-    request.body = match (Syntax::of(&media_type), &value) {
+    request.body = match (Syntax::from_media_type(&media_type), &value) {
         (Syntax::Json, _) if value.is_string() && schema.is_file() => Body::Text(literal(&text(&value))),
         (Syntax::Json, _) if value.is_string() || is_too_deep(&value) => Body::Text(literal(&value.to_string())),
         (Syntax::Json, _) => Body::Json(with_texts(value, &mut literal)),
@@ -141,7 +143,7 @@ fn styled<'n>(media: &'n Node, name: &str) -> Option<&'n Node> {
 
 fn form_fields(media: &Node, name: &str, value: &Value) -> Vec<(String, String)> {
     let encoding = styled(media, name);
-    let is_json = media.path(&["encoding", name, "contentType"]).and_then(Node::str).map(Syntax::of);
+    let is_json = media.path(&["encoding", name, "contentType"]).and_then(Node::str).map(Syntax::from_media_type);
     if encoding.is_none() && (value.is_object() || is_json == Some(Syntax::Json)) {
         return vec![(name.to_owned(), literal(&value.to_string()))];
     }
@@ -170,7 +172,7 @@ fn parts<'n>(
         let is_structured = value.is_object() || value.is_array();
         let default = (is_structured || schema.is_file()).then_some("*/*");
         let content_type = declared.and_then(Node::str).or(default).map(|range| concrete(range, is_structured));
-        let content = match content_type.as_deref().map(Syntax::of) {
+        let content = match content_type.as_deref().map(Syntax::from_media_type) {
             Some(Syntax::Xml) if is_structured => xml::write(values, &schema, value, media.at),
             _ => text(value),
         };

@@ -63,7 +63,7 @@ fn is_absolute(path: &str) -> bool {
 }
 
 fn parse(name: &str, text: &str, lines_before: usize) -> Result<Node, String> {
-    let mut problems = Problems::of(name);
+    let mut problems = Problems::new(name);
     let format =
         if text.trim_start().starts_with(['{', '[']) && name.ends_with("json") { Format::Json } else { Format::Yaml };
     let node = read_up_to(&Source { name, text, format }, REFERENCED_BYTES_MAX, &mut problems);

@@ -116,7 +116,7 @@ pub(crate) fn draft(root: &Node, files: &Files, notes: &mut Notes) -> Result<Dra
         }
         let (name, tags) = (names.take(&operation.name()), operation.tags());
         unread::report(operation.node, IRRELEVANT, notes);
-        let steps = vec![Step::of(Action::Request(Box::new(request)))];
+        let steps = vec![Step::new(Action::Request(Box::new(request)))];
         tasks.push(Task { name, tags, steps, comments: notes.take(), ..Task::default() });
     }
     // Parameters that no operation takes.

@@ -63,7 +63,7 @@ pub(crate) fn draft(
         environment::define(file, &mut import.variables, import.notes)?;
     }
     let comments = import.notes.take();
-    import.levels.push(Level::of(collection));
+    import.levels.push(Level::from_node(collection));
     let (mut tasks, mut names) = (Vec::new(), TaskNames::default());
     for item in collection.items_of("item") {
         let steps = import.steps(item);
@@ -99,7 +99,7 @@ struct Level<'n> {
 }
 
 impl<'n> Level<'n> {
-    fn of(node: &'n Node) -> Self {
+    fn from_node(node: &'n Node) -> Self {
         Self { node, scripts: Script::all_of(node) }
     }
 }
@@ -120,7 +120,7 @@ impl<'n> Import<'n> {
             item.skip();
             return Vec::new();
         }
-        self.levels.push(Level::of(item));
+        self.levels.push(Level::from_node(item));
         let steps = match item.field("request") {
             Some(request) => self.request_steps(item, request),
             None => item.items_of("item").iter().flat_map(|inner| self.inner_steps(inner)).collect(),
@@ -134,7 +134,7 @@ impl<'n> Import<'n> {
         if item.peek("request").is_some() || steps.is_empty() {
             return steps;
         }
-        vec![Step::of(Action::Group(name_of(item).replace("{{", "{").replace("}}", "}"), steps))]
+        vec![Step::new(Action::Group(name_of(item).replace("{{", "{").replace("}}", "}"), steps))]
     }
 
     fn request_steps(&mut self, item: &Node, node: &'n Node) -> Vec<Step> {

@@ -26,7 +26,7 @@ enum Frame {
 /// The row for a feeder's draw of this number: the rows in order, and the first again after the last.
 fn row_of(feeder: &Feeder, draw: u64) -> Option<Row> {
     let number = if feeder.per == Per::User { 0 } else { draw.checked_rem(feeder.table.rows())? };
-    Row::of(&feeder.table, number)
+    Row::find(&feeder.table, number)
 }
 
 impl Controller {

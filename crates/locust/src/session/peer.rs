@@ -208,7 +208,7 @@ mod tests {
 
     #[test]
     fn only_lines_that_are_new_are_logged() {
-        let mut peer = Peer::new(0, ConnectionId::of(1), Counts::new(), Duration::ZERO);
+        let mut peer = Peer::new(0, ConnectionId::new(1), Counts::new(), Duration::ZERO);
         let mut new = |lines: &[&str]| peer.new_lines(lines.iter().map(|line| (*line).to_owned()).collect());
         assert_eq!(new(&["a", "b"]), ["a", "b"]);
         assert_eq!(new(&["a", "b", "c"]), ["c"]);

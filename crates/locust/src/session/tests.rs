@@ -54,7 +54,7 @@ impl Stage {
     }
 
     fn start_as(&mut self, program: Program) {
-        let connection = ConnectionId::of(self.connections);
+        let connection = ConnectionId::new(self.connections);
         self.connections += 1;
         self.session.join(&format!("host_{}", self.connections), connection, self.now);
         let users = ["A", "B", "C"].map(|class| (class.to_owned(), 0)).into();
@@ -166,7 +166,7 @@ impl Stage {
 fn a_process_of_ours_is_ready_only_once_it_has_told_its_classes() {
     for (manners, ready) in [(MANNERS, 0), (SERVING, 1)] {
         let mut stage = Stage::new(0, manners);
-        let connection = ConnectionId::of(0);
+        let connection = ConnectionId::new(0);
         stage.session.join("host_1", connection, stage.now);
         stage.say(connection, FromWorker::ClientReady(Program::Locust));
         stage.now += limits::ABSENCE_MAX;

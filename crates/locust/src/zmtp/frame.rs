@@ -85,7 +85,7 @@ impl Flags {
     ///
     /// # Errors
     /// If it cannot be one.
-    pub fn of(byte: u8) -> Result<Self, Malformed> {
+    pub fn from_byte(byte: u8) -> Result<Self, Malformed> {
         if byte & !(MORE | LONG | COMMAND) == 0 { Ok(Self(byte)) } else { Err(Malformed::Flags(byte)) }
     }
 
@@ -250,7 +250,7 @@ mod tests {
         assert_eq!(length(&long[1..9], 300), Ok(300));
         assert_eq!(length(&long[1..9], 299), Err(Malformed::TooLong { bytes: 300, max: 299 }));
         assert_eq!(length(&[0xff; 8], 299), Err(Malformed::TooLong { bytes: u64::MAX, max: 299 }));
-        assert!(Flags::of(8).is_err() && Flags::of(6).is_ok_and(Flags::is_command));
+        assert!(Flags::from_byte(8).is_err() && Flags::from_byte(6).is_ok_and(Flags::is_command));
     }
 
     #[test]

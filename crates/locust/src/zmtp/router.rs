@@ -23,7 +23,7 @@ pub struct ConnectionId(u64);
 impl ConnectionId {
     /// The connection of this number.
     #[must_use]
-    pub fn of(number: u64) -> Self {
+    pub fn new(number: u64) -> Self {
         Self(number)
     }
 }
@@ -184,7 +184,7 @@ async fn greet(reader: &mut OwnedReadHalf, writer: &mut OwnedWriteHalf) -> Resul
 }
 
 async fn read(reader: &mut OwnedReadHalf, max: usize) -> Result<(Flags, Vec<u8>), Ended> {
-    let flags = Flags::of(reader.read_u8().await?)?;
+    let flags = Flags::from_byte(reader.read_u8().await?)?;
     let mut length = [0; 8];
     let length = &mut length[..flags.length_bytes()];
     reader.read_exact(length).await?;

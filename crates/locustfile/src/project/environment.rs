@@ -118,11 +118,11 @@ fn describe(python: &Path) -> anyhow::Result<Base> {
 fn key(root: &Path, installation: &Installation, base: &Base) -> anyhow::Result<String> {
     let mut inputs = Vec::new();
     for path in &installation.inputs {
-        inputs.push((path.to_string_lossy(), ChunkHash::of(&fs::read(root.join(path))?)));
+        inputs.push((path.to_string_lossy(), ChunkHash::compute(&fs::read(root.join(path))?)));
     }
     let all = serde_json::to_vec(&(base, &installation.arguments, installation.directory.to_string_lossy(), inputs))?;
     // Short, because the first lines of installed scripts contain it.
-    Ok(ChunkHash::of(&all).to_string()[..24].to_owned())
+    Ok(ChunkHash::compute(&all).to_string()[..24].to_owned())
 }
 
 /// Lock files stay: removing one would let two processes lock different files of one name.

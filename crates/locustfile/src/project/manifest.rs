@@ -43,7 +43,7 @@ pub(super) struct Source {
 /// A hash of source code that is the same for CRLF and LF.
 pub(super) fn digest(code: &[u8]) -> ChunkHash {
     let lines = code.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
-    ChunkHash::of(&lines.collect::<Vec<_>>().join(&b'\n'))
+    ChunkHash::compute(&lines.collect::<Vec<_>>().join(&b'\n'))
 }
 
 impl Manifest {

@@ -16,7 +16,7 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
         problems.add(at, "", format!("not valid JSON: {reason}"));
         return None;
     }
-    let mut reader = Reader { text, lines: Lines::of(text), at: 0, problems };
+    let mut reader = Reader { text, lines: Lines::index(text), at: 0, problems };
     reader.value(0)
 }
 

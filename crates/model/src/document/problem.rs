@@ -56,7 +56,7 @@ pub(crate) struct Lines<'a> {
 
 impl<'a> Lines<'a> {
     /// Finds the lines of a text.
-    pub(crate) fn of(text: &'a str) -> Self {
+    pub(crate) fn index(text: &'a str) -> Self {
         let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
         Self { text, starts, last: Cell::new((0, Position::START)) }
     }
@@ -90,7 +90,7 @@ pub struct Problems {
 impl Problems {
     /// No problems yet.
     #[must_use]
-    pub fn of(file: &str) -> Self {
+    pub fn new(file: &str) -> Self {
         Self { file: file.into(), parts: Vec::new(), list: Vec::new(), left_out: 0 }
     }
 

@@ -11,7 +11,7 @@ use crate::limits::SCENARIO_DEPTH_MAX;
 
 /// Reads a text.
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
-    let lines = Lines::of(text);
+    let lines = Lines::index(text);
     let document = match Document::parse(text) {
         Ok(document) => document,
         Err(error) => {

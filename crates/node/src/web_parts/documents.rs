@@ -24,7 +24,7 @@ pub(crate) fn make_document_of(read_large: ReadLarge) -> MakeDocument {
     let kept = Kept::default();
     Arc::new(move |document, shown| {
         let bundled = |bundle: &Bundle| -> anyhow::Result<Arc<Scenario>> {
-            if let Some(known) = kept.of(bundle) {
+            if let Some(known) = kept.get(bundle) {
                 return Ok(known);
             }
             let scenario = without_data(kinds::unpack(bundle, &read_large)?);
@@ -103,7 +103,7 @@ fn tasks(shown: &Shown, bundled: &Bundled<'_>) -> anyhow::Result<Value> {
         .iter()
         .map(|class| users.iter().find(|(name, _)| *name == class.name).map_or(0.0, |(_, users)| *users as f64))
         .collect();
-    Ok(Ratios::of(&scenario, &shares).to_json())
+    Ok(Ratios::compute(&scenario, &shares).to_json())
 }
 
 /// The ratios for a report, if the scenario is still known.

@@ -16,7 +16,7 @@ impl<T> Default for Kept<T> {
 
 impl<T: Clone> Kept<T> {
     /// What was made of this scenario, if it is the last one.
-    pub(super) fn of(&self, bundle: &Bundle) -> Option<T> {
+    pub(super) fn get(&self, bundle: &Bundle) -> Option<T> {
         self.last().as_ref().filter(|(last, _)| last == bundle).map(|(_, made)| made.clone())
     }
 
@@ -59,7 +59,7 @@ mod tests {
             text: text.into(),
             files: BTreeMap::new(),
             selection: BundleSelection::default(),
-            large_files: [("ids.csv".into(), ChunkedFile::of(ROWS))].into(),
+            large_files: [("ids.csv".into(), ChunkedFile::from_content(ROWS))].into(),
         })
     }
 

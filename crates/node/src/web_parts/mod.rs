@@ -67,7 +67,7 @@ pub fn renderers() -> Renderers {
         series: summary::series,
         latencies: latencies::latencies,
         samples: akrida_report::samples::select_json,
-        comparison: |base, new, tolerance| Comparison::of(base, new, tolerance).to_json(),
+        comparison: |base, new, tolerance| Comparison::between(base, new, tolerance).to_json(),
         locust_page: locust_page::template_args,
     }
 }

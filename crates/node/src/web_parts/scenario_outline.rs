@@ -20,7 +20,7 @@ use super::kept::Kept;
 pub(crate) fn outline_of(read_large: ReadLarge) -> OutlineScenario {
     let kept = Kept::default();
     Arc::new(move |bundle: &Bundle| {
-        if let Some(known) = kept.of(bundle) {
+        if let Some(known) = kept.get(bundle) {
             return known;
         }
         let outline = outline(bundle, &read_large);

@@ -68,7 +68,7 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
     };
     let profile = run.profile.as_deref().map(|profile| format!(" ({profile})")).unwrap_or_default();
     let owner = run.origin.owner.as_deref().map(|owner| format!(" by {owner}"));
-    let p95 = total.latency.quantile_us(0.95).map(|us| format!(", p95 {}", Unit::Microseconds.of(us)));
+    let p95 = total.latency.quantile_us(0.95).map(|us| format!(", p95 {}", Unit::Microseconds.to_quantity(us)));
     let (requests, failures) = (grouped(total.requests), grouped(total.failures));
     let mut lines = vec![
         format!("Load test {result}: {}{profile}", run.scenario),

@@ -22,7 +22,7 @@ pub(super) fn requests(lines: &[EndpointView], total: Option<&EndpointView>, rat
     const TITLES: [&str; 8] = ["# reqs", "# fails", "Avg", "Min", "Max", "Med", "req/s", "failures/s"];
     const WIDTHS: [usize; 8] = [7, 12, 7, 7, 7, 7, 7, 11];
     let cells = |line: &EndpointView| request_cells(line, rates);
-    let table = Table::of(lines.iter(), total, &TITLES, &WIDTHS, cells);
+    let table = Table::from_lines(lines.iter(), total, &TITLES, &WIDTHS, cells);
     let [kind, reqs, fails, avg, min, max, med, rps, failed] = table.widths();
     let others = kind + reqs + fails + avg + min + max + med + rps + failed + 11;
     let name = layout.name_width(others, REQUESTS_NAME_WIDTH, table.longest_name());
@@ -51,7 +51,7 @@ pub(super) fn percentiles(
     widths[0] = 8;
     let sampled = |line: &&EndpointView| latency(line).is_some_and(|latency| !latency.is_empty());
     let cells = |line: &EndpointView| percentile_cells(line.requests, latency(line));
-    let table = Table::of(lines.iter().filter(sampled), total.filter(sampled), &titles, &widths, cells);
+    let table = Table::from_lines(lines.iter().filter(sampled), total.filter(sampled), &titles, &widths, cells);
     let all: [usize; COLUMNS + 1] = table.widths();
     let others = all.iter().map(|width| width + 1).sum::<usize>();
     let name = layout.name_width(others, PERCENTILES_NAME_WIDTH, table.longest_name());
@@ -135,7 +135,7 @@ struct Row<const N: usize> {
 }
 
 impl<const N: usize> Table<N> {
-    fn of<'a>(
+    fn from_lines<'a>(
         lines: impl Iterator<Item = &'a EndpointView>,
         total: Option<&EndpointView>,
         titles: &[&str; N],

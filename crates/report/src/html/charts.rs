@@ -16,7 +16,7 @@ const TOOLTIPS_MAX: usize = 180;
 pub(super) fn figures(view: &RunView) -> Vec<String> {
     let mut figures = Vec::new();
     if !view.history.is_empty() {
-        let series = Series::of(view);
+        let series = Series::from_view(view);
         figures.extend([rates(&series), percentiles(&series), users(&series)].map(|chart| figure(&chart)));
     }
     if !view.total.latency.is_empty() {
@@ -39,7 +39,7 @@ pub(super) struct Series {
 const STEP_FROM_S: f64 = 1.999;
 
 impl Series {
-    fn of(view: &RunView) -> Self {
+    fn from_view(view: &RunView) -> Self {
         let points = with_even_widths(&view.history, view.run.statistics_since_unix_ms);
         Self::of_points(view, points, TOOLTIPS_MAX)
     }
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn a_second_without_requests_is_a_gap_and_not_a_percentile_of_zero() {
         let view = sample_view::busy();
-        let chart = percentiles(&Series::of(&view));
+        let chart = percentiles(&Series::from_view(&view));
         let gaps = chart.lines[0].points.iter().filter(|(_, y)| y.is_none()).count();
         assert_eq!((chart.lines[0].points.len(), gaps), (60, 2));
         assert!(chart.tooltips[40].text.ends_with("no requests"));
@@ -250,7 +250,7 @@ mod tests {
         view.history.truncate(2);
         view.history[0].width_s = 3.0;
         view.history[1].unix_ms = view.history[0].unix_ms + 3_000;
-        let chart = rates(&Series::of(&view));
+        let chart = rates(&Series::from_view(&view));
         let places: Vec<_> = chart.lines[0].points.iter().map(|(at, _)| *at).collect();
         assert_eq!(places, [0.0, 0.75, 0.875]);
         assert_eq!(chart.lines[0].points[0].1, chart.lines[0].points[1].1);
@@ -259,7 +259,7 @@ mod tests {
     #[test]
     fn the_warm_up_is_shaded_up_to_where_counting_starts() {
         let view = sample_view::open();
-        let until = |view: &RunView| rates(&Series::of(view)).warm_up_until;
+        let until = |view: &RunView| rates(&Series::from_view(view)).warm_up_until;
         assert!((until(&view) - 10.0 / 14.0).abs() < 1e-9);
         assert!(figures(&view)[0].contains("<rect class=\"warm-up\""));
         let mut reset = sample_view::small();
@@ -275,6 +275,6 @@ mod tests {
         let point = view.history[0];
         let at = |second| HistoryPoint { second, unix_ms: point.unix_ms + second * 1_000, ..point };
         view.history = (0..2_000).map(at).collect();
-        assert!(rates(&Series::of(&view)).tooltips.len() <= TOOLTIPS_MAX);
+        assert!(rates(&Series::from_view(&view)).tooltips.len() <= TOOLTIPS_MAX);
     }
 }

@@ -54,19 +54,20 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
 /// What is shown before the first figures arrive.
 #[must_use]
 pub fn waiting(stop_asked: bool, size: (u16, u16)) -> Vec<Line> {
-    let lines = [Line::of(Style::Dim, "waiting for the first statistics"), help(Status::Ready, "users", stop_asked)];
+    let lines =
+        [Line::styled(Style::Dim, "waiting for the first statistics"), help(Status::Ready, "users", stop_asked)];
     lines.into_iter().take(usize::from(size.1)).map(|line| line.fit(usize::from(size.0))).collect()
 }
 
 fn header(view: &RunView, columns: usize) -> Line {
-    let mut name = Line::of(Style::Strong, &view.run.scenario);
+    let mut name = Line::styled(Style::Strong, &view.run.scenario);
     if let Some(host) = &view.run.host {
         name = name.and(Style::Dim, "  ").and(Style::Plain, host);
     }
     if let Some(profile) = &view.run.profile {
         name = name.and(Style::Dim, &format!("  profile {profile}"));
     }
-    let state = Line::of(Style::Strong, view.status.as_str()).and(Style::Plain, "  ");
+    let state = Line::styled(Style::Strong, view.status.as_str()).and(Style::Plain, "  ");
     let verdict = view.validity.verdict;
     name.and_right(state.and(style_of(verdict), verdict.as_str()), columns)
 }
@@ -82,7 +83,7 @@ fn style_of(verdict: validity::Verdict) -> Style {
 /// The first of the weightiest reasons to doubt the figures.
 fn doubt(view: &RunView) -> Option<Line> {
     let worst = view.validity.reasons.iter().find(|(verdict, _)| *verdict == view.validity.verdict)?;
-    (worst.0 > validity::Verdict::Valid).then(|| Line::of(style_of(worst.0), &worst.1))
+    (worst.0 > validity::Verdict::Valid).then(|| Line::styled(style_of(worst.0), &worst.1))
 }
 
 fn progress(view: &RunView, moment: Moment, columns: usize) -> Line {
@@ -96,7 +97,7 @@ fn progress(view: &RunView, moment: Moment, columns: usize) -> Line {
         Some(run_time_s) => format!("{} of {}", clock(now_s), clock(run_time_s)),
         None => format!("running for {}", clock(now_s)),
     };
-    let mut right = Line::of(Style::Strong, &time);
+    let mut right = Line::styled(Style::Strong, &time);
     if active && view.run.is_warming_up {
         right = right.and(Style::Warning, "  warm-up");
     }
@@ -107,7 +108,7 @@ fn progress(view: &RunView, moment: Moment, columns: usize) -> Line {
     let Some(run_time_s) = view.run.run_time_s.filter(|run_time_s| *run_time_s > 0.0) else { return right };
     let room = columns.saturating_sub(right.width() + 1);
     let done = ((now_s / run_time_s).clamp(0.0, 1.0) * room as f64) as usize;
-    let bar = Line::of(Style::Accent, &"━".repeat(done)).and(Style::Dim, &"╌".repeat(room - done));
+    let bar = Line::styled(Style::Accent, &"━".repeat(done)).and(Style::Dim, &"╌".repeat(room - done));
     bar.and_right(right, columns)
 }
 
@@ -217,7 +218,7 @@ fn latency_table(view: &RunView) -> Vec<Line> {
 
 fn latency_line(total: &EndpointView) -> Line {
     let named = ["p50", "p95", "p99", "max"].into_iter().zip(quantiles(&total.current_latency));
-    named.fold(Line::of(Style::Dim, "ms"), |line, (name, figure)| {
+    named.fold(Line::styled(Style::Dim, "ms"), |line, (name, figure)| {
         line.and(Style::Dim, &format!(" {name} ")).and(Style::Plain, &figure)
     })
 }
@@ -228,7 +229,7 @@ fn quantiles(latency: &akrida_model::stats::histogram::Histogram) -> [String; 4]
 }
 
 fn label(name: &str) -> Line {
-    Line::of(Style::Dim, &left_aligned(name, 10))
+    Line::styled(Style::Dim, &left_aligned(name, 10))
 }
 
 /// Custom metrics get what endpoints and errors leave of `rows` lines, at least a third.
@@ -294,14 +295,14 @@ fn endpoints(view: &RunView, columns: usize, rows: usize) -> Vec<Line> {
     let left = left_aligned("method", METHOD_COLUMNS) + &left_aligned("name", name_columns);
     let row = |endpoint: &&EndpointView| {
         let method = left_aligned(&endpoint.method, METHOD_COLUMNS - 1);
-        let line = Line::of(Style::Dim, &method).and(Style::Plain, " ");
+        let line = Line::styled(Style::Dim, &method).and(Style::Plain, " ");
         let line = line.and(Style::Plain, &left_aligned(&endpoint.name, name_columns));
         shown.iter().fold(line, |line, (title, width, content)| {
             let bad = *title == FAILURES && endpoint.failures > 0;
             line.and(if bad { Style::Bad } else { Style::Plain }, &format!("{:>width$}", content(endpoint)))
         })
     };
-    std::iter::once(Line::of(Style::Dim, &(left + &title))).chain(busiest.iter().map(row)).take(rows).collect()
+    std::iter::once(Line::styled(Style::Dim, &(left + &title))).chain(busiest.iter().map(row)).take(rows).collect()
 }
 
 /// The most frequent failures and exceptions.
@@ -311,7 +312,7 @@ fn errors(view: &RunView) -> Vec<Line> {
     let mut all: Vec<_> = failures.chain(exceptions).collect();
     all.sort_by(|a, b| b.0.cmp(&a.0).then_with(|| a.1.cmp(&b.1)));
     let line = |(times, text): (u64, String)| {
-        Line::of(Style::Bad, &format!("{:>8}× ", count(times))).and(Style::Plain, text.trim_start())
+        Line::styled(Style::Bad, &format!("{:>8}× ", count(times))).and(Style::Plain, text.trim_start())
     };
     all.into_iter().take(ERROR_LINES_MAX).map(line).collect()
 }
@@ -319,10 +320,10 @@ fn errors(view: &RunView) -> Vec<Line> {
 /// What keys do; `load` is what the first of them change.
 fn help(status: Status, load: &str, stop_asked: bool) -> Line {
     if stop_asked || status == Status::Stopping {
-        return Line::of(Style::Warning, "stopping; q again exits immediately");
+        return Line::styled(Style::Warning, "stopping; q again exits immediately");
     }
     let for_load = if status == Status::Running { Style::Plain } else { Style::Dim };
-    Line::of(for_load, &format!("w +1 W +10  s -1 S -10 {load}")).and(Style::Plain, "  q stop")
+    Line::styled(for_load, &format!("w +1 W +10  s -1 S -10 {load}")).and(Style::Plain, "  q stop")
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ pub struct Line {
 impl Line {
     /// A line of one piece.
     #[must_use]
-    pub fn of(style: Style, text: &str) -> Self {
+    pub fn styled(style: Style, text: &str) -> Self {
         Self::default().and(style, text)
     }
 
@@ -157,13 +157,14 @@ mod tests {
 
     #[test]
     fn nothing_in_a_text_steers_the_terminal() {
-        assert_eq!(Line::of(Style::Plain, "a\x1b[2J\r\nb\u{202e}c\u{9b}").text(), "a�[2J  bc�");
+        assert_eq!(Line::styled(Style::Plain, "a\x1b[2J\r\nb\u{202e}c\u{9b}").text(), "a�[2J  bc�");
     }
 
     #[test]
     fn the_right_part_outlives_the_left_one() {
-        let line =
-            |columns| Line::of(Style::Strong, "a long name").and_right(Line::of(Style::Good, "OK"), columns).text();
+        let line = |columns| {
+            Line::styled(Style::Strong, "a long name").and_right(Line::styled(Style::Good, "OK"), columns).text()
+        };
         assert_eq!(line(16), "a long name   OK");
         assert_eq!(line(8), "a lo… OK");
         assert_eq!(line(2), "OK");
@@ -172,7 +173,7 @@ mod tests {
 
     #[test]
     fn a_line_is_cut_across_its_pieces() {
-        let line = Line::of(Style::Plain, "abc").and(Style::Bad, "def").and(Style::Dim, "ghi");
+        let line = Line::styled(Style::Plain, "abc").and(Style::Bad, "def").and(Style::Dim, "ghi");
         assert_eq!(line.clone().fit(9).text(), "abcdefghi");
         assert_eq!(line.clone().fit(5).text(), "abcd…");
         assert_eq!(line.clone().fit(3).text(), "ab…");

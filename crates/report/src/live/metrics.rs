@@ -11,10 +11,11 @@ pub(super) fn lines(metrics: &Metrics, columns: usize, rows: usize) -> Vec<Line>
     let shown = if metrics.0.len() > rows { rows.saturating_sub(1) } else { metrics.0.len() };
     let name_columns = metrics.0.keys().take(shown).map(|name| name.width()).max().unwrap_or(0).min(columns / 2);
     let lines = metrics.0.iter().take(shown).map(|(name, values)| {
-        Line::of(Style::Dim, &left_aligned(name, name_columns)).and(Style::Plain, &format!("  {}", summarize(values)))
+        Line::styled(Style::Dim, &left_aligned(name, name_columns))
+            .and(Style::Plain, &format!("  {}", summarize(values)))
     });
     let hidden = metrics.0.len() - shown;
-    let rest = (hidden > 0).then(|| Line::of(Style::Dim, &format!("{hidden} metrics not shown")));
+    let rest = (hidden > 0).then(|| Line::styled(Style::Dim, &format!("{hidden} metrics not shown")));
     lines.chain(rest).take(rows).collect()
 }
 

@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     fn plain(texts: &[&str]) -> Vec<Line> {
-        texts.iter().map(|text| Line::of(Style::Plain, text)).collect()
+        texts.iter().map(|text| Line::styled(Style::Plain, text)).collect()
     }
 
     fn drawn(block: &[Line], above: &[String], lines: &[Line], columns: usize) -> String {
@@ -230,7 +230,7 @@ mod tests {
     #[test]
     fn without_colours_there_is_still_weight() {
         let line = |coloured| {
-            let lines = [Line::of(Style::Bad, "b").and(Style::Strong, "s")];
+            let lines = [Line::styled(Style::Bad, "b").and(Style::Strong, "s")];
             String::from_utf8(redraw(&[], &[], &lines, 9, coloured).expect("a vector takes all")).expect("text")
         };
         assert!(line(true).contains("\x1b[38;5;9mb\x1b[0m\x1b[1ms\x1b[0m"), "{:?}", line(true));

@@ -189,7 +189,7 @@ pub(super) struct Metric {
 
 impl Metric {
     pub(super) fn new(name: &Arc<str>, values: &MetricValues, view: &RunView) -> Self {
-        let (kind, figures) = (values.kind(), metrics::Figures::of(values));
+        let (kind, figures) = (values.kind(), metrics::Figures::from_values(values));
         let span_s = view.metric_spans_s.get(name).copied().unwrap_or(view.elapsed_s);
         let number = |number: Option<Fixed>| match kind {
             MetricKind::Time => u64::try_from(number?.0).ok().map(Number::from),

@@ -17,13 +17,13 @@ const WORKBOOK_SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 /// When the file is too large, or is not text in a known encoding.
 pub fn decode<'b>(file: &str, bytes: &'b [u8], encoding: Option<&'static Encoding>) -> Result<Cow<'b, str>, DataError> {
     if bytes.len() > DATA_BYTES_MAX {
-        return Err(DataError::of(file, None, DataProblem::TooLarge(bytes.len())));
+        return Err(DataError::new(file, None, DataProblem::TooLarge(bytes.len())));
     }
     if WORKBOOK_SIGNATURES.iter().any(|signature| bytes.starts_with(signature)) {
-        return Err(DataError::of(file, None, DataProblem::Workbook));
+        return Err(DataError::new(file, None, DataProblem::Workbook));
     }
     let failed = |error: EncodingError, problem| {
-        DataError::of(file, Some(DataPosition { line: error.line as u64, column: error.column as u64 }), problem)
+        DataError::new(file, Some(DataPosition { line: error.line as u64, column: error.column as u64 }), problem)
     };
     let has_mark = Encoding::for_bom(bytes).is_some();
     if let Some(encoding) = encoding.filter(|_| !has_mark) {

@@ -145,7 +145,7 @@ impl fmt::Display for DataError {
 impl std::error::Error for DataError {}
 
 impl DataError {
-    pub(super) fn of(file: &str, at: Option<DataPosition>, problem: DataProblem) -> Self {
+    pub(super) fn new(file: &str, at: Option<DataPosition>, problem: DataProblem) -> Self {
         Self { file: file.into(), at, problem }
     }
 }

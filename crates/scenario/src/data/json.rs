@@ -18,7 +18,7 @@ pub fn parse(file: &str, text: &str) -> Result<Table, DataError> {
     let table = parse_lines(file, text)?;
     // More likely an object around the list than a single row.
     if table.rows() == 1 && text.trim_start().starts_with('{') {
-        return Err(DataError::of(file, None, DataProblem::SingleObject));
+        return Err(DataError::new(file, None, DataProblem::SingleObject));
     }
     Ok(table)
 }
@@ -29,12 +29,12 @@ pub fn parse(file: &str, text: &str) -> Result<Table, DataError> {
 /// What is wrong with the file, and where.
 pub fn parse_lines(file: &str, text: &str) -> Result<Table, DataError> {
     if text.trim().is_empty() {
-        return Err(DataError::of(file, None, DataProblem::Empty));
+        return Err(DataError::new(file, None, DataProblem::Empty));
     }
     let text = normalize_line_ends(text);
     let mut reader = Reader { text: &text, at: 0, table: None };
-    reader.read_rows().map_err(|problem| DataError::of(file, Some(reader.position()), problem))?;
-    reader.table.ok_or_else(|| DataError::of(file, None, DataProblem::NoRows))?.finish(file)
+    reader.read_rows().map_err(|problem| DataError::new(file, Some(reader.position()), problem))?;
+    reader.table.ok_or_else(|| DataError::new(file, None, DataProblem::NoRows))?.finish(file)
 }
 
 /// Reads the punctuation around rows and cells, and leaves keys and values to `serde_json`.

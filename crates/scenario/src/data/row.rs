@@ -17,7 +17,7 @@ pub struct Row {
 impl Row {
     /// A row by its number, from 0; `None` beyond the last.
     #[must_use]
-    pub fn of(table: &Arc<Table>, number: u64) -> Option<Self> {
+    pub fn find(table: &Arc<Table>, number: u64) -> Option<Self> {
         (number < table.rows()).then(|| Self { table: Arc::clone(table), number })
     }
 
@@ -72,20 +72,20 @@ mod tests {
         let table = Arc::new(
             csv::parse("f", "name,full name\nann,Ann A\nbo,Bo B\n", csv::CsvOptions::default()).expect("a table"),
         );
-        let row = |number| Row::of(&table, number).expect("a row");
+        let row = |number| Row::find(&table, number).expect("a row");
         assert_eq!(render(row(1), "{{ accounts.name }} {{ accounts['full name'] }}").expect("renders"), "bo Bo B");
         assert_eq!(
             render(row(0), "{{ accounts | tojson }}").expect("renders"),
             r#"{"name": "ann", "full name": "Ann A"}"#
         );
         assert!(render(row(0), "{{ accounts.mane }}").is_err());
-        assert!(Row::of(&table, 2).is_none());
+        assert!(Row::find(&table, 2).is_none());
     }
 
     #[test]
     fn values_of_json_keep_their_types() {
         let table = Arc::new(json::parse("f", r#"[{"id": 41, "tags": ["x", "y"], "none": null}]"#).expect("a table"));
-        let row = Row::of(&table, 0).expect("a row");
+        let row = Row::find(&table, 0).expect("a row");
         assert_eq!(
             render(row, "{{ accounts.id + 1 }} {{ accounts.tags[1] }} {{ accounts.none is none }}").expect("renders"),
             "42 y True"

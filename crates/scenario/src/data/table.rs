@@ -182,7 +182,7 @@ impl TableBuilder {
     pub(super) fn finish(self, file: &str) -> Result<Table, DataError> {
         let Self(mut table) = self;
         if table.ends.is_empty() {
-            return Err(DataError::of(file, None, DataProblem::NoRows));
+            return Err(DataError::new(file, None, DataProblem::NoRows));
         }
         table.text.shrink_to_fit();
         table.ends.shrink_to_fit();

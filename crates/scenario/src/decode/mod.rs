@@ -100,7 +100,7 @@ impl<'n> Decoder<'n> {
             step_kinds: outside.step_kinds,
             shared: SharedByType::default(),
             read_file: outside.read_file,
-            names: Names::of(document),
+            names: Names::from_document(document),
             sets: NamedSets::default(),
             default_steps: DefaultSteps::new(),
             feeders: Vec::new(),

@@ -51,7 +51,7 @@ struct Used {
 impl<'n> Names<'n> {
     /// The names that a document sets. It is looked through before it is decoded, so that a step with a problem still
     /// counts as setting its variables.
-    pub(super) fn of(document: &'n Node) -> Self {
+    pub(super) fn from_document(document: &'n Node) -> Self {
         let mut set = BTreeSet::new();
         collect(document, &mut set);
         let feeders = feeders(document);

@@ -48,7 +48,7 @@ impl<'n> StepReader<'_, 'n> {
 
     /// Reports a problem in a file that the step names.
     pub fn problem_in_file(&mut self, file: &str, at: Position, message: impl Into<String>) {
-        let mut problems = Problems::of(file);
+        let mut problems = Problems::new(file);
         problems.add(at, "", message);
         self.decoder.problems.append(problems);
     }

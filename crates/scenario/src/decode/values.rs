@@ -142,7 +142,7 @@ impl<'n> Decoder<'n> {
 
     fn value_or_environment(&mut self, cursor: &Cursor<'n>) -> Option<ValueTemplate> {
         let text: &str = if let NodeValue::Text(text) = &cursor.node.value { text } else { "" };
-        let Some(variable) = EnvironmentVariable::of(text) else { return self.value(cursor) };
+        let Some(variable) = EnvironmentVariable::parse(text) else { return self.value(cursor) };
         match variable.value((self.read_file)(&variable.key())) {
             // A literal: braces in a password are no template.
             Ok(value) => {

@@ -28,9 +28,9 @@ fn view(body: &[u8]) -> ResponseView<'_> {
 /// What a query finds in a body, and what it finds when all of it is parsed first.
 fn both(body: &[u8], query: &str) -> [Result<Option<String>, String>; 2] {
     let query = JsonQuery::parse(query).expect("valid");
-    let parsed_whole = ParsedBody::of(&view(body)).json().map(|document| query.find(document));
+    let parsed_whole = ParsedBody::new(&view(body)).json().map(|document| query.find(document));
     let as_json = |found: Option<minijinja::Value>| found.map(|value| akrida_template::value::json::to_string(&value));
-    [ParsedBody::of(&view(body)).find(&query).map(as_json), parsed_whole.map(as_json)]
+    [ParsedBody::new(&view(body)).find(&query).map(as_json), parsed_whole.map(as_json)]
 }
 
 fn assert_same(body: &[u8], query: &str) {
@@ -172,7 +172,7 @@ fn what_the_texts_of_json_are_famous_for() {
 #[test]
 fn an_ordinary_text_has_an_outline() {
     let text = "{\"a\": [1, -2.5e3, {\"b\": \"x\\u00e9\\n\"}], \"c\": {\"d\": [true, false, null]}}";
-    let outline = JsonOutline::of(text).expect("certainly JSON");
+    let outline = JsonOutline::parse(text).expect("certainly JSON");
     let element = [Step::Member("a".into()), Step::Element(2)];
     assert_eq!(outline.find(&element), Some("{\"b\": \"x\\u00e9\\n\"}"));
     assert_eq!(outline.find(&[Step::Member("c".into()), Step::Element(0)]), None);
@@ -252,7 +252,7 @@ proptest! {
 
     #[test]
     fn what_is_json_has_an_outline(text in json(valid_leaf())) {
-        prop_assert!(JsonOutline::of(&text).is_some(), "{}", text);
+        prop_assert!(JsonOutline::parse(&text).is_some(), "{}", text);
         QUERIES.iter().for_each(|query| assert_same(text.as_bytes(), query));
     }
 

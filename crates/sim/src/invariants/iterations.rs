@@ -45,7 +45,7 @@ impl IterationWatch {
         let has_gone =
             |state: &ParticipantState| matches!(state, ParticipantState::Lost(_) | ParticipantState::Excluded(_));
         let is_whole = run.missing().is_empty() && !run.participants().iter().any(|known| has_gone(&known.state));
-        for (number, (view, load)) in RunView::of(run).loads.iter().zip(run.plan().loads()).enumerate() {
+        for (number, (view, load)) in RunView::from_run(run).loads.iter().zip(run.plan().loads()).enumerate() {
             let Some(reported) = view.iterations else { continue };
             let begun: u64 = self.begun.get(&(run.id(), number)).map_or(0, |users| users.values().sum());
             let known = reported.completed + reported.interrupted;

@@ -81,7 +81,7 @@ impl LoadWatch {
         let planned_end_us = run.plan().ends_at_us().unwrap_or(until_us);
         let is_cut_short = run.stop_reason() == Some(StopReason::WorkerLost);
         let end_us = if is_cut_short { planned_end_us.min(until_us) } else { planned_end_us };
-        let view = RunView::of(run);
+        let view = RunView::from_run(run);
         let shortfall = view.incidents.shortfall.as_ref();
         let intervals = || shortfall.iter().flat_map(|shortfall| &shortfall.intervals);
         let (mut missing, mut planned, mut peak, mut unreported) = (Bounds::default(), 0.0, 0.0_f64, Vec::new());

@@ -23,14 +23,14 @@ impl VerdictWatch {
         bug: Option<Bug>,
         counts: &mut Counts,
     ) -> Result<(), (Invariant, String)> {
-        let view = RunView::of(run);
+        let view = RunView::from_run(run);
         counts.failed_verdicts += u64::from(!view.verdict.has_passed());
         let sent = rmp_serde::to_vec_named(&view.clone().into_brief()).expect("writing to memory does not fail");
         let mut received: RunView = rmp_serde::from_slice(&sent).expect("a view is read as it was written");
         received.gate.take_if(|_| bug == Some(Bug::ForgetGate));
         let readers = [
             ("reports", view.verdict),
-            ("the list", RunLine::of(run).verdict),
+            ("the list", RunLine::from_run(run).verdict),
             ("a client", received.with_verdict(true).verdict),
         ];
         for (reader, verdict) in readers {

@@ -63,7 +63,7 @@ impl World {
         self.plan_at_master(at, POLL_EVERY_US, MasterEvent::AutostartTick);
         let Some(process) = &self.masters[at].process else { return };
         let master = process.wiring.master();
-        let observation = Observation::of(master.state(), master.coordinator());
+        let observation = Observation::new(master.state(), master.coordinator());
         let status = master.coordinator().map(|_| process.replica.status());
         self.poll_keeper(at, &observation, status.as_ref());
         self.poll_starter(at, &observation);

@@ -74,7 +74,7 @@ impl World {
             Step::Propose(command, key) => {
                 return self.with_master(at, |master, now| master.command(*command, key, asker, now));
             }
-            Step::ReadState(key) => Completion::State(StateExcerpt::of(process.wiring.master().state(), key.as_ref())),
+            Step::ReadState(key) => Completion::State(StateExcerpt::new(process.wiring.master().state(), key.as_ref())),
             Step::Transfer(to) => {
                 process.replica.transfer(to);
                 Completion::Done

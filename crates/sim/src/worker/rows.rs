@@ -27,7 +27,7 @@ pub(crate) struct Rows {
 impl Rows {
     /// None yet, of the only feeder.
     pub(super) fn none(assignment: &Assignment, pool_size: u64) -> Self {
-        let source = Source::of(assignment);
+        let source = Source::from_assignment(assignment);
         let stock =
             RowStock::new(StockSpec { feeder: 0, pool_size, kind: StockKind::Unique, per: Per::Iteration, source });
         Self { stock, is_shared: assignment.shares_rows, waiting: BTreeMap::new(), unsettled: RowSet::default() }

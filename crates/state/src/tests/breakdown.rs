@@ -30,13 +30,13 @@ fn counted_batch(seq: u64, segment: u32, workers: &[(&str, u64)]) -> Command {
 #[test]
 fn a_run_that_began_in_an_earlier_version_has_no_series_and_says_so() {
     let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
-    assert_eq!(RunView::of(log.run()).series_unavailable(), None, "it may still get some");
+    assert_eq!(RunView::from_run(log.run()).series_unavailable(), None, "it may still get some");
     log.apply(batch(vec![part("a", 1, 1)])).expect("continues");
     log.apply(Command::ResetStatistics { run: RUN, at_us: SECOND, keep_series: false }).expect("resets");
     let upgraded = counted_batch(2, 1, &[("a", 10)]);
     assert_eq!(upgraded.since(), cluster_version::DETAILS);
     log.apply(upgraded).expect("continues");
-    assert!(log.run().breakdown().is_none() && RunView::of(log.run()).series_unavailable().is_some());
+    assert!(log.run().breakdown().is_none() && RunView::from_run(log.run()).series_unavailable().is_some());
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn workers_and_tags_are_ranked_without_the_warm_up() {
     log.apply(counted_batch(1, 0, &[("a", 9_000), ("b", 10), ("c", 10)])).expect("continues");
     log.apply(Command::ResetStatistics { run: RUN, at_us: SECOND, keep_series: true }).expect("resets");
     log.apply(counted_batch(2, 1, &[("a", 10), ("b", 20), ("c", 60)])).expect("continues");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     let ranking = view.rank_workers(WorkerOrder::Latency, None);
     assert_eq!(ranking.workers.iter().map(|(worker, _)| &*worker.name.0).collect::<Vec<_>>(), ["c", "b", "a"]);
     let tags: Vec<_> = ranking.tags.iter().map(|(tag, workers, sum)| (*tag, *workers, sum.mean_us())).collect();
@@ -81,10 +81,10 @@ fn a_view_carries_the_series_only_on_request_and_after_the_run() {
         let view: RunView = rmp_serde::from_slice(&rmp_serde::to_vec_named(&view).expect("bytes")).expect("a view");
         view.breakdown.is_recorded().then(|| Arc::new(view.breakdown.get().clone()))
     };
-    assert_eq!(received(RunView::of(log.run())), None);
-    assert_eq!(received(RunView::of(log.run()).with_serialized_breakdown()).as_ref(), log.run().breakdown());
+    assert_eq!(received(RunView::from_run(log.run())), None);
+    assert_eq!(received(RunView::from_run(log.run()).with_serialized_breakdown()).as_ref(), log.run().breakdown());
     log.apply(Command::EndRun { run: RUN, missing: Vec::new() }).expect("ends");
-    assert_eq!(received(RunView::of(log.run())).as_ref(), Some(log.run().breakdown().expect("series")));
+    assert_eq!(received(RunView::from_run(log.run())).as_ref(), Some(log.run().breakdown().expect("series")));
 }
 
 /// So many log-normal latencies around 20 ms, with a 99th percentile of 160 ms. The values are 4 % apart, so they fill every

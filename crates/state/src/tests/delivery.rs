@@ -74,7 +74,7 @@ impl Log {
     /// From, to and the missing amount of each interval.
     fn final_gaps(&mut self) -> Vec<(f64, f64, f64)> {
         self.final_reasons();
-        let intervals = RunView::of(self.run()).incidents.shortfall.into_iter().flat_map(|found| found.intervals);
+        let intervals = RunView::from_run(self.run()).incidents.shortfall.into_iter().flat_map(|found| found.intervals);
         intervals.map(|gap| (gap.from_s, gap.to_s, gap.missing.round())).collect()
     }
 
@@ -91,7 +91,7 @@ impl Log {
         let at_us = self.run().plan().ends_at_us().expect("a run time");
         self.apply(Command::StopRun { run: RUN, at_us, reason: StopReason::RunTime }).expect("stops");
         self.apply(Command::EndRun { run: RUN, missing: Vec::new() }).expect("ends");
-        RunView::of(self.run()).validity.reasons
+        RunView::from_run(self.run()).validity.reasons
     }
 }
 
@@ -158,7 +158,7 @@ fn a_worker_that_reports_long_after_the_other_leaves_no_shortfall_and_bounded_st
     log.report("a", 0..seconds, &load(10, 0));
     let size = packed_size::packed_size(&log.run().extension);
     assert!(size < 40 * limits::LOAD_SPANS_PENDING_MAX as u64, "{size}");
-    assert_eq!(RunView::of(log.run()).incidents.shortfall, None);
+    assert_eq!(RunView::from_run(log.run()).incidents.shortfall, None);
     log.report("b", 0..seconds, &load(10, 0));
     assert_eq!(log.final_reasons(), []);
 }
@@ -180,7 +180,7 @@ fn an_outage_counts_although_the_workers_never_learned_of_the_reset_before_it() 
     intervals.add(&worker("a"), &interval);
     let batch = DeltaBatch { run: RUN, parts: vec![last_part("a", 5)], intervals };
     log.apply(Command::MergeDeltas(Box::new(batch))).expect("continues");
-    assert_eq!(RunView::of(log.run()).incidents.shortfall.map(|shortfall| shortfall.missing), Some(320.0));
+    assert_eq!(RunView::from_run(log.run()).incidents.shortfall.map(|shortfall| shortfall.missing), Some(320.0));
 }
 
 #[test]

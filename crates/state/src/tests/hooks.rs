@@ -64,13 +64,13 @@ fn hooks_surround_the_load_and_leave_no_values_behind() {
 
     log.apply(Command::StopRun { run: RUN, at_us: 1, reason: StopReason::Threshold }).expect("stops");
     log.apply(batch(vec![last_part("a", 1), last_part("b", 1)])).expect("merges");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!((view.status, view.run.ended_unix_ms), (Status::Stopping, None));
     assert_eq!(log.start(with_hooks()), Err(Refusal::RunIsActive));
     assert!(log.has_bytes("second-token") && !format!("{:?} {view:?}", log.state).contains("second-token"));
     log.apply_once(assign(4, Hook::Teardown, "a"));
     log.apply_once(finish(4, HookEnd::Succeeded, ""));
-    assert_eq!(RunView::of(log.run()).status, Status::Stopped);
+    assert_eq!(RunView::from_run(log.run()).status, Status::Stopped);
     assert!(!log.has_bytes("-token") && !log.state.has_active_run());
 }
 
@@ -84,7 +84,7 @@ fn a_lost_setup_fails_the_run_and_is_torn_down_but_not_repeated() {
     assert!(log.apply(finish(1, HookEnd::Succeeded, "")).is_err(), "a late result counts for nothing");
     log.apply_once(assign(2, Hook::Teardown, "b"));
     log.lose("b", LossReason::Silence);
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     let reasons: Vec<_> = view.validity.reasons.iter().map(|(_, reason)| reason.as_str()).collect();
     let lost = |hook, name| format!("the {hook} may be incomplete: its worker {name} was lost");
     assert_eq!(reasons, [lost("setup", "a"), lost("teardown", "b")]);
@@ -104,7 +104,7 @@ fn the_job_of_a_worker_that_says_goodbye_goes_to_another() {
 fn a_run_that_stops_before_its_setup_has_nothing_to_tear_down() {
     let mut log = prepared();
     log.apply(Command::StopRun { run: RUN, at_us: 0, reason: StopReason::Requested }).expect("stops");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!(
         (view.status, view.hooks.teardown.map(|hook| hook.status)),
         (Status::Stopped, Some(HookStatus::Skipped))

@@ -82,7 +82,7 @@ impl Log {
     }
 
     fn reasons(&self) -> Vec<(Verdict, String)> {
-        RunView::of(self.run()).validity.reasons
+        RunView::from_run(self.run()).validity.reasons
     }
 }
 
@@ -190,7 +190,7 @@ fn a_loss_under_load_degrades_the_run_and_says_who_took_over() {
         reason("master a, was lost at 20.0 s, and no other host took over"),
     ];
     assert_eq!(log.reasons(), expected);
-    let lost = RunView::of(log.run()).incidents.lost_hosts;
+    let lost = RunView::from_run(log.run()).incidents.lost_hosts;
     assert_eq!(lost.iter().map(|lost| lost.taken_over_at_s).collect::<Vec<_>>(), [Some(13.0), None]);
 }
 
@@ -205,7 +205,7 @@ fn an_ended_run_can_be_taken_over_until_it_is_finished() {
     log.claim(master("a"), 1, 9).expect("is not finished");
     log.act(2, 1, 9, HostAction::Finish { exit_code: Some(7) }).expect("is next");
     assert_eq!(log.lose_host(2, 9), Err(Refusal::WrongHostEpoch));
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!(view.master_side.expect("hosted").finished, Some(Finished { exit_code: Some(7) }));
     assert_eq!((view.validity.verdict, view.incidents.lost_hosts.len()), (Verdict::Valid, 0), "the load was over");
 }
@@ -233,7 +233,7 @@ fn warnings_are_kept_once_and_within_limits() {
     assert_eq!(texts[..2], ["worker w: 0", "worker w: 1"]);
     assert_eq!(texts[limits::WARNINGS_PER_SOURCE_MAX], "worker w0: its file differs");
     assert_eq!(texts[limits::WARNINGS_MAX..], ["a listener hangs", "only the first 200 warnings are kept"]);
-    assert_eq!(RunView::of(log.run()).validity.verdict, Verdict::Valid);
+    assert_eq!(RunView::from_run(log.run()).validity.verdict, Verdict::Valid);
 }
 
 #[test]

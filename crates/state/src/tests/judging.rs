@@ -100,7 +100,7 @@ fn users_that_hang_until_they_are_cut_off_lower_no_rate() {
     assert_eq!(log.run().phase(), RunPhase::Ended);
     assert_eq!(log.run().stats().until_us, 20_000_000);
     assert_eq!(outcome(&log), (Verdict::Passed, Some(1_000_000), None), "10 requests in 10 s");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!((view.elapsed_s, view.total.total_rps), (10.0, 1.0));
 }
 
@@ -116,7 +116,7 @@ fn requests_that_end_after_the_plan_count_with_the_time_that_they_took() {
         merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
     }
     log.apply(Command::MergeDeltas(all)).expect("continues");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!((view.elapsed_s, view.total.total_rps), (12.0, 1.0));
 }
 
@@ -126,7 +126,7 @@ fn the_last_report_of_locust_may_come_late() {
     let (run, reason) = (RUN, command::StopReason::Requested);
     log.apply(Command::StopRun { run, at_us: 10_000_000, reason }).expect("stops");
     log.apply(batch(vec![DeltaPart { finished: true, ..part("a", 1, 11) }])).expect("continues");
-    assert!(RunView::of(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
+    assert!(RunView::from_run(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
 }
 
 #[test]
@@ -141,5 +141,5 @@ fn the_last_report_of_a_locustfile_may_come_late_also_if_it_has_schedule_lag() {
         merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
     }
     log.apply(Command::MergeDeltas(all)).expect("continues");
-    assert!(RunView::of(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
+    assert!(RunView::from_run(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");
 }

@@ -22,12 +22,12 @@ fn bundle(text: &str) -> Bundle {
         text: text.into(),
         files: [("${PASSWORD}".into(), FileContent(b"hunter2".as_slice().into()))].into(),
         selection: BundleSelection::default(),
-        large_files: [("rows.csv".into(), ChunkedFile::of(&text.as_bytes()[..2]))].into(),
+        large_files: [("rows.csv".into(), ChunkedFile::from_content(&text.as_bytes()[..2]))].into(),
     }
 }
 
 fn version(text: &str) -> Version {
-    Content::of(&bundle(text)).version()
+    Content::from_bundle(&bundle(text)).version()
 }
 
 pub(super) fn owned(by: &str, scenario: &str, text: &str) -> RunSpec {
@@ -42,7 +42,7 @@ pub(super) fn save(name: &str, by: &str, text: &str) -> Command {
 }
 
 fn save_bundle(name: &str, by: &str, bundle: Bundle) -> Command {
-    let version = Content::of(&bundle).version();
+    let version = Content::from_bundle(&bundle).version();
     let scenario = SavedScenario { bundle: Arc::new(bundle), version, params: "{}".into(), saved_by: owner(by) };
     Command::Library(LibraryChange::Save { name: name.into(), scenario })
 }
@@ -68,11 +68,11 @@ fn holds_the_secret(log: &Log) -> bool {
 fn a_version_depends_on_text_and_files_but_not_on_name_selection_or_secrets() {
     let selection = BundleSelection { host: Some("http://a".to_owned()), ..BundleSelection::default() };
     let same = Bundle { name: "other.yml".into(), selection, files: BTreeMap::new(), ..bundle("v1") };
-    assert_eq!(Content::of(&same).version(), version("v1"));
+    assert_eq!(Content::from_bundle(&same).version(), version("v1"));
     let with_file = Bundle { files: [("a.csv".into(), FileContent(b"1".as_slice().into()))].into(), ..bundle("v1") };
     let other_rows = Bundle { large_files: bundle("v2").large_files, ..bundle("v1") };
     for other in [bundle("v1 "), with_file, other_rows] {
-        assert_ne!(Content::of(&other).version(), version("v1"), "{other:?}");
+        assert_ne!(Content::from_bundle(&other).version(), version("v1"), "{other:?}");
     }
 }
 
@@ -80,7 +80,7 @@ fn a_version_depends_on_text_and_files_but_not_on_name_selection_or_secrets() {
 fn the_content_of_a_run_outlives_it_and_its_secrets_do_not() {
     let mut log = Log::with_workers(&["a"]);
     finish(&mut log, 1, owned("ann", "shop", "v1"));
-    assert_eq!(log.state.library().content(version("v1")), Some(Content::of(&bundle("v1"))));
+    assert_eq!(log.state.library().content(version("v1")), Some(Content::from_bundle(&bundle("v1"))));
     assert!(!holds_the_secret(&log));
     assert_eq!(log.state.repeatable_chunks(), bundle("v1").chunks().collect());
     assert!(log.state.chunks().is_empty());

@@ -6,7 +6,7 @@ use crate::view::RunView;
 use crate::view::validity::Verdict;
 
 fn validity(log: &Log) -> (Verdict, String) {
-    let validity = RunView::of(log.run()).validity;
+    let validity = RunView::from_run(log.run()).validity;
     (validity.verdict, validity.reasons.into_iter().map(|(_, reason)| reason).collect::<Vec<_>>().join("; "))
 }
 

@@ -56,7 +56,7 @@ fn a_search_edits_the_plan_and_ends_the_run_with_the_thresholds_of_its_result() 
             assert_eq!(effects.contains(&Effect::UpdateRun(RUN)), *log.run().plan() != before);
         }
     }
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     let conclusion = view.search.expect("a search").conclusion();
     assert_eq!(conclusion, "30/s; the target fails at 32.5/s: p95 < 100ms (was 1s)");
     assert_eq!(view.run.stop_reason, Some(StopReason::SearchEnded));
@@ -82,7 +82,7 @@ fn a_search_can_be_stopped_but_neither_edited_nor_reset() {
     }
     log.apply(Command::StopRun { run: RUN, at_us: 0, reason: StopReason::Requested }).expect("stops");
     log.apply(batch(vec![last_part("a", 1)])).expect("ends");
-    let view = RunView::of(log.run());
+    let view = RunView::from_run(log.run());
     assert_eq!(
         (view.search.expect("a search").outcome, view.thresholds[0].verdict),
         (Outcome::Stopped, Verdict::NoData)

@@ -19,7 +19,7 @@ fn a_run_is_valid_or_degraded_by_the_limits_of_its_scenario() {
         intervals.add(&worker("a"), &interval);
         let batch = DeltaBatch { run: RUN, parts: vec![part("a", 1, 1)], intervals };
         log.apply(Command::MergeDeltas(Box::new(batch))).expect("continues");
-        RunView::of(log.run()).validity.verdict
+        RunView::from_run(log.run()).validity.verdict
     };
     assert_eq!([10, 50].map(verdict), [Verdict::Degraded, Verdict::Valid]);
 }
@@ -38,9 +38,9 @@ fn a_run_that_ends_without_any_request_is_degraded_but_not_one_that_was_reset() 
         if let Some(keep_series) = keep_series {
             log.apply(Command::ResetStatistics { run: RUN, at_us: 1_000_000, keep_series }).expect("reset");
         }
-        assert_eq!(RunView::of(log.run()).validity.verdict, Verdict::Valid, "requests may still come");
+        assert_eq!(RunView::from_run(log.run()).validity.verdict, Verdict::Valid, "requests may still come");
         log.apply(Command::EndRun { run: RUN, missing: Vec::new() }).expect("ended");
-        RunView::of(log.run()).validity.reasons
+        RunView::from_run(log.run()).validity.reasons
     };
     for reset in [None, Some(true), Some(false)] {
         assert_eq!(judged(0, reset), [(Verdict::Degraded, "the run sent no request".to_owned())], "{reset:?}");

@@ -43,7 +43,7 @@ fn finish(log: &mut Log, seconds: u64, change: impl Fn(u64, &mut Measurements)) 
     }
     let parts = vec![DeltaPart { finished: true, ..part("a", 1, seconds) }];
     log.apply(Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts, intervals }))).expect("merges");
-    RunView::of(log.run())
+    RunView::from_run(log.run())
 }
 
 /// `/pay` answers five requests a second for a time, and leaves some unanswered at the end.
@@ -165,10 +165,10 @@ fn the_verdict_waits_for_the_locustfile_or_for_the_timeout_of_its_host() {
         log.apply(Command::LaunchRun { run: RUN }).expect("launches");
         finish(&mut log, 60, |_, _| {});
         for command in ending {
-            assert_eq!(RunView::of(log.run()).verdict.exit_code, None);
+            assert_eq!(RunView::from_run(log.run()).verdict.exit_code, None);
             log.apply(command).expect("applies");
         }
-        assert_eq!(RunView::of(log.run()).verdict.exit_code, Some(exit_code));
+        assert_eq!(RunView::from_run(log.run()).verdict.exit_code, Some(exit_code));
     }
 }
 
@@ -183,7 +183,7 @@ fn what_code_records_in_a_teardown_is_a_gap() {
     for change in [HookChange::Assign(job), HookChange::Finish { seq: 1, outcome }] {
         log.apply(Command::Hook { run: RUN, change }).expect("applies");
     }
-    assert_eq!(RunView::of(log.run()).verdict.warnings, ["no threshold sees what the teardown has recorded"]);
+    assert_eq!(RunView::from_run(log.run()).verdict.warnings, ["no threshold sees what the teardown has recorded"]);
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn a_late_launch_is_no_reset() {
     let Command::MergeDeltas(mut late) = batch(vec![part("a", 1, 2)]) else { panic!("statistics are merged") };
     late.intervals.seconds.pop_first();
     log.apply(Command::MergeDeltas(late)).expect("merges");
-    assert_eq!(RunView::of(log.run()).elapsed_s, 2.0);
+    assert_eq!(RunView::from_run(log.run()).elapsed_s, 2.0);
 }
 
 #[test]

@@ -115,7 +115,7 @@ impl Findings {
     /// What can be told from the view of a master before 0.3.0.
     fn from_older_view(view: &RunView, gate: &Gate) -> Self {
         let unchecked = gate.is_strict.then(|| "--strict needs masters of version 0.3.0 or later".to_owned());
-        let silence = Silence::of(view).filter(|_| view.search.is_none());
+        let silence = Silence::from_view(view).filter(|_| view.search.is_none());
         Self { stalls: silence.iter().map(ToString::to_string).collect(), gaps: unchecked.into_iter().collect() }
     }
 }

@@ -21,7 +21,7 @@ pub struct BreakdownView {
 }
 
 impl BreakdownView {
-    pub(super) fn of(run: &Run) -> Self {
+    pub(super) fn from_run(run: &Run) -> Self {
         Self { recorded: run.breakdown().cloned(), is_serialized: run.is_over() }
     }
 

@@ -28,7 +28,7 @@ use crate::verdict::Findings;
 impl RunView {
     /// What there is to show of a run.
     #[must_use]
-    pub fn of(run: &Run) -> Self {
+    pub fn from_run(run: &Run) -> Self {
         let stats = run.stats();
         let users = stats.users_per_class();
         let classes = run.spec().classes.iter().cloned();
@@ -57,11 +57,11 @@ impl RunView {
             arrivals: arrivals(run),
             history: history::points(run),
             heat: stats.heat.clone(),
-            breakdown: BreakdownView::of(run),
+            breakdown: BreakdownView::from_run(run),
             rounded_latencies: stats.total.rounded_latencies,
             client_paths: stats.total.client_paths.clone(),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
-            samples: SamplesView::of(run),
+            samples: SamplesView::from_run(run),
             unanswered: stats.total.unanswered.clone(),
             sent_before_reset: stats.total.sent_before_reset,
             metric_spans_s: metric_sources
@@ -86,10 +86,10 @@ impl RunView {
             thresholds: run.threshold_results(),
             validity: validity(run, &incidents),
             incidents,
-            master_side: run.master_side().map(MasterSideView::of),
-            hooks: HooksView::of(run),
-            loads: loads::of(run),
-            search: SearchView::of(run),
+            master_side: run.master_side().map(MasterSideView::from_side),
+            hooks: HooksView::from_run(run),
+            loads: loads::build_views(run),
+            search: SearchView::from_run(run),
             gate: run.spec().gate.clone(),
             findings: Some(Findings::from_run(run)),
             ..empty
@@ -102,15 +102,15 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     let limits = run.spec().validity;
     // The stop reason of a run that had no host blames the workers, for lack of a better one.
     let stop_reason = run.stop_reason().filter(|_| run.master_side().is_none_or(|side| side.failure.is_none()));
-    let hooks = HooksView::of(run);
+    let hooks = HooksView::from_run(run);
     let stop_reason = stop_reason.filter(|_| hooks.setup_failure().is_none());
-    if let Some(search) = SearchView::of(run) {
+    if let Some(search) = SearchView::from_run(run) {
         return search.validity(run, stop_reason, incidents).with_reasons(hooks.reasons());
     }
     let silence = Silence::from_run(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
-        .with_reasons(Shortfall::of(run).iter().filter_map(Shortfall::reason).collect())
+        .with_reasons(Shortfall::from_run(run).iter().filter_map(Shortfall::reason).collect())
         .with_reasons(loads::reasons(run))
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, incidents)
@@ -150,7 +150,7 @@ pub(super) fn info(run: &Run) -> RunInfo {
         classes: spec.classes.clone(),
         stages_ahead: spec.plan.stages_after(at_us),
         is_warming_up: run.is_warming_up(),
-        origin: RunOrigin::of(run),
+        origin: RunOrigin::from_run(run),
     }
 }
 
@@ -212,7 +212,7 @@ pub(super) fn incidents(run: &Run) -> Incidents {
         drills: run.drills().to_vec(),
         audit: Audit { by_workers: run.exchanges_of_workers(), merged: run.exchanges_merged() },
         lost_hosts: master_side::lost_hosts(run),
-        shortfall: Shortfall::of(run).or_else(|| loads::worst_shortfall(run)),
+        shortfall: Shortfall::from_run(run).or_else(|| loads::worst_shortfall(run)),
         users_out_of_rows: run
             .extension
             .delivery

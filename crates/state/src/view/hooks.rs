@@ -75,14 +75,14 @@ pub struct Refreshes {
 impl HooksView {
     /// Those of a run.
     #[must_use]
-    pub fn of(run: &Run) -> Self {
+    pub fn from_run(run: &Run) -> Self {
         let Some(hooks) = run.hooks() else { return Self::default() };
         let plan = run.spec().hooks;
         let refreshes = Refreshes { succeeded: hooks.refreshes, failed: hooks.failed_refreshes };
         Self {
-            setup: plan.timeout(Hook::Setup).map(|_| HookView::of(Hook::Setup, hooks)),
+            setup: plan.timeout(Hook::Setup).map(|_| HookView::new(Hook::Setup, hooks)),
             refreshes: plan.timeout(Hook::Refresh).map(|_| refreshes),
-            teardown: plan.timeout(Hook::Teardown).map(|_| HookView::of(Hook::Teardown, hooks)),
+            teardown: plan.timeout(Hook::Teardown).map(|_| HookView::new(Hook::Teardown, hooks)),
         }
     }
 
@@ -112,7 +112,7 @@ impl HooksView {
 }
 
 impl HookView {
-    fn of(hook: Hook, hooks: &HookState) -> Self {
+    fn new(hook: Hook, hooks: &HookState) -> Self {
         let Some(record) = (if hook == Hook::Setup { &hooks.setup } else { &hooks.teardown }) else {
             let worker = hooks.job.as_ref().filter(|job| job.hook == hook).map(|job| job.worker.clone());
             let status = match worker {

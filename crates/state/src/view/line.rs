@@ -30,7 +30,7 @@ pub struct RunLine {
 impl RunLine {
     /// What there is to say of a run.
     #[must_use]
-    pub fn of(run: &Run) -> Self {
+    pub fn from_run(run: &Run) -> Self {
         Self::from(&RunView::outline(run))
     }
 }

@@ -55,7 +55,7 @@ impl IterationsView {
     }
 }
 
-pub(super) fn of(run: &Run) -> Vec<LoadView> {
+pub(super) fn build_views(run: &Run) -> Vec<LoadView> {
     let name = |class: &usize| run.spec().classes.get(*class).cloned();
     let seconds = |us: u64| us as f64 / 1e6;
     let view = |(load, state): (&ClassLoad, &LoadState)| {
@@ -96,14 +96,14 @@ fn iterations(run: &Run, load: &ClassLoad, state: &LoadState) -> Option<Iteratio
 }
 
 pub(super) fn worst_shortfall(run: &Run) -> Option<Shortfall> {
-    of(run).into_iter().filter_map(|load| load.shortfall).max_by_key(|shortfall| shortfall.verdict)
+    build_views(run).into_iter().filter_map(|load| load.shortfall).max_by_key(|shortfall| shortfall.verdict)
 }
 
 /// What the loads of a run mean for its validity.
 pub(super) fn reasons(run: &Run) -> Vec<(Verdict, String)> {
     let is_over = run.phase() == RunPhase::Ended && run.was_launched();
     let mut reasons = Vec::new();
-    for load in of(run) {
+    for load in build_views(run) {
         let mut add = |verdict, text: String| reasons.push((verdict, format!("{}: {text}", load.classes.join(", "))));
         if let Some((verdict, text)) = load.shortfall.as_ref().and_then(Shortfall::reason) {
             add(verdict, text);

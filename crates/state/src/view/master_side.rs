@@ -37,7 +37,7 @@ pub struct LostHostView {
 }
 
 impl MasterSideView {
-    pub(super) fn of(side: &MasterSide) -> Self {
+    pub(super) fn from_side(side: &MasterSide) -> Self {
         let failure = side.failure.as_ref().map(failure_text);
         Self { owner: side.owner.clone(), epoch: side.epoch, finished: side.finished, failure }
     }

@@ -21,7 +21,7 @@ pub struct RunOrigin {
 }
 
 impl RunOrigin {
-    pub(super) fn of(run: &Run) -> Self {
+    pub(super) fn from_run(run: &Run) -> Self {
         let spec = run.spec();
         Self {
             owner: spec.owner().map(|owner| owner.to_string().into()),

@@ -15,7 +15,7 @@ pub struct SamplesView {
 }
 
 impl SamplesView {
-    pub(super) fn of(run: &Run) -> Self {
+    pub(super) fn from_run(run: &Run) -> Self {
         Self { settings: run.spec().capture.clone(), kept: run.stats().total.samples.clone() }
     }
 

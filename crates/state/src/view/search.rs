@@ -50,9 +50,9 @@ pub enum Outcome {
 impl SearchView {
     /// The search of a run, if it has one.
     #[must_use]
-    pub fn of(run: &Run) -> Option<Self> {
+    pub fn from_run(run: &Run) -> Option<Self> {
         let (search, spec) = run.search().zip(run.spec().search)?;
-        let Bracket { held, limit } = Bracket::of(search.steps());
+        let Bracket { held, limit } = Bracket::from_steps(search.steps());
         let outcome = match (search.activity(), limit.map(|step| step.verdict)) {
             (Ok(activity), _) => Outcome::Running(activity),
             (Err(Ending::Stopped), _) => Outcome::Stopped,
@@ -70,7 +70,7 @@ impl SearchView {
     /// The steps between which the capacity lies.
     #[must_use]
     pub fn bracket(&self) -> Bracket<'_> {
-        Bracket::of(&self.steps)
+        Bracket::from_steps(&self.steps)
     }
 
     /// The result in a sentence.

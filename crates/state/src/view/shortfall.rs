@@ -46,7 +46,7 @@ pub struct ShortfallInterval {
 
 impl Shortfall {
     /// `None` while less is missing than the plan has in an average second.
-    pub(super) fn of(run: &Run) -> Option<Self> {
+    pub(super) fn from_run(run: &Run) -> Option<Self> {
         Self::of_plan(run, run.plan(), run.extension.delivery.as_ref()?)
     }
 

@@ -45,7 +45,7 @@ impl Silence {
 
     /// The same from the view of a master before 0.3.0.
     #[must_use]
-    pub fn of(view: &RunView) -> Option<Self> {
+    pub fn from_view(view: &RunView) -> Option<Self> {
         let since_ms = view.run.statistics_since_unix_ms.saturating_sub(view.run.started_unix_ms);
         let until_us = since_ms.saturating_mul(1_000).saturating_add((view.elapsed_s * 1e6) as u64);
         Self::at_the_end(&view.history, view.interrupted, view.run.target_users)

@@ -18,9 +18,9 @@ pub struct TrendPoint {
 impl TrendPoint {
     /// The same figures as the aggregate of the run's view has.
     #[must_use]
-    pub fn of(run: &Run) -> Self {
+    pub fn from_run(run: &Run) -> Self {
         let latency = run.stats().total.total().latency();
         let percentiles_us = [0.5, 0.95, 0.99].map(|quantile| latency.quantile_us(quantile));
-        Self { line: RunLine::of(run), elapsed_s: build::elapsed_s(run), percentiles_us }
+        Self { line: RunLine::from_run(run), elapsed_s: build::elapsed_s(run), percentiles_us }
     }
 }

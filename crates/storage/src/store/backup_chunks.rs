@@ -75,7 +75,7 @@ pub fn read<E: From<StoreError>>(
         }
         let mut content = vec![0; length.min(CHUNK_BYTES)];
         file.read_exact(&mut content).map_err(unreadable)?;
-        let chunk = ChunkHash::of(&content);
+        let chunk = ChunkHash::compute(&content);
         if length > CHUNK_BYTES || !expected.remove(&chunk) {
             return Err(damaged("a part of its data files is damaged").into());
         }
@@ -97,7 +97,7 @@ mod tests {
 
     fn restore(path: &Path) -> Result<(Vec<Vec<u8>>, usize), StoreError> {
         assert_eq!(backup::read(path)?.0.data, b"state".as_slice());
-        let (expected, mut stored) = (CONTENTS.map(ChunkHash::of).into(), Vec::new());
+        let (expected, mut stored) = (CONTENTS.map(ChunkHash::compute).into(), Vec::new());
         let missing = read(path, expected, |_, content| {
             stored.push(content.to_vec());
             Ok::<_, StoreError>(())

@@ -59,7 +59,7 @@ fn equal_by(left: &Value, right: &Value, scalars_equal: fn(&Value, &Value) -> bo
 /// # Errors
 /// When one is a number and the other is other text, a list or an object.
 pub fn order(left: &Value, right: &Value) -> Result<Ordering, &'static str> {
-    if let (Some(left), Some(right)) = (number::of(left), number::of(right)) {
+    if let (Some(left), Some(right)) = (number::coerce(left), number::coerce(right)) {
         return Ok(number::order(&left, &right));
     }
     let other = [(left, right), (right, left)].into_iter().find(|(one, _)| is_number(one));

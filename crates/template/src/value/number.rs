@@ -69,7 +69,7 @@ pub fn is_number(value: &Value) -> bool {
 }
 
 /// The number that a value is, or that its text spells.
-pub fn of(value: &Value) -> Option<Value> {
+pub fn coerce(value: &Value) -> Option<Value> {
     match value.as_str() {
         Some(text) => parse(text.trim()),
         None => is_number(value).then(|| value.clone()),

@@ -22,10 +22,10 @@ impl FreeSpace {
         let disk = statvfs(folder).ok()?;
         let bytes = |blocks: u64| blocks.saturating_mul(disk.fragment_size());
         let size_bytes = bytes(disk.blocks());
-        (size_bytes > 0).then(|| Self::of(size_bytes, bytes(disk.blocks_available())))
+        (size_bytes > 0).then(|| Self::new(size_bytes, bytes(disk.blocks_available())))
     }
 
-    fn of(size_bytes: u64, free_bytes: u64) -> Self {
+    fn new(size_bytes: u64, free_bytes: u64) -> Self {
         Self { free_bytes, reserve_bytes: limits::disk_reserve_bytes(size_bytes) }
     }
 
@@ -55,13 +55,13 @@ mod tests {
 
     #[test]
     fn a_small_disk_has_a_small_reserve() {
-        let reserve_of = |size_mib| FreeSpace::of(size_mib * MIB, 0).reserve_bytes / MIB;
+        let reserve_of = |size_mib| FreeSpace::new(size_mib * MIB, 0).reserve_bytes / MIB;
         assert_eq!([64, 4_096, 10_240, 4_194_304].map(reserve_of), [16, 1_024, 2_048, 2_048]);
     }
 
     #[test]
     fn the_less_room_the_sooner_goes_what_nothing_needs() {
-        let room = |free_mib| FreeSpace::of(64 * MIB, free_mib * MIB);
+        let room = |free_mib| FreeSpace::new(64 * MIB, free_mib * MIB);
         assert_eq!([15, 16, 17].map(|free| room(free).has(MIB)), [false, false, true]);
         let kept = [limits::CHUNKS_KEPT_UNUSED, limits::CHUNKS_KEPT_UNUSED_SHORT_OF_ROOM, Duration::ZERO];
         assert_eq!([32, 31, 15].map(|free| room(free).keeps_unused_for()), kept);

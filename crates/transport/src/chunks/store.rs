@@ -93,7 +93,7 @@ impl ChunkStore {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),
         };
-        if ChunkHash::of(&content) == chunk {
+        if ChunkHash::compute(&content) == chunk {
             return Ok(Some(content));
         }
         tracing::warn!(path = %path.display(), "a chunk of a file is damaged, and is fetched again");
@@ -113,7 +113,7 @@ impl ChunkStore {
     /// # Errors
     /// When it is another one, when there is no room for it, or the disk does not take it.
     pub fn keep(&self, chunk: ChunkHash, content: &[u8]) -> Result<(), ChunkError> {
-        if content.len() > CHUNK_BYTES || ChunkHash::of(content) != chunk {
+        if content.len() > CHUNK_BYTES || ChunkHash::compute(content) != chunk {
             return Err(ChunkError::Other(chunk));
         }
         if self.note_use(chunk) {
@@ -230,10 +230,10 @@ mod tests {
     #[test]
     fn what_is_read_is_what_was_kept() {
         let (folder, store) = store();
-        let (one, other) = (ChunkHash::of(b"one"), ChunkHash::of(b"other"));
+        let (one, other) = (ChunkHash::compute(b"one"), ChunkHash::compute(b"other"));
         assert!(matches!(store.keep(one, b"other"), Err(ChunkError::Other(chunk)) if chunk == one));
         let too_large = vec![0; CHUNK_BYTES + 1];
-        assert!(matches!(store.keep(ChunkHash::of(&too_large), &too_large), Err(ChunkError::Other(_))));
+        assert!(matches!(store.keep(ChunkHash::compute(&too_large), &too_large), Err(ChunkError::Other(_))));
         assert_eq!(store.lacking(&[one, other]), [one, other]);
         store.keep(one, b"one").unwrap();
         store.keep(one, b"one").unwrap();
@@ -251,7 +251,7 @@ mod tests {
     fn only_what_nothing_needs_is_removed() {
         let (_folder, store) = store();
         let kept = [b"1", b"2", b"3"].map(|content| {
-            let chunk = ChunkHash::of(content);
+            let chunk = ChunkHash::compute(content);
             store.keep(chunk, content).unwrap();
             chunk
         });

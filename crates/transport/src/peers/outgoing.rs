@@ -85,7 +85,7 @@ impl Outgoing {
 
     /// Whether a large message is on its way.
     pub(super) fn is_busy(&self) -> bool {
-        of(&self.bulk.up).as_ref().is_some_and(|up| up.queue.is_busy())
+        lock_slot(&self.bulk.up).as_ref().is_some_and(|up| up.queue.is_busy())
     }
 
     /// Why it cannot be reached, if it was tried in vain.
@@ -111,7 +111,7 @@ impl Lane {
 
     /// Has `push` queue a frame, if the connection is up and its protocol has such frames.
     fn queue(&self, kind: FrameKind, push: impl FnOnce(&FrameSender) -> bool) -> bool {
-        of(&self.up).as_ref().is_some_and(|up| kind.is_in_protocol(up.protocol) && push(&up.queue))
+        lock_slot(&self.up).as_ref().is_some_and(|up| kind.is_in_protocol(up.protocol) && push(&up.queue))
     }
 }
 
@@ -121,7 +121,7 @@ impl Drop for Lane {
     }
 }
 
-fn of(slot: &Slot) -> std::sync::MutexGuard<'_, Option<Up>> {
+fn lock_slot(slot: &Slot) -> std::sync::MutexGuard<'_, Option<Up>> {
     slot.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -256,14 +256,14 @@ async fn call_at(
 /// Writes what is sent, until the connection ends.
 async fn carry(mut reader: FrameReader, writer: FrameWriter, slot: &Slot) -> LinkError {
     let (sender, waiting) = queue();
-    *of(slot) = Some(Up { queue: sender, protocol: writer.protocol() });
+    *lock_slot(slot) = Some(Up { queue: sender, protocol: writer.protocol() });
     let never = Notify::new();
     let ended = tokio::select! {
         error = writer.run(waiting, &never) => error,
         // The other side sends nothing but pongs here.
         received = reader.next() => received.map_or_else(|error| error, |frame| LinkError::NotAllowed(frame.kind)),
     };
-    *of(slot) = None;
+    *lock_slot(slot) = None;
     ended
 }
 

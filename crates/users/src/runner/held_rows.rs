@@ -83,7 +83,7 @@ impl Runner {
             flow => return Err(flow),
         }
         let table = &self.context.feeders.get(feeder).feeder.table;
-        self.rows.rows[at].row.and_then(|number| Row::of(table, number)).ok_or(Flow::StopUser)
+        self.rows.rows[at].row.and_then(|number| Row::find(table, number)).ok_or(Flow::StopUser)
     }
 
     /// Draws a row if one is due. Waits for it until stopping reaches this phase.
@@ -158,7 +158,7 @@ impl Runner {
         };
         self.rows.replace(at, Some(number));
         let feeder = &self.context.feeders.get(self.rows.rows[at].feeder).feeder;
-        if let Some(row) = Row::of(&feeder.table, number) {
+        if let Some(row) = Row::find(&feeder.table, number) {
             self.session.set(&feeder.name, row.into_value());
         }
         Flow::Continue

@@ -32,7 +32,7 @@ pub(crate) struct Session {
 impl Session {
     pub(crate) fn new(spec: UserSpec, class: Arc<str>, seed: u64, client: Client) -> Self {
         Self {
-            variables: Arc::new(Variables::of(spec.index, class)),
+            variables: Arc::new(Variables::new(spec.index, class)),
             random: Rng::with_seed(seed),
             client,
             siblings: Vec::new(),

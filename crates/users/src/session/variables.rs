@@ -31,7 +31,7 @@ struct Facts {
 
 impl Variables {
     /// Those of a new user of a class.
-    pub(crate) fn of(index: UserIndex, class: Arc<str>) -> Self {
+    pub(crate) fn new(index: UserIndex, class: Arc<str>) -> Self {
         Self { own: Vec::new(), setup_values: None, user: Facts { index, class }, user_value: OnceLock::new() }
     }
 
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn templates_see_an_ordinary_map() {
-        let mut variables = Variables::of(UserIndex(7), "Shopper".into());
+        let mut variables = Variables::new(UserIndex(7), "Shopper".into());
         variables.set(&"b".into(), Value::from("x"));
         variables.set(&"a".into(), Value::from(1));
         variables.set(&"gone".into(), Value::from(1));

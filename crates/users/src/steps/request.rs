@@ -161,7 +161,7 @@ impl Runner {
             body_cut: response.body_cut,
             elapsed: outcome.latency,
         };
-        let body = ParsedBody::of(&view);
+        let body = ParsedBody::new(&view);
         let observer = self.context.observer.as_deref();
         let check = |renderer: &Renderer<'_>| first_failure(&request.checks, &view, &body, renderer, observer);
         if verdict.failure.is_none() {

@@ -115,7 +115,7 @@ fn take_event(
     event: &StreamEvent,
 ) -> Result<bool, String> {
     let view = event_view(event.data(), Duration::ZERO);
-    let body = ParsedBody::of(&view);
+    let body = ParsedBody::new(&view);
     let user = &mut *stream.user;
     let observer = user.context.observer.as_deref();
     let (counts, is_last, failure) = user.session.render(&user.program.templates, |renderer| {
@@ -148,7 +148,7 @@ fn missing_end(rules: &StreamRules) -> Option<String> {
 fn check_time(stream: &mut OpenStream<'_>, rules: &StreamRules) -> Option<String> {
     let (view, user) = (event_view("", stream.elapsed()), &mut *stream.user);
     let (checks, observer) = (rules.time_check.as_slice(), user.context.observer.as_deref());
-    let body = ParsedBody::of(&view);
+    let body = ParsedBody::new(&view);
     user.session.render(&user.program.templates, |renderer| first_failure(checks, &view, &body, renderer, observer))
 }
 

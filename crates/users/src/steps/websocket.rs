@@ -257,7 +257,7 @@ impl Runner {
         conversation.pending.on_reply();
         let latency = message.at.saturating_duration_since(since);
         let view = view_of(&message, latency);
-        let failure = self.extract_all(&expected.extracts, &view, &ParsedBody::of(&view));
+        let failure = self.extract_all(&expected.extracts, &view, &ParsedBody::new(&view));
         self.record_exchanged(
             endpoint,
             &Exchanged {
@@ -282,7 +282,7 @@ impl Runner {
             let message = socket.receive().await?;
             self.context.show(&Event::ReceivesMessage(&message.content));
             let view = view_of(&message, message.at.saturating_duration_since(since));
-            let body = ParsedBody::of(&view);
+            let body = ParsedBody::new(&view);
             let holds = |renderer: &Renderer<'_>| {
                 expected.checks.iter().all(|check| check.evaluate(&view, &body, renderer).is_ok())
             };

@@ -86,7 +86,7 @@ pub(super) async fn answer(
         let Ok(caller) = site.viewer(request).await else { return Ok(None) };
         caller
     } else {
-        Caller::of(request)
+        Caller::from_request(request)
     };
     let permit = site.turns.custom_routes.permits.try_acquire();
     let _permit = permit.map_err(|_| Failure::busy("this master is busy with other requests to custom routes"))?;

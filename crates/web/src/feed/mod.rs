@@ -61,7 +61,7 @@ pub(super) async fn open(
     let place = site.broadcaster.take_place();
     let place =
         place.ok_or_else(|| unavailable("too_many_feeds", "this master has reached its limit of live feeds"))?;
-    let caller = Caller::of(&request);
+    let caller = Caller::from_request(&request);
     let broadcaster = match Relayed::reading(&request).named_run()? {
         Some(run) => site.broadcaster.of_run(run, &site.setup),
         None => Arc::clone(&site.broadcaster),

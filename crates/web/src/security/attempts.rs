@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     fn from(last: u8) -> Network {
-        Network::of([10, 0, 0, last].into())
+        Network::from_address([10, 0, 0, last].into())
     }
 
     const NOW: Duration = Duration::from_secs(1_000);
@@ -166,7 +166,7 @@ mod tests {
     fn memory_is_bounded() {
         let mut attempts = Attempts::default();
         for at in 0..3 * limits::WRONG_PASSWORDS_COUNTED_MAX as u32 {
-            let from = Network::of(std::net::Ipv4Addr::from(at).into());
+            let from = Network::from_address(std::net::Ipv4Addr::from(at).into());
             attempts.begin(&at.to_string(), from, NOW).expect("all are new");
         }
         assert!(attempts.wrong.len() <= limits::WRONG_PASSWORDS_COUNTED_MAX + 1);

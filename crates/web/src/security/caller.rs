@@ -36,7 +36,7 @@ impl Caller {
     }
 
     /// Whom the guard has let in with a request.
-    pub(crate) fn of(request: &HttpRequest) -> Self {
+    pub(crate) fn from_request(request: &HttpRequest) -> Self {
         request.extensions().get::<Self>().cloned().unwrap_or_else(|| Self::anybody(Client::default()))
     }
 

@@ -29,7 +29,7 @@ pub(crate) struct Client {
 pub(super) struct Network(IpAddr);
 
 impl Network {
-    pub(super) fn of(address: IpAddr) -> Self {
+    pub(super) fn from_address(address: IpAddr) -> Self {
         Self(match address.to_canonical() {
             IpAddr::V4(address) => address.into(),
             IpAddr::V6(address) => Ipv6Addr::from(u128::from(address) >> 64 << 64).into(),
@@ -51,7 +51,12 @@ impl Default for Client {
 
 impl Client {
     /// Who makes a request, on a port that speaks HTTPS or not.
-    pub(super) fn of(request: &HttpRequest, is_https: bool, proxies: &[TrustedProxy], key: Option<&RelayKey>) -> Self {
+    pub(super) fn from_request(
+        request: &HttpRequest,
+        is_https: bool,
+        proxies: &[TrustedProxy],
+        key: Option<&RelayKey>,
+    ) -> Self {
         let path = request.uri().path();
         if let Some(told) = key.and_then(|key| told_by_master(request.headers(), path, key)) {
             return told;
@@ -61,7 +66,7 @@ impl Client {
     }
 
     pub(super) fn network(self) -> Network {
-        Network::of(self.address)
+        Network::from_address(self.address)
     }
 
     /// What a master says of this client to the one that it passes a request for this path on to.
@@ -128,7 +133,8 @@ mod tests {
         let request =
             headers.iter().fold(TestRequest::with_uri("/stop?a=b"), |request, header| request.append_header(*header));
         let proxies = ["10.0.0.0/8".parse().expect("a network")];
-        let client = Client::of(&request.peer_addr((peer, 1).into()).to_http_request(), false, &proxies, Some(&KEY));
+        let client =
+            Client::from_request(&request.peer_addr((peer, 1).into()).to_http_request(), false, &proxies, Some(&KEY));
         (client.to_string(), client.is_https)
     }
 
@@ -161,7 +167,7 @@ mod tests {
 
     #[test]
     fn an_ipv6_network_is_one_place() {
-        let network = |text: &str| Network::of(text.parse().expect("an address"));
+        let network = |text: &str| Network::from_address(text.parse().expect("an address"));
         assert_eq!(network("2001:db8::1"), network("2001:db8::2:3"));
         assert_ne!(network("2001:db8::1"), network("2001:db8:0:1::1"));
         assert_ne!(network("10.0.0.1"), network("10.0.0.2"));

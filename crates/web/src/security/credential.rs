@@ -51,7 +51,7 @@ impl fmt::Debug for Credential {
 
 impl Credential {
     /// What a request brings; of several things, what a program sends.
-    pub(super) fn of(request: &HttpRequest, is_https: bool) -> Option<Self> {
+    pub(super) fn from_request(request: &HttpRequest, is_https: bool) -> Option<Self> {
         if let Some(authorization) = request.headers().get(AUTHORIZATION) {
             return Self::of_authorization(authorization.to_str().ok()?);
         }
@@ -142,7 +142,7 @@ mod tests {
 
     fn brought(headers: &[(&'static str, &str)], is_https: bool) -> Option<Credential> {
         let request = headers.iter().fold(TestRequest::get(), |request, header| request.insert_header(*header));
-        Credential::of(&request.to_http_request(), is_https)
+        Credential::from_request(&request.to_http_request(), is_https)
     }
 
     #[test]
@@ -154,7 +154,7 @@ mod tests {
         ] {
             let (name, value) = credential.header();
             let request = TestRequest::get().insert_header((name, value)).to_http_request();
-            assert_eq!(Credential::of(&request, true), Some(credential));
+            assert_eq!(Credential::from_request(&request, true), Some(credential));
         }
     }
 

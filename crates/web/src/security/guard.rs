@@ -59,12 +59,12 @@ impl AppState {
     /// Who makes a request, if they may.
     async fn caller(&self, request: &HttpRequest, need: Need) -> Result<Caller, Failure> {
         let access = self.cluster().access();
-        let client = Client::of(request, self.is_https(), &self.security.proxies, access.relay_key());
+        let client = Client::from_request(request, self.is_https(), &self.security.proxies, access.relay_key());
         let Need::Somebody(needed) = need else { return Ok(Caller::anybody(client)) };
         if !self.security.asks() {
             return Ok(Caller::anybody(client));
         }
-        let credential = Credential::of(request, client.is_https);
+        let credential = Credential::from_request(request, client.is_https);
         let credential = credential.ok_or_else(|| Failure::not_let_in("authentication required"))?;
         let was_forwarded = request.headers().contains_key(FORWARDED_BY);
         let Identity { name, mut role, .. } = self.identity(&credential, client, was_forwarded).await?;
@@ -106,7 +106,7 @@ impl AppState {
         let known = match credential {
             Credential::Password { user, password } => {
                 let role = self.security.check(user, password, &client).await?;
-                Some(Identity::of(user, role))
+                Some(Identity::new(user, role))
             }
             Credential::Session(secret) | Credential::Token(secret) => {
                 let hash = hash_of(secret);
@@ -134,7 +134,7 @@ impl AppState {
         let is_right = !self.cluster().has_clock_jumped();
         let Credential::Session(secret) = credential else {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
-            return Some(Identity::of(&format!("token:{name}"), token.role));
+            return Some(Identity::new(&format!("token:{name}"), token.role));
         };
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);
@@ -155,7 +155,7 @@ impl AppState {
                 cluster.change_access(AccessChange::UseSession { hash }, Author::default(), None).await
             });
         }
-        Some(Identity::of(&session.user, role))
+        Some(Identity::new(&session.user, role))
     }
 
     /// The same as the leader has it: somebody who has just signed in through another master may be ahead of this one.

@@ -31,7 +31,7 @@ struct Opened {
 
 /// Who makes the request.
 pub(crate) async fn identity(request: HttpRequest, site: Data<AppState>) -> HttpResponse {
-    let caller = Caller::of(&request);
+    let caller = Caller::from_request(&request);
     let (may_sign_out, is_read_only) = (site.security.asks(), caller.is_read_only());
     let (name, address) = (caller.who.to_string(), (!may_sign_out).then(|| caller.client.to_string()));
     HttpResponse::Ok().json(Identity { name, role: caller.role, may_sign_out, is_read_only, address })
@@ -113,7 +113,7 @@ impl AppState {
         let secret = secret.ok_or(ControlError::Unavailable)?;
         let change = AccessChange::OpenSession { hash: hash_of(&secret) };
         self.cluster().change_access(change, caller(&user).author("sign in"), None).await?;
-        Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::of(&user, role) }))
+        Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::new(&user, role) }))
     }
 }
 

@@ -25,14 +25,17 @@ const DAY_MS: u64 = 24 * 3_600 * 1_000;
 pub(crate) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
     site.listed(&request, |site| {
         let access = site.cluster().access();
-        access.tokens().iter().map(|(name, token)| TokenListed::of(name, token)).collect::<Vec<_>>()
+        access.tokens().iter().map(|(name, token)| TokenListed::new(name, token)).collect::<Vec<_>>()
     })
     .await
 }
 
 /// Lists who is signed in.
 pub(crate) async fn sessions(request: HttpRequest, site: Data<AppState>) -> Answer {
-    site.listed(&request, |site| site.cluster().access().sessions().map(SessionListed::of).collect::<Vec<_>>()).await
+    site.listed(&request, |site| {
+        site.cluster().access().sessions().map(SessionListed::from_session).collect::<Vec<_>>()
+    })
+    .await
 }
 
 /// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when

@@ -207,7 +207,7 @@ fn unpack<T: serde::de::DeserializeOwned>(frame: &Frame) -> Result<T, Refusal> {
 /// What to make of a frame that was not expected.
 fn out_of_turn(frame: &Frame) -> HandshakeError {
     match frame.kind {
-        FrameKind::Refused => HandshakeError::Refused(Refusal::of(frame)),
+        FrameKind::Refused => HandshakeError::Refused(Refusal::from_frame(frame)),
         kind => HandshakeError::Refuse(Refusal::OutOfTurn(format!("{kind:?}"))),
     }
 }

@@ -101,7 +101,7 @@ impl Refusal {
 
     /// What a frame of the kind [`FrameKind::Refused`] says.
     #[must_use]
-    pub fn of(frame: &Frame) -> Self {
+    pub fn from_frame(frame: &Frame) -> Self {
         body::unpack(&frame.body).unwrap_or_else(|error| Self::Garbled(error.0))
     }
 

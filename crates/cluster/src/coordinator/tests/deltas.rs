@@ -32,7 +32,7 @@ fn untimed_requests_take_no_time_until_every_master_knows_them() {
         leader.say("a", FromWorker::Delta(Box::new(delta)));
         assert!(leader.proposals.iter().all(|command| command.since() <= version));
         leader.commit_all();
-        let view = RunView::of(leader.run());
+        let view = RunView::from_run(leader.run());
         assert_eq!((view.total.requests, view.total.latency.count()), (4, timed));
         assert_eq!((view.history[0].requests, view.history[0].mean_us), (4, Some(1.0 / timed as f64)));
     }
@@ -51,7 +51,7 @@ fn client_paths_count_once_and_only_when_every_master_knows_them() {
             assert!(leader.proposals.iter().all(|command| (command.since() == 3) == (version == 3)));
             leader.commit_all();
         }
-        assert_eq!(RunView::of(leader.run()).client_paths.requests(ClientPath::Stock), requests);
+        assert_eq!(RunView::from_run(leader.run()).client_paths.requests(ClientPath::Stock), requests);
     }
 }
 
@@ -68,7 +68,7 @@ fn samples_count_once_and_only_when_every_master_knows_them() {
             assert!(leader.proposals.iter().all(|command| (command.since() == 5) == (version == 5)));
             leader.commit_all();
         }
-        assert_eq!(RunView::of(leader.run()).samples.kept.dropped_log_lines, lines);
+        assert_eq!(RunView::from_run(leader.run()).samples.kept.dropped_log_lines, lines);
     }
 }
 
@@ -376,7 +376,7 @@ fn a_reset_in_the_warm_up_does_not_end_it() {
     let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
-    let stands = |leader: &Leader| (leader.run().stats().segment, RunView::of(leader.run()).run.is_warming_up);
+    let stands = |leader: &Leader| (leader.run().stats().segment, RunView::from_run(leader.run()).run.is_warming_up);
     leader.advance(LAUNCH_AHEAD + SECOND);
     leader.order(OperatorCommand::Reset).expect("active");
     leader.commit_all();
@@ -410,7 +410,7 @@ fn figures_that_nobody_can_have_measured_overflow_no_sum() {
     }
     leader.commit_all();
     assert!(leader.has_ended());
-    let (view, line) = (RunView::of(leader.run()), RunLine::of(leader.run()));
+    let (view, line) = (RunView::from_run(leader.run()), RunLine::from_run(leader.run()));
     assert_eq!((view.user_count, view.total.requests, view.total.failures), (u64::MAX, u64::MAX, u64::MAX));
     assert_eq!((line.user_count, line.requests, line.failures), (u64::MAX, u64::MAX, u64::MAX));
     assert_eq!(view.incidents.audit, Audit { by_workers: u64::MAX, merged: u64::MAX });

@@ -84,7 +84,8 @@ impl Leader {
         assert!(self.has_ended() && !self.run().was_launched());
         let reason = format!("the run was not started, since {why}");
         assert_eq!(self.verdict(), (Verdict::Invalid, reason.clone()));
-        let verdict = evaluate(&RunView::of(self.run()), &Gate { exit_code_on_error: 0, ..Gate::default() }, Some(0));
+        let verdict =
+            evaluate(&RunView::from_run(self.run()), &Gate { exit_code_on_error: 0, ..Gate::default() }, Some(0));
         assert_eq!((verdict.exit_code, verdict.message), (Some(1), reason));
     }
 }

@@ -55,7 +55,7 @@ fn an_edit_of_an_open_run_is_one_of_its_arrivals() {
     let at_us = 3_000_000 + EDIT_AHEAD.as_micros() as u64;
     let arrivals = leader.run().plan().arrivals().expect("an open model");
     assert_eq!((arrivals.edited_at_us(), arrivals.due_before(at_us + 1_000_001)), (at_us, 331 + 20));
-    let head = RunView::of(leader.run()).run;
+    let head = RunView::from_run(leader.run()).run;
     assert_eq!((head.target_users, head.spawn_rate_per_s), (5, 20.0));
 }
 
@@ -76,7 +76,7 @@ fn a_view_has_the_load_of_its_moment_and_an_edit_at_once() {
         (1..=9).for_each(|seq| leader.say("a", delta("a", seq, false)));
         leader.commit_all();
         let load = |leader: &Leader| {
-            let run = RunView::of(leader.run()).run;
+            let run = RunView::from_run(leader.run()).run;
             (run.target_users, run.spawn_rate_per_s)
         };
         assert_eq!(load(&leader), before);
@@ -129,7 +129,7 @@ fn a_run_that_a_worker_asks_to_stop_stops_for_that_reason_once() {
     leader.say("a", exhausted(RUN, 5_000_000));
     assert!(leader.proposals.is_empty(), "it stops already");
     assert_eq!((leader.run().phase(), leader.run().plan().ends_at_us()), (RunPhase::Stopping, Some(3_000_000)));
-    let view = RunView::of(leader.run());
+    let view = RunView::from_run(leader.run());
     assert_eq!(view.run.stop_reason, Some(StopReason::DataExhausted));
 }
 
@@ -223,7 +223,7 @@ fn a_view_travels_as_messagepack_and_json() {
     leader.say("a", delta("a", 1, false));
     leader.step(Input::Unlinked { worker: worker("b"), incarnation: Incarnation(1), died: true });
     leader.commit_all();
-    let view = RunView::of(leader.run());
+    let view = RunView::from_run(leader.run());
     let packed = rmp_serde::to_vec_named(&view).expect("serializes");
     let unpacked: RunView = rmp_serde::from_slice(&packed).expect("its own bytes");
     assert_eq!(unpacked.total, view.total);

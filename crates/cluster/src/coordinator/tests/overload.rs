@@ -91,7 +91,7 @@ fn a_name_keeps_its_row_when_new_ones_come_before_it() {
         leader.say("a", named(seq, names));
         leader.commit_all();
     }
-    let rows = RunView::of(leader.run()).endpoints;
+    let rows = RunView::from_run(leader.run()).endpoints;
     let rows: Vec<_> = rows.iter().map(|row| (&*row.name, row.requests, row.current_latency.count())).collect();
     assert_eq!(rows, [("(other)", 8, 8), ("/0000", 1, 1), ("/0009", 2, 2)]);
 }
@@ -111,7 +111,7 @@ fn beyond_the_rate_of_the_log_latencies_are_rounded_and_totals_stay_exact() {
             leader.advance(SECOND);
         }
         leader.commit_within(version);
-        let latency = RunView::of(leader.run()).total.latency;
+        let latency = RunView::from_run(leader.run()).total.latency;
         let sum_us = (1..=10).sum::<u64>() + 10 * (1_024..2_023).sum::<u64>();
         assert_eq!((latency.count(), latency.sum_us(), latency.max_us()), (10_000, sum_us, Some(2_022)));
         // The exact median is 1522.

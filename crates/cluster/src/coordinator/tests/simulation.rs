@@ -267,7 +267,7 @@ impl Cluster {
     /// What a list says of the run is what its view says.
     fn check_line(&self) {
         let run = self.state.run().expect("a run");
-        assert_eq!(RunLine::of(run), RunLine::from(&RunView::of(run)));
+        assert_eq!(RunLine::from_run(run), RunLine::from(&RunView::from_run(run)));
     }
 
     fn start(&mut self, on_loss: LossPolicy) {
@@ -367,7 +367,7 @@ fn a_run_without_faults_counts_all_and_is_valid() {
     cluster.check_totals();
     cluster.check_finished();
     let run = cluster.state.run().expect("a run");
-    let validity = RunView::of(run).validity;
+    let validity = RunView::from_run(run).validity;
     assert_eq!((validity.verdict, validity.reasons), (Verdict::Valid, Vec::new()));
     let sealed: usize = cluster.workers.iter().map(|worker| worker.sealed.len()).sum();
     assert_eq!(run.stats().total.total().requests() as usize, sealed);

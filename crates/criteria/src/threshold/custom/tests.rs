@@ -87,7 +87,10 @@ fn a_time_is_about_requests_if_any_have_the_name() {
     values.record(Fixed::whole(5), 0);
     stats.total.metrics.0.insert("first_event /chat".into(), values);
     let figures = Observations { stats: &stats, until_us: 1, missed_arrivals: 0 };
-    assert_eq!(ThresholdWatch::default().results(&[threshold], &figures)[0].observed, Some(Unit::Microseconds.of(7)));
+    assert_eq!(
+        ThresholdWatch::default().results(&[threshold], &figures)[0].observed,
+        Some(Unit::Microseconds.to_quantity(7))
+    );
 }
 
 #[test]

@@ -111,9 +111,9 @@ impl Translator<'_> {
             !is_redeclared && !condition.is_volatile() && value.size() <= TERMS_MAX
         });
         if !then_steps.is_empty() {
-            self.steps.push(Step::of(Action::If(code, then_steps, else_steps)));
+            self.steps.push(Step::new(Action::If(code, then_steps, else_steps)));
         } else if !else_steps.is_empty() {
-            self.steps.push(Step::of(Action::If(format!("not ({code})"), else_steps, Vec::new())));
+            self.steps.push(Step::new(Action::If(format!("not ({code})"), else_steps, Vec::new())));
         } else {
             self.outcome.extract.truncate(extracted_before);
         }
@@ -138,7 +138,7 @@ impl Translator<'_> {
             if let Some(origin) = self.origin(&term) {
                 self.origins.insert(variable.clone(), origin);
             }
-            self.steps.push(Step::of(Action::Set(variable.clone(), value)));
+            self.steps.push(Step::new(Action::Set(variable.clone(), value)));
             term = Term::Code(variable, term.value_type());
         }
         self.locals.insert(name.to_owned(), term);

@@ -211,7 +211,7 @@ impl Translator<'_> {
             ("pm.test", [_, Expression::Function(body)]) => self.run_function(body),
             ("setTimeout", [Expression::Function(body), delay]) if body.iter().all(is_logging) => {
                 let delay_ms = self.constant(delay)?.as_u64().filter(|delay_ms| *delay_ms <= DELAY_MS_MAX)?;
-                self.steps.push(Step::of(Action::Wait(format!("{delay_ms}ms"))));
+                self.steps.push(Step::new(Action::Wait(format!("{delay_ms}ms"))));
             }
             (
                 "pm.request.headers.add" | "pm.request.headers.upsert" | "pm.request.addHeader",
@@ -289,9 +289,9 @@ impl Translator<'_> {
         // A part that is missing throws in most scripts, and the handler leaves the variable as it is.
         let is_guarded = self.is_in_try && term.source().is_some() && self.branches.last() != Some(&term);
         let guard = if is_guarded { Some(self.expression(&Term::Exists(Box::new(term.clone())))?) } else { None };
-        let step = Step::of(Action::Set(self.variables.assign(name, scope, term.value_type()), value));
+        let step = Step::new(Action::Set(self.variables.assign(name, scope, term.value_type()), value));
         self.steps.push(match guard {
-            Some(guard) => Step::of(Action::If(guard, vec![step], Vec::new())),
+            Some(guard) => Step::new(Action::If(guard, vec![step], Vec::new())),
             None => step,
         });
         Some(())

@@ -88,7 +88,7 @@ impl MasterControl for Control {
     }
 
     fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>> {
-        Box::pin(self.look(move |sight| QueueStatus::of(sight.state, run)))
+        Box::pin(self.look(move |sight| QueueStatus::find(sight.state, run)))
     }
 
     fn renew_queued(&self, run: RunId) -> Answering<'_, ()> {
@@ -97,7 +97,7 @@ impl MasterControl for Control {
 
     fn status(&self) -> Answering<'_, ClusterStatus> {
         Box::pin(async {
-            let seen = self.look(status::Observation::of).await?;
+            let seen = self.look(status::Observation::from_sight).await?;
             let raft = self.raft.status().borrow().clone();
             let links = status::Links {
                 connected: self.peer_status.peers.present(),
@@ -162,14 +162,14 @@ impl MasterControl for Control {
     fn runs(&self) -> Answering<'_, Vec<RunListed>> {
         Box::pin(async {
             let runs: Vec<_> = self.look(|sight| sight.state.runs().cloned().collect()).await?;
-            apart(move || runs.iter().map(|run| RunListed::of(&RunLine::of(run))).collect()).await
+            apart(move || runs.iter().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect()).await
         })
     }
 
     fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>> {
         Box::pin(async move {
             let found = self.look(move |sight| sight.state.find_run(run).cloned()).await?;
-            apart(move || found.map(|run| Arc::new(RunView::of(&run)))).await
+            apart(move || found.map(|run| Arc::new(RunView::from_run(&run)))).await
         })
     }
 

@@ -57,7 +57,7 @@ impl LibraryControl for Control {
     fn named_scenarios(&self) -> Answering<'_, Vec<ScenarioListed>> {
         Box::pin(self.look(|sight| {
             let scenarios = sight.state.library().scenarios();
-            scenarios.map(|(name, named)| ScenarioListed::of(name, named, sight.state.baseline_of(name))).collect()
+            scenarios.map(|(name, named)| ScenarioListed::new(name, named, sight.state.baseline_of(name))).collect()
         }))
     }
 
@@ -92,7 +92,7 @@ impl LibraryControl for Control {
 
     fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>> {
         Box::pin(async move {
-            let repeat = self.look_at_run(run, Repeat::of).await?;
+            let repeat = self.look_at_run(run, Repeat::new).await?;
             apart(move || repeat.into_start().map_err(|error| format!("{error:#}"))).await
         })
     }
@@ -105,7 +105,7 @@ impl LibraryControl for Control {
                 runs.cloned().collect::<Vec<_>>()
             });
             let runs = runs.await?;
-            apart(move || Trend::of(scenario, runs.iter().rev().map(|run| TrendPoint::of(run)))).await
+            apart(move || Trend::new(scenario, runs.iter().rev().map(|run| TrendPoint::from_run(run)))).await
         })
     }
 

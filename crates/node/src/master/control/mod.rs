@@ -140,7 +140,7 @@ impl Control {
             raft,
             published,
             resource_usage: ResourceUsage::new(config, peer_status.places.clone()),
-            data_in_place: DataInPlace::of(config),
+            data_in_place: DataInPlace::from_config(config),
             peer_status,
             changes,
             drills,

@@ -138,7 +138,7 @@ async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Contro
         let run = Arc::clone(sight.state.find_run(delivery.run)?);
         Some((delivery, run))
     });
-    due.await.ok()?.map(|(delivery, run)| (delivery, RunView::of(&run)))
+    due.await.ok()?.map(|(delivery, run)| (delivery, RunView::from_run(&run)))
 }
 
 /// Waits until every pending delivery has been attempted. Followers wait too: the leader needs its quorum.

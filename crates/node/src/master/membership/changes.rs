@@ -67,7 +67,7 @@ impl Changes {
         Ok(match step {
             Step::ConfirmLeadership => answered(self.coordinator.send(ProveLeadership)).await?.into(),
             Step::ReadState(key) => {
-                let read = Inspect(Box::new(move |snapshot| StateExcerpt::of(snapshot.state, key.as_ref())));
+                let read = Inspect(Box::new(move |snapshot| StateExcerpt::new(snapshot.state, key.as_ref())));
                 Completion::State(answered(self.coordinator.send(read)).await?)
             }
             Step::Propose(command, request) => {

@@ -33,7 +33,7 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
     let (since, mut logged) = (Instant::now(), None);
     loop {
         // A coordinator that does not answer is asked again.
-        let observation = control.look(|snapshot| Observation::of(snapshot.state, snapshot.core)).await;
+        let observation = control.look(|snapshot| Observation::new(snapshot.state, snapshot.core)).await;
         match observation.map_or(StartStep::Idle, |observation| starter.poll(&observation, since.elapsed())) {
             StartStep::Idle => {}
             StartStep::AwaitWorkers { connected, cancel: overdue } => {

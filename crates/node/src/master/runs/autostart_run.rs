@@ -71,7 +71,7 @@ struct AutostartRun {
 
 impl RunMode {
     /// What the options ask for. The scenario is read here, so that what is wrong with it is said before anything starts.
-    pub(crate) fn of(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
+    pub(crate) fn new(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
         let node_options = master_side::options_of(&role.config);
         let Loaded { options, process } = test.load(&role.options, purpose(role), &node_options)?;
         let packed = (!options.scenario.as_os_str().is_empty()).then(|| test.pack(&options)).transpose()?;
@@ -81,11 +81,11 @@ impl RunMode {
             StartMode::WebUi => None,
             StartMode::Headless | StartMode::Autostart { .. } => {
                 let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
-                Some(AutostartRun::of(&role.config, &options, packed, process.is_some())?)
+                Some(AutostartRun::new(&role.config, &options, packed, process.is_some())?)
             }
         };
         let of_others = match &packed {
-            Some(packed) if role.runs_users && own.is_none() => Some(BrowserRuns::of(&packed.scenario, &options)?),
+            Some(packed) if role.runs_users && own.is_none() => Some(BrowserRuns::new(&packed.scenario, &options)?),
             _ => None,
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
@@ -269,7 +269,7 @@ fn autoquit(mode: StartMode) -> Option<Duration> {
 }
 
 impl AutostartRun {
-    fn of(config: &MasterConfig, options: &RunOptions, packed: &Packed, is_hosted: bool) -> anyhow::Result<Self> {
+    fn new(config: &MasterConfig, options: &RunOptions, packed: &Packed, is_hosted: bool) -> anyhow::Result<Self> {
         let scenario = Arc::clone(&packed.scenario);
         let bundle = Arc::clone(&packed.bundle);
         let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
@@ -297,7 +297,7 @@ impl AutostartRun {
         (options, host): (&RunOptions, Option<&dyn Host>),
         is_alone: bool,
     ) -> anyhow::Result<Option<(Arc<RunView>, bool)>> {
-        let group = Followed::of(run, control);
+        let group = Followed::new(run, control);
         hosting::attach(host, &group, run, None).await?;
         let shape = self.wish.spec.bundle.as_deref().and_then(|bundle| kinds::features(bundle).shape);
         let display = display(options, group.views(), shape)?;

@@ -32,7 +32,7 @@ pub(crate) struct BrowserRuns {
 
 impl BrowserRuns {
     /// Creates the files that grow with the runs, which are of this scenario unless somebody edits it.
-    pub(crate) fn of(scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
+    pub(crate) fn new(scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
         Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(options)? })
     }
 
@@ -61,7 +61,7 @@ impl BrowserRuns {
             // Once the run is over, what somebody has edited of it is gone.
             bundle = control.scenario_of(run).await.ok().flatten();
             let display = if options.console.print_stats { Display::Tables } else { Display::Nothing };
-            let followed = Followed::of(run, control);
+            let followed = Followed::new(run, control);
             let ended = follow(&followed, Signals::listen()?, &mut self.outputs, display).await?;
             let Some(view) = ended else { return Ok(Exit::Failed { code: 1 }) };
             self.outputs.update(&view);

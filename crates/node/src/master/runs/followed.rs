@@ -31,7 +31,7 @@ struct LocalStop {
 }
 
 impl Followed {
-    pub(crate) fn of(run: RunId, control: &Arc<Control>) -> Self {
+    pub(crate) fn new(run: RunId, control: &Arc<Control>) -> Self {
         let (sender, views) = watch::channel(None);
         actix_rt::spawn(publish(run, Arc::clone(control), sender));
         Self { run, control: Arc::clone(control), views, own_stop: LocalStop::default() }

@@ -74,7 +74,7 @@ async fn host_run(
     if has_own_run && !is_requested {
         return Ok(());
     }
-    let group = Followed::of(run, control);
+    let group = Followed::new(run, control);
     hosting::attach(Some(host), &group, run, Some(&bundle)).await?;
     let has_ended = |view: &Option<Arc<RunView>>| view.as_ref().is_some_and(|view| view.status == Status::Stopped);
     let ended = group.views().wait_for(has_ended).await.map(drop);

@@ -24,7 +24,7 @@ pub(crate) struct Placement {
 }
 
 impl Placement {
-    pub(crate) fn of(role: &MasterRole) -> anyhow::Result<Self> {
+    pub(crate) fn from_role(role: &MasterRole) -> anyhow::Result<Self> {
         let mut config = role.config.clone();
         if role.runs_users {
             config.secret = Some(Secret::new(akrida_web::new_secret()));

@@ -31,7 +31,7 @@ pub(crate) struct DataInPlace {
 
 impl DataInPlace {
     /// That of a master which has just opened its log.
-    pub(crate) fn of(config: &MasterConfig) -> Self {
+    pub(crate) fn from_config(config: &MasterConfig) -> Self {
         Self::new(&config.node.name, &config.data_dir)
     }
 

@@ -68,7 +68,7 @@ pub(crate) struct Configured<'a> {
 }
 
 impl Observation {
-    pub(crate) fn of(sight: CoordinatorSnapshot<'_>) -> Self {
+    pub(crate) fn from_sight(sight: CoordinatorSnapshot<'_>) -> Self {
         let now = Now { mono_us: sight.now_us, unix_ms: 0 };
         let excluded = sight.state.open_runs().flat_map(|run| run.excluded());
         let contested = sight.core.into_iter().flat_map(|core| core.contested_names(now));
@@ -79,8 +79,8 @@ impl Observation {
             cluster_version: sight.state.cluster_version(),
             members: sight.state.members().to_vec(),
             workers: workers(&sight),
-            run: sight.state.run().map(|run| RunListed::of(&RunLine::of(run))),
-            active_runs: sight.state.active_runs().map(|run| RunListed::of(&RunLine::of(run))).collect(),
+            run: sight.state.run().map(|run| RunListed::from_line(&RunLine::from_run(run))),
+            active_runs: sight.state.active_runs().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect(),
             queue: QueueEntry::all(sight.state),
             elections: sight.state.elections().map(election_status).collect(),
         }

@@ -61,7 +61,7 @@ fn sample(records: Records<'_>) -> Vec<Record<'_>> {
 /// Whether the first row is a header for those below it.
 fn is_table(rows: &[Record<'_>]) -> bool {
     let Some((header, rows)) = rows.split_first() else { return false };
-    let named = super::Header::of(header);
+    let named = super::Header::from_record(header);
     !rows.is_empty() && rows.iter().take(SAMPLE_ROWS).all(|row| named.check(row).is_ok())
 }
 

@@ -24,16 +24,16 @@ pub struct CsvOptions {
 /// # Errors
 /// What is wrong with the file, and on which line.
 pub fn parse(file: &str, text: &str, options: CsvOptions) -> Result<Table, DataError> {
-    let failed = |(line, problem)| DataError::of(file, Some(DataPosition { line, column: 1 }), problem);
+    let failed = |(line, problem)| DataError::new(file, Some(DataPosition { line, column: 1 }), problem);
     if text.starts_with("```") {
         return Err(failed((1, DataProblem::Syntax("remove the Markdown code fence around the table".to_owned()))));
     }
     let mut records = layout::records_from_header(text, options);
     let Some(first) = records.next().transpose().map_err(failed)? else {
-        return Err(DataError::of(file, None, options.header_line.map_or(DataProblem::Empty, DataProblem::NoHeader)));
+        return Err(DataError::new(file, None, options.header_line.map_or(DataProblem::Empty, DataProblem::NoHeader)));
     };
     records.skips_spaces = first.is_spaced;
-    let header = Header::of(&first);
+    let header = Header::from_record(&first);
     let table = TableBuilder::new(header.named.iter().map(|at| first.cells[*at].trim()), CellKind::Text);
     let mut table = table.map_err(|problem| failed((first.line, problem)))?;
     table.set_header_line(first.line);
@@ -55,7 +55,7 @@ struct Header {
 }
 
 impl Header {
-    fn of(record: &Record<'_>) -> Self {
+    fn from_record(record: &Record<'_>) -> Self {
         let named = (0..record.cells.len()).filter(|at| !record.cells[*at].trim().is_empty()).collect();
         Self { line: record.line, named, width: record.cells.len() }
     }

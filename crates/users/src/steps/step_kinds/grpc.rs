@@ -253,7 +253,7 @@ impl GrpcProgram {
                 Ok(body) => {
                     let (status, headers) = (status.code as u16, &outcome.metadata);
                     let view = ResponseView { status, headers, body, body_cut: false, elapsed: outcome.latency };
-                    let (body, observer) = (ParsedBody::of(&view), user.context.observer.as_deref());
+                    let (body, observer) = (ParsedBody::new(&view), user.context.observer.as_deref());
                     if failure.is_none() {
                         let templates = &user.program.templates;
                         failure = user
