@@ -14,10 +14,7 @@ use std::sync::Arc;
 
 use akrida_model::bundle::BundleKind;
 use akrida_model::positional::is_set;
-use akrida_model::samples::{CaptureSettings, Samples};
-use akrida_model::stats::client_paths::ClientPaths;
-use akrida_model::stats::delta::Interval;
-use akrida_model::stats::resolution::Resolution;
+use akrida_model::samples::CaptureSettings;
 
 use super::frame::FrameKind;
 use super::hooks::HookReport;
@@ -88,29 +85,12 @@ impl FromWorker {
                 Some(Self::Hook(HookReport::Ended(job, outcome)))
             }
             Self::Delta(mut delta) => {
-                downgrade(&mut delta.interval, protocol);
+                delta.interval.measurements.downgrade(protocol.into());
+                delta.interval.load.take_if(|_| protocol < 3);
                 Some(Self::Delta(delta))
             }
             other => Some(other),
         }
-    }
-}
-
-fn downgrade(Interval { measurements, load, .. }: &mut Interval, protocol: u8) {
-    if protocol < 6 {
-        measurements.downgrade_to_version_5();
-    }
-    if protocol < 5 {
-        (measurements.resolution, measurements.samples) = (Resolution::default(), Samples::default());
-    }
-    if protocol < 4 {
-        measurements.metrics.0.clear();
-    }
-    if protocol < 3 {
-        (*load, measurements.client_paths) = (None, ClientPaths::default());
-    }
-    if protocol < 2 {
-        measurements.fold_untimed();
     }
 }
 

@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 
 use akrida_model::ids::WorkerId;
 use akrida_model::limits::{ENDPOINTS_DEFAULT, ROUNDED_LATENCY_DIGITS};
-use akrida_model::samples::Samples;
-use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::resolution::{NameQuota, Resolution};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
-use akrida_state::cluster_version::{CLIENT_PATHS, DETAILS, LOAD_REPORTS, RELEASE_0_3, TEST_PLANS, UNTIMED_REQUESTS};
+use akrida_state::cluster_version::{DETAILS, LOAD_REPORTS};
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::Run;
 use akrida_wire::packed_delta::{Endpoints, PackedDelta, add_up};
@@ -39,7 +37,8 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) ->
     for second in intervals.seconds.values_mut() {
         let resolution = &mut second.measurements.resolution;
         *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };
-        downgrade(second, cluster_version);
+        second.measurements.downgrade(cluster_version);
+        second.load.take_if(|_| cluster_version < LOAD_REPORTS);
     }
     DeltaBatch { run: run.id(), parts: parts.into_values().collect(), intervals }
 }
@@ -70,28 +69,4 @@ fn add_up_endpoints(deltas: &[&PackedDelta], run: &Run, limit: Resolution) -> Me
         intervals.second_of(&of_second[0].delta.interval).measurements.endpoints = endpoints;
     }
     intervals
-}
-
-/// Removes what masters of an earlier version cannot read.
-fn downgrade(second: &mut MergedInterval, cluster_version: u32) {
-    if cluster_version < UNTIMED_REQUESTS {
-        second.measurements.fold_untimed();
-    }
-    if cluster_version < LOAD_REPORTS {
-        second.load = None;
-    }
-    if cluster_version < CLIENT_PATHS {
-        second.measurements.client_paths = ClientPaths::default();
-    }
-    if cluster_version < TEST_PLANS {
-        // Users in Rust may read streams without their run declaring it.
-        second.measurements.metrics.0.clear();
-    }
-    if cluster_version < DETAILS {
-        second.measurements.resolution = Resolution::default();
-        second.measurements.samples = Samples::default();
-    }
-    if cluster_version < RELEASE_0_3 {
-        second.measurements.downgrade_to_version_5();
-    }
 }

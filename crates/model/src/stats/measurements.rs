@@ -346,9 +346,24 @@ impl Measurements {
             || !self.unfinished_timings.is_empty()
     }
 
-    /// Removes that.
-    pub fn downgrade_to_version_5(&mut self) {
-        (self.unanswered, self.sent_before_reset, self.sources, self.unfinished_timings) = Default::default();
+    /// Removes what a build of this cluster version or protocol cannot read. The two are numbered alike.
+    pub fn downgrade(&mut self, version: u32) {
+        if version < 6 {
+            (self.unanswered, self.sent_before_reset, self.sources, self.unfinished_timings) = Default::default();
+        }
+        if version < 5 {
+            (self.resolution, self.samples) = Default::default();
+        }
+        if version < 4 {
+            // Users in Rust may read streams without their run declaring it.
+            self.metrics.0.clear();
+        }
+        if version < 3 {
+            self.client_paths = ClientPaths::default();
+        }
+        if version < 2 {
+            self.fold_untimed();
+        }
     }
 
     /// Whether any request has no response time.
