@@ -154,13 +154,16 @@ async fn a_run_is_followed_through_the_loss_of_its_leader() {
     second.fake.follows(None);
     let rate = SpawnRate::per_second(2.0).unwrap();
     followed.order(OperatorCommand::Edit { users: 8, rate }).unwrap();
-    followed.order(OperatorCommand::Stop).unwrap();
+    followed.order(OperatorCommand::Reset).unwrap();
     first.fake.leads();
     second.fake.follows(Some(first.port));
+    // A stop would overtake them.
+    views.wait_for(|_| first.orders().len() == 3).await.unwrap();
+    followed.order(OperatorCommand::Stop).unwrap();
     views.wait_for(|view| is(view, Status::Stopping)).await.unwrap();
     first.fake.end_run();
     views.wait_for(|view| is(view, Status::Stopped)).await.unwrap();
-    assert_eq!(first.orders(), ["Start", "Edit", "Stop"]);
+    assert_eq!(first.orders(), ["Start", "Edit", "Reset", "Stop"]);
     assert_eq!(followed.lost(), None);
 }
 
