@@ -29,7 +29,7 @@ export function runTitle({ scenario, profile }: RunLabel): string {
 }
 
 /** The start of a scenario's content hash. */
-export function shortVersion(version: string | undefined): string {
+export function shortVersion(version: string | null | undefined): string {
   return version?.slice(0, 12) ?? NONE;
 }
 

@@ -2,18 +2,10 @@
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-
 import { act, toLogin } from "./api";
+import type * as Api from "./schemas.generated";
 
-export interface Identity {
-  name: string;
-  role: "viewer" | "tester" | "operator";
-  may_sign_out: boolean;
-  /** Whether the session was opened without a quorum. */
-  is_read_only?: boolean;
-  /** Only without authentication, where the address identifies an owner. */
-  address?: string;
-}
+export type Identity = Api.Identity;
 
 /** Null until a master has responded. */
 export const IdentityContext = createContext<Identity | null>(null);

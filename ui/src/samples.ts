@@ -1,38 +1,13 @@
 // Recorded requests with their responses. All their text comes from the target or the scenario, and is untrusted.
 
 import { useEffect, useState } from "preact/hooks";
-
 import { type Looked, useLook } from "./hooks";
+import type * as Api from "./schemas.generated";
 import type { RunHead } from "./types";
 
-export interface Message {
-  headers: [name: string, value: string][];
-  /** Null if it is empty, binary or not recorded. */
-  body: string | null;
-  body_bytes: number;
-  body_truncated: boolean;
-}
+export type Message = Omit<NonNullable<Sample["response"]>, "status">;
 
-export interface Sample {
-  error: string | null;
-  unix_ms: number;
-  latency_us: number;
-  connect_us: number | null;
-  tls_us: number | null;
-  first_byte_us: number | null;
-  worker: string;
-  user: number | null;
-  user_class: string | null;
-  trace: { id: string; sampled: boolean; url: string | null } | null;
-  request: (Message & { method: string; url: string }) | null;
-  response: (Message & { status: number }) | null;
-}
-
-interface SampleSets {
-  enabled: boolean;
-  failures: { samples: Sample[] }[];
-  slowest: { samples: Sample[] }[];
-}
+export type Sample = Api.RequestSample;
 
 export interface SampleQuery {
   method: string;
@@ -57,7 +32,7 @@ export function useSamples(run: RunHead, query: SampleQuery): [Looked<Samples>, 
   const [isEmpty, setIsEmpty] = useState(true);
   const path = `api/v1/runs/${run.id}/samples?${new URLSearchParams({ ...query })}`;
   const pace = isEmpty && run.status !== "stopped" ? POLL_MS : "until answered";
-  const looked = useLook<SampleSets>(path, pace, `${run.status} ${reloads}`);
+  const looked = useLook<Api.Samples>(path, pace, `${run.status} ${reloads}`);
   const sets = query.error === undefined ? looked.value?.slowest : looked.value?.failures;
   const list = sets?.flatMap((set) => set.samples) ?? [];
   useEffect(() => setIsEmpty(list.length === 0), [list.length]);

@@ -1,35 +1,20 @@
 // Statistics of one run by endpoint and by worker.
 
 import { type Looked, useLook } from "./hooks";
-import type { Interval, RunHead } from "./types";
+import type * as Api from "./schemas.generated";
+import type { RunHead, Sent } from "./types";
 
-export interface SeriesPoint extends Interval {
-  mean_us: number | null;
-}
+export type SeriesPoint = Sent<Api.TimeSeriesPoint>;
 
-export interface Series {
-  /** Why the run has none. */
-  unavailable: string | null;
-  points: SeriesPoint[];
-}
+export type Series = Omit<Sent<Api.TimeSeries>, "points"> & { points: SeriesPoint[] };
 
-export interface WorkerTotals {
-  requests: number;
-  failures: number;
-  rps: number;
-  fail_ratio: number;
-  mean_us: number | null;
-  max_us: number | null;
-}
+export type WorkerTotals = Sent<Api.WorkerTotals>;
 
-export interface WorkerBreakdown {
-  unavailable: string | null;
-  worker_count: number;
+export type WorkerBreakdown = Omit<Sent<Api.WorkerRanking>, "total" | "workers" | "tags"> & {
   total: WorkerTotals;
-  /** Slowest first. */
-  workers: (WorkerTotals & { name: string; tags: string[] })[];
-  tags: (WorkerTotals & { name: string; worker_count: number })[];
-}
+  workers: Sent<Api.RankedWorker>[];
+  tags: Sent<Api.RankedTag>[];
+};
 
 const POLL_MS = 3_000;
 

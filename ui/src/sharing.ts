@@ -2,55 +2,22 @@
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-
 import { type Looked, useLook } from "./hooks";
-import type { Cluster, RunLabel, RunListed, Scenario } from "./types";
+import type * as Api from "./schemas.generated";
+import type { Cluster, RunListed, Scenario, Sent } from "./types";
 
-export interface QueueEntry extends RunLabel {
-  position: number;
-  /** Null for all that match. */
-  workers: number | null;
-  select_tags: string[];
-  queued_unix_ms: number;
-  /** What it waits for; null if it is about to start. */
-  reason: string | null;
-}
+export type QueueEntry = Sent<Api.QueueEntry>;
 
-export interface QueueStatus {
-  status: "queued" | "started" | "cancelled" | "expired";
-  position: number | null;
-  reason: string | null;
-}
+export type QueueStatus = Sent<Api.QueueStatus> & { status: "queued" | "started" | "cancelled" | "expired" };
 
 /** The response to a start. */
-export interface StartResponse {
-  run: string;
-  queue_position?: number | null;
-}
+export type StartResponse = Api.Started;
 
-export interface NamedScenario {
-  name: string;
-  version: string;
-  file: string;
-  owner?: string | null;
-  saved_by?: string | null;
-  saved_unix_ms: number;
-}
+export type NamedScenario = Api.ScenarioListed;
 
-export interface TrendRun extends RunListed {
-  users_max: number;
-  rps: number;
-  fail_ratio: number;
-  p50_us: number | null;
-  p95_us: number | null;
-  p99_us: number | null;
-}
+export type TrendRun = RunListed & Sent<Omit<Api.TrendRun, keyof RunListed>>;
 
-export interface Trend {
-  baseline: string | null;
-  /** Oldest first. */
-  runs: TrendRun[];
-}
+export type Trend = Omit<Sent<Api.Trend>, "runs"> & { runs: TrendRun[] };
 
 /** The cluster version that introduced all this, and series by endpoint and worker. */
 const SHARING_VERSION = 5;

@@ -1,189 +1,56 @@
-// What masters say: the keys of docs/http.md and docs/summary.schema.json that these pages show.
+// What masters say. The interfaces are those that the OpenAPI document has no schema for.
 
+import type * as Api from "./schemas.generated";
 import type { QueueEntry } from "./sharing";
 
-export interface Distribution {
-  count: number;
-  min: number | null;
-  mean: number | null;
-  max: number | null;
-  p50: number | null;
-  p95: number | null;
-  p99: number | null;
-}
+/** A schema has a key as optional if a reader has a default for it. Masters send all but these. */
+export type Sent<T, Optional extends keyof T = never> = Required<Omit<T, Optional>> & Pick<T, Optional>;
 
-export interface Figures {
-  requests: number;
-  failures: number;
-  fail_ratio: number;
-  rps: number;
-  failures_per_s: number;
-  mean_content_bytes: number;
-  latency_us: Distribution;
-  /** From when requests were sent and not from when they were due; null in a closed model, where it is the same. */
-  service_latency_us: Distribution | null;
-  current_rps?: number;
-  current_failures_per_s?: number;
-}
+export type Distribution = Api.Distribution;
+
+export type Figures = Omit<Line, "method" | "name">;
 
 /** What has become worse in a run since another one. */
 export interface Compared {
   figures: { endpoint: string; figure: string; regression: boolean }[];
 }
 
-export interface Line extends Figures {
-  method: string;
-  name: string;
-}
+export type Line = Api.Line & { current_rps?: number; current_failures_per_s?: number };
 
-export interface Failure {
-  method: string;
-  name: string;
-  error: string;
-  occurrences: number;
-  first_seen_unix_ms: number;
-  last_seen_unix_ms: number;
-}
+export type Failure = Summary["errors"][number];
 
-export interface Exception {
-  count: number;
-  message: string;
-  traceback: string;
-  nodes: string[];
-}
+export type Exception = Summary["exceptions"][number];
 
-export interface Threshold {
-  text: string;
-  verdict: "passed" | "failed" | "aborted" | "no_data";
-  observed: number | null;
-  unit: Unit | null;
-  reason: string | null;
-  /** What a figure of all requests, or of one endpoint, is held to. */
-  limit: { metric: string; of: string | null; value: number; unit: Unit } | null;
-}
-
-export type Unit = "us" | "ratio" | "per_s" | "count" | "number";
+export type Threshold = Summary["thresholds"][number];
 
 /** A custom metric, or a trend of a stream. A figure that its type does not have is null. */
-export interface Metric
-  extends Record<"value" | "sum" | "min" | "mean" | "p50" | "p95" | "p99" | "max", number | null> {
-  name: string;
-  type: "counter" | "rate" | "gauge" | "trend";
-  unit: Unit;
-  count: number;
-}
+export type Metric = NonNullable<Summary["metrics"]>[number];
 
-export interface Validity {
-  verdict: "VALID" | "DEGRADED" | "INVALID";
-  reasons: { verdict: string; reason: string }[];
-}
+export type Validity = Summary["validity"];
 
 /** A point of any time series. */
-export interface Interval {
-  unix_ms: number;
-  width_s: number;
-  requests: number;
-  rps: number;
-  failures_per_s: number;
-  p50_us: number | null;
-  p95_us: number | null;
-  p99_us: number | null;
-}
+export type Interval = Omit<Point, "second" | "users">;
 
 /** A point of a run's aggregate series. */
-export interface Point extends Interval {
-  second: number;
-  users: number;
-}
-
-export type RunStatus = "ready" | "spawning" | "running" | "stopping" | "stopped";
+export type Point = Summary["series"][number];
 
 /** What identifies a run or a queue entry. Runs of 0.1.0 have none of the optional keys. */
-export interface RunLabel {
-  id: string;
-  scenario: string;
-  profile: string | null;
-  owner?: string | null;
-  /** The content hash of its scenario. */
-  version?: string;
-  is_baseline?: boolean;
-}
+export type RunLabel = Pick<RunListed, "id" | "scenario" | "profile" | "owner" | "version" | "is_baseline">;
 
-export interface RunHead extends RunLabel {
-  host: string | null;
-  notes: string;
-  /** Whether users decide when the next request is made, or arrivals come at a rate. */
-  model: "closed" | "open" | "mixed";
-  /** Only in a run with iterations, a delayed start or loads by class, which cannot be edited. */
-  loads?: ClassLoad[];
-  status: RunStatus;
-  stop_reason: string | null;
-  started_unix_ms: number;
-  ended_unix_ms: number | null;
-  /** The start, the end of the warm-up, or the last reset. */
-  statistics_since_unix_ms: number;
-  /** Since then. */
-  elapsed_s: number;
-  warm_up_s: number;
-  /** Whether these are still figures of the warm-up. */
-  is_warming_up: boolean;
-  target_users: number;
-  /** The most that any stage of the load asks for. */
-  users_max: number;
-  /** Stages of the load that are still to begin, and that a change by hand cuts off. */
-  stages_ahead: number;
-  spawn_rate_per_s: number;
-  run_time_s: number | null;
-  users: number;
-}
+export type RunHead = Summary["run"];
 
-export interface Incidents {
-  leader_changes_s: number[];
-  lost_workers: { name: string; at_s: number }[];
-  /** Requests that workers have counted and the run has not, and those that it has twice. */
-  audit: { lost: number; doubled: number };
-}
+export type Incidents = Summary["incidents"];
 
 /** A step of a capacity search. */
-export interface SearchStep {
-  planned_per_s: number;
-  achieved_per_s: number;
-  from_s: number;
-  requests: number;
-  failures: number;
-  p50_us: number | null;
-  p95_us: number | null;
-  p99_us: number | null;
-  verdict: "passed" | "failed" | "generator_limited" | "disturbed";
-  cause: string | null;
-}
+export type SearchStep = Search["steps"][number];
 
-export interface Search {
-  conclusion: string;
-  steps: SearchStep[];
-}
+export type Search = NonNullable<Summary["search"]>;
 
 /** One load of a run that has several, or counts iterations. */
-export interface ClassLoad {
-  classes: string[];
-  peak_rate_per_s: number | null;
-  users_max: number;
-  from_s: number | null;
-  to_s: number | null;
-  after: string | null;
-  iterations: Record<"planned" | "completed" | "interrupted" | "unaccounted" | "remaining", number> | null;
-}
+export type ClassLoad = NonNullable<RunHead["loads"]>[number];
 
 /** What became of the arrivals of an open model. */
-export interface Arrivals {
-  peak_rate_per_s: number;
-  distribution: "uniform" | "poisson";
-  due: number;
-  started: number;
-  late: number;
-  dropped: number;
-  missed: number;
-}
+export type Arrivals = NonNullable<Summary["arrivals"]>;
 
 /** What a drill has cost, as it is noted in a run. */
 export interface DrillNote {
@@ -201,64 +68,28 @@ export interface DrillNote {
   worst_second_permille: number | null;
 }
 
-/** The same as a run tells it. */
-export interface DrillDone extends Omit<DrillNote, "began_unix_ms" | "attached_ms" | "lag_p99_us"> {
-  began_at: string;
-  workers_attached_ms: number | null;
-  schedule_lag_p99_us: number | null;
-}
+/** The same in a summary. */
+export type DrillDone = Summary["drills"][number];
 
 /** A setup or a teardown. */
-export interface Hook {
-  status: string;
-  worker: string | null;
-}
+export type Hook = NonNullable<NonNullable<Summary["hooks"]>["setup"]>;
 
 /** How a run came out. */
-export interface Verdict {
-  passed: boolean;
-  exit_code: number;
-  reasons: string[];
-  warnings: string[];
-}
+export type Verdict = Api.RunVerdict;
 
 /** The requests of a name that were in flight when their users were stopped. */
-export interface Unanswered {
-  method: string;
-  name: string;
-  count: number;
-  waiting: number;
-  max_age_us: number;
-}
+export type Unanswered = NonNullable<Summary["unanswered"]>[number];
 
 /** A run as the live feed tells it, or as its summary does, which has the series, too. */
-export interface Run {
-  run: RunHead;
+export type Run = Omit<Summary, "series" | "totals" | "endpoints" | "groups"> & {
   totals: Figures;
   endpoints: Line[];
   groups: Line[];
-  metrics?: Metric[];
-  errors: Failure[];
-  exceptions: Exception[];
-  thresholds: Threshold[];
-  drills: DrillDone[];
-  validity: Validity;
-  hooks?: { setup: Hook | null; refreshes: { succeeded: number; failed: number } | null; teardown: Hook | null };
-  incidents: Incidents;
-  arrivals: Arrivals | null;
-  search?: Search;
   /** Why the run failed, or is failing. Only in the live feed. */
   failure_reasons?: string[];
-  /** Null until it is final. Masters before 0.3.0 report none. */
-  verdict?: Verdict | null;
-  unanswered?: Unanswered[];
-  /** How late the generator started what it had planned. */
-  schedule_lag_us: Distribution | null;
-}
+};
 
-export interface Summary extends Run {
-  series: Point[];
-}
+export type Summary = Api.RunSummary;
 
 export interface Master {
   name: string;
@@ -279,74 +110,23 @@ export type FeedEvent =
       series: { is_whole: boolean; points: Point[]; sums: { points: number; requests: number } };
     };
 
-export interface Member {
-  name: string;
-  host: string;
-  port: number;
-  web_port: number;
-  priority: number;
-  role: "leader" | "follower" | "candidate" | "waiting";
-  match_index: number | null;
-  lag: number | null;
-  is_reachable: boolean | null;
-}
+export type Member = Sent<Api.MemberStatus>;
 
-export interface Worker {
-  name: string;
-  state: string;
-  users: number;
-  cpu_percent: number | null;
-  memory_bytes: number | null;
-  memory_limit_bytes: number | null;
-  tags: string[];
-  version: string;
-  losses: number;
-  heard_ms_ago: number | null;
-  /** The id of the run that it is in. */
-  run?: string | null;
-}
+export type Worker = Sent<Api.WorkerStatus, "run" | "users_max">;
 
-export interface Cluster {
-  name: string;
-  version: string;
-  term: number;
-  clock_unix_ms: number;
-  leader: { name: string } | null;
-  /** Whether the leader can act. */
-  ready: boolean;
+export type Cluster = Omit<
+  Sent<Api.ClusterStatus, "drills_enabled" | "cluster_version">,
+  "members" | "workers" | "active_runs" | "queue"
+> & {
   members: Member[];
   workers: Worker[];
-  expected_workers: number;
-  applied: number;
-  committed: number;
-  warnings: string[];
-  elections: Election[];
-  /** Missing while a master of 0.1.0 leads. */
-  drills_enabled?: boolean;
-  cluster_version?: number;
   active_runs?: RunListed[];
   queue?: QueueEntry[];
-}
+};
 
-export interface Election {
-  /** Unknown to a master that has restarted since. */
-  last_seen_unix_ms?: number | null;
-  term: number;
-  leader: string;
-  at_unix_ms: number;
-}
+export type Election = Api.ElectionStatus;
 
-export interface RunListed extends RunLabel {
-  notes: string;
-  status: RunStatus;
-  started_unix_ms: number;
-  ended_unix_ms: number | null;
-  requests: number;
-  failures: number;
-  thresholds_missed: number;
-  verdict?: Verdict | null;
-  validity: string;
-}
+export type RunListed = Sent<Api.RunListed, "owner" | "version" | "is_named" | "is_baseline" | "verdict">;
 
 export interface UserClass {
   name: string;
@@ -462,31 +242,10 @@ export interface Logs {
 }
 
 /** Something that was done, or refused. */
-export interface Audited {
-  number: number;
-  unix_ms: number;
-  who: string;
-  from: string;
-  what: string;
-  detail: string;
-  refusal: string | null;
-}
+export type Audited = Sent<Api.AuditListed>;
 
 /** What a program signs in with; the token itself is shown once. */
-export interface Token {
-  name: string;
-  role: string;
-  /** A narrower role, which clients of 0.1.0 do not know. */
-  restricted_to?: string;
-  made_by: string;
-  made_unix_ms: number;
-  expires_unix_ms: number | null;
-}
+export type Token = Sent<Api.TokenListed, "restricted_to">;
 
 /** Somebody who is signed in. */
-export interface Session {
-  user: string;
-  from: string;
-  since_unix_ms: number;
-  used_unix_ms: number;
-}
+export type Session = Api.SessionListed;

@@ -108,7 +108,7 @@ function RunCard({ run: { run, verdict, validity, thresholds }, number, changed 
   const [typed, setTyped] = useLasting<Words | null>(`words of ${run.id}`, null);
   const button = useRef<HTMLButtonElement>(null);
   const title = number === null ? "Run" : `Run ${number}`;
-  const toggle = () => setTyped(typed === null ? { label: run.profile ?? "", notes: run.notes } : null);
+  const toggle = () => setTyped(typed === null ? { label: run.profile ?? "", notes: run.notes ?? "" } : null);
   const done = () => {
     // The form takes the focus along when it goes.
     button.current?.focus();

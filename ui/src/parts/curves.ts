@@ -37,7 +37,7 @@ export function latencyTitle({ model }: RunHead): string {
 /** The thresholds on one endpoint, or without one those on all requests. */
 export function thresholdsOf(thresholds: Threshold[], line?: Line): Threshold[] {
   const names: (string | null)[] = line === undefined ? [null] : [line.name, requestName(line)];
-  return thresholds.filter(({ limit }) => limit !== null && names.includes(limit.of));
+  return thresholds.filter(({ limit }) => limit && names.includes(limit.of));
 }
 
 /** The lines for those thresholds in a chart of this unit. */

@@ -25,7 +25,9 @@ fn render_type(kind: &Value, schema: &Value, indent: &str) -> String {
             format!("[{0}, {0}]", render(&schema["items"], indent))
         }
         ("array", _) => format!("Array<{}>", render(&schema["items"], indent)),
-        ("object", None) => format!("Record<string, {}>", render(&schema["additionalProperties"], indent)),
+        ("object", None) if !schema["additionalProperties"].is_null() => {
+            format!("Record<string, {}>", render(&schema["additionalProperties"], indent))
+        }
         ("object", Some(properties)) => {
             let inner = format!("{indent}  ");
             let lines = properties.iter().map(|(key, property)| {
