@@ -102,7 +102,7 @@ export type Identity = {
 };
 
 export type KeepScenario = {
-  "bundle"?: Record<string, unknown> | null;
+  "bundle"?: object | null;
   "text"?: string | null;
 };
 
@@ -243,7 +243,7 @@ export type RunVerdict = {
 };
 
 export type SaveScenario = {
-  "bundle"?: Record<string, unknown> | null;
+  "bundle"?: object | null;
   "load"?: {
     "arrival_rate_per_s"?: number | null;
     "exit_code_on_error"?: number | null;
@@ -313,7 +313,7 @@ export type SessionListed = {
 
 export type StartRun = {
   "arrival_rate_per_s"?: number | null;
-  "bundle"?: Record<string, unknown> | null;
+  "bundle"?: object | null;
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
@@ -349,7 +349,7 @@ export type StartRun = {
 
 export type StartScenario = {
   "arrival_rate_per_s"?: number | null;
-  "bundle"?: Record<string, unknown> | null;
+  "bundle"?: object | null;
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
@@ -500,6 +500,38 @@ export type WorkerTotals = {
 
 export type Verdict = "VALID" | "DEGRADED" | "INVALID";
 
+export type Distribution = {
+  "count": number;
+  "min": number | null;
+  "mean": number | null;
+  "max": number | null;
+  "p50": number | null;
+  "p75": number | null;
+  "p90": number | null;
+  "p95": number | null;
+  "p99": number | null;
+  "p99.9": number | null;
+  "p99.99": number | null;
+};
+
+export type Line = {
+  "method": string;
+  "name": string;
+  "requests": number;
+  "failures": number;
+  "fail_ratio": number;
+  "rps": number;
+  "failures_per_s": number;
+  "content_bytes": number;
+  "mean_content_bytes": number;
+  "latency_us": Distribution;
+  "service_latency_us": Distribution | null;
+  "ok_latency_us": Distribution;
+  "connect_us": Distribution;
+  "tls_us": Distribution;
+  "first_byte_us": Distribution;
+};
+
 export type Samples = {
   "enabled": boolean;
   "dropped_log_lines": number;
@@ -551,38 +583,6 @@ export type RequestSample = {
   } | null;
 };
 
-export type Line = {
-  "method": string;
-  "name": string;
-  "requests": number;
-  "failures": number;
-  "fail_ratio": number;
-  "rps": number;
-  "failures_per_s": number;
-  "content_bytes": number;
-  "mean_content_bytes": number;
-  "latency_us": Distribution;
-  "service_latency_us": Distribution | null;
-  "ok_latency_us": Distribution;
-  "connect_us": Distribution;
-  "tls_us": Distribution;
-  "first_byte_us": Distribution;
-};
-
-export type Distribution = {
-  "count": number;
-  "min": number | null;
-  "mean": number | null;
-  "max": number | null;
-  "p50": number | null;
-  "p75": number | null;
-  "p90": number | null;
-  "p95": number | null;
-  "p99": number | null;
-  "p99.9": number | null;
-  "p99.99": number | null;
-};
-
 export type RunSummary = {
   "schema_version": number;
   "akrida_version": string;
@@ -592,25 +592,19 @@ export type RunSummary = {
     "reasons": Array<string>;
     "warnings": Array<string>;
   } | null;
-  "unanswered"?: Array<{
-    "method": string;
-    "name": string;
-    "count": number;
-    "streaming": number;
-    "waiting": number;
-    "min_age_us": number;
-    "max_age_us": number;
-  }>;
+  "validity": {
+    "verdict": Verdict;
+    "reasons": Array<{
+      "verdict": Verdict;
+      "reason": string;
+    }>;
+  };
   "run": {
     "id": string;
     "scenario": string;
     "host": string | null;
     "profile": string | null;
     "notes"?: string;
-    "owner"?: string;
-    "version"?: string;
-    "is_named"?: boolean;
-    "is_baseline"?: boolean;
     "model": "closed" | "open" | "mixed";
     "status": "ready" | "spawning" | "running" | "stopping" | "stopped";
     "stop_reason": "run_time" | "requested" | "threshold" | "data_exhausted" | "worker_lost" | "no_worker_ready" | "setup_failed" | "quit" | "iterations" | "search_ended" | null;
@@ -626,6 +620,22 @@ export type RunSummary = {
     "target_users": number;
     "users_max": number;
     "stages": number;
+    "stages_ahead": number;
+    "spawn_rate_per_s": number;
+    "run_time_s": number | null;
+    "users": number;
+    "classes": Array<{
+      "name": string;
+      "users": number;
+    }>;
+    "excluded_workers": Array<{
+      "name": string;
+      "reason": string;
+    }>;
+    "owner"?: string;
+    "version"?: string;
+    "is_named"?: boolean;
+    "is_baseline"?: boolean;
     "loads"?: Array<{
       "classes": Array<string>;
       "peak_rate_per_s": number | null;
@@ -641,19 +651,16 @@ export type RunSummary = {
         "unaccounted": number;
         "remaining": number;
       } | null;
-      "shortfall": Record<string, unknown> | null;
-    }>;
-    "stages_ahead": number;
-    "spawn_rate_per_s": number;
-    "run_time_s": number | null;
-    "users": number;
-    "classes": Array<{
-      "name": string;
-      "users": number;
-    }>;
-    "excluded_workers": Array<{
-      "name": string;
-      "reason": string;
+      "shortfall": {
+        "unit": "user_seconds" | "arrivals";
+        "planned": number;
+        "missing": number;
+        "intervals": Array<{
+          "from_s": number;
+          "to_s": number;
+          "missing": number;
+        }>;
+      } | null;
     }>;
   };
   "totals": {
@@ -677,25 +684,6 @@ export type RunSummary = {
   };
   "endpoints": Array<Line>;
   "groups": Array<Line>;
-  "metrics"?: Array<{
-    "name": string;
-    "type": "counter" | "rate" | "gauge" | "trend";
-    "unit": "us" | "ratio" | "number";
-    "count": number;
-    "per_s": number | null;
-    "value": number | null;
-    "sum": number | null;
-    "min": number | null;
-    "mean": number | null;
-    "max": number | null;
-    "p50": number | null;
-    "p75": number | null;
-    "p90": number | null;
-    "p95": number | null;
-    "p99": number | null;
-    "p99.9": number | null;
-    "p99.99": number | null;
-  }>;
   "errors": Array<{
     "method": string;
     "name": string;
@@ -704,7 +692,6 @@ export type RunSummary = {
     "first_seen_unix_ms": number;
     "last_seen_unix_ms": number;
   }>;
-  "samples"?: Samples;
   "exceptions": Array<{
     "count": number;
     "message": string;
@@ -748,16 +735,16 @@ export type RunSummary = {
       "name": string;
       "at_s": number;
     }>;
+    "audit": {
+      "lost": number;
+      "doubled": number;
+    };
     "lost_hosts"?: Array<{
       "name": string;
       "at_s": number;
       "successor": string | null;
       "taken_over_at_s": number | null;
     }>;
-    "audit": {
-      "lost": number;
-      "doubled": number;
-    };
     "shortfall"?: {
       "unit": "user_seconds" | "arrivals";
       "planned": number;
@@ -787,6 +774,34 @@ export type RunSummary = {
     "doubled": number;
     "passed": boolean;
   }>;
+  "unanswered"?: Array<{
+    "method": string;
+    "name": string;
+    "count": number;
+    "streaming": number;
+    "waiting": number;
+    "min_age_us": number;
+    "max_age_us": number;
+  }>;
+  "metrics"?: Array<{
+    "name": string;
+    "type": "counter" | "rate" | "gauge" | "trend";
+    "unit": "us" | "ratio" | "number";
+    "count": number;
+    "per_s": number | null;
+    "value": number | null;
+    "sum": number | null;
+    "min": number | null;
+    "mean": number | null;
+    "max": number | null;
+    "p50": number | null;
+    "p75": number | null;
+    "p90": number | null;
+    "p95": number | null;
+    "p99": number | null;
+    "p99.9": number | null;
+    "p99.99": number | null;
+  }>;
   "hooks"?: {
     "setup": {
       "status": "pending" | "running" | "succeeded" | "failed" | "interrupted" | "skipped";
@@ -803,11 +818,14 @@ export type RunSummary = {
       "failure": string | null;
     } | null;
   };
-  "validity": {
-    "verdict": Verdict;
+  "locust_client"?: {
+    "fast": number;
+    "transport": number;
+    "stock": number;
     "reasons": Array<{
-      "verdict": Verdict;
+      "path": "transport" | "stock";
       "reason": string;
+      "requests": number;
     }>;
   };
   "search"?: {
@@ -834,16 +852,7 @@ export type RunSummary = {
       "cause": string | null;
     }>;
   };
-  "locust_client"?: {
-    "fast": number;
-    "transport": number;
-    "stock": number;
-    "reasons": Array<{
-      "path": "transport" | "stock";
-      "reason": string;
-      "requests": number;
-    }>;
-  };
+  "samples"?: Samples;
   "series": Array<{
     "second": number;
     "unix_ms": number;
