@@ -57,7 +57,12 @@ impl Leader {
         let (state, now) = (ClusterState::default(), Now { mono_us: 7_000_000, unix_ms: 1_000_000 });
         let core = Coordinator::lead(Settings::default(), now, &state);
         let mut leader = Self { state, core, now, next: 1, proposals: VecDeque::new() };
-        leader.hear(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 });
+        leader.hear(FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Default::default(),
+        });
         leader.commit_all();
         let plan = Plan::new(10, SpawnRate::ONE_PER_SECOND, None);
         let order = OperatorCommand::Start(RUN, Box::new(RunSpec::of_one_class("f", "A", plan)));

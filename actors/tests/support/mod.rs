@@ -317,7 +317,7 @@ pub fn assignment() -> Assignment {
         shares_rows: false,
         has_hooks: false,
         max_names: None,
-        seed: None,
+        settings: Default::default(),
         capture: Default::default(),
         is_hosted: false,
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
+use akrida_model::settings::{self, RunSettings};
 use akrida_state::verdict::Gate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -117,6 +118,12 @@ impl RunParams {
             may_be_stopped: self.may_be_stopped,
             scenario_gaps: Vec::new(),
         }
+    }
+
+    /// What only workers act on.
+    #[must_use]
+    pub fn to_settings(&self) -> RunSettings {
+        RunSettings::default().with(settings::SEED, self.seed)
     }
 
     /// Adds the gate and the seed of the process that will exit with the run's verdict.

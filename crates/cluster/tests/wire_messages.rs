@@ -169,7 +169,7 @@ impl Draw {
             shares_rows: false,
             has_hooks: false,
             max_names: None,
-            seed: None,
+            settings: Default::default(),
             capture: Default::default(),
             is_hosted: false,
         }
@@ -223,7 +223,12 @@ impl Draw {
             memory_limit_bytes: Some(self.numbers[2] / 2),
         };
         vec![
-            FromWorker::Hello { profile, running: self.running(), greeted_us: self.numbers[1] },
+            FromWorker::Hello {
+                profile,
+                running: self.running(),
+                greeted_us: self.numbers[1],
+                capabilities: Default::default(),
+            },
             FromWorker::Ready { run },
             FromWorker::CannotRun { run, reason: self.text() },
             FromWorker::Heartbeat { sent_us: self.numbers[1], running: self.running(), vitals },

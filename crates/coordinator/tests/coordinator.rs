@@ -153,7 +153,12 @@ impl Masters {
         for master in &self.masters {
             master.send(attach.clone()).await.unwrap();
         }
-        let message = FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 };
+        let message = FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Default::default(),
+        };
         self.masters[leader].send(Uplink { worker, incarnation, message }).await.unwrap();
         heard
     }
@@ -254,7 +259,16 @@ async fn alone() -> (Addr<CoordinatorActor>, Published) {
     master.send(worker().0).await.unwrap();
     // The log says that this master leads, before it hears of a worker.
     in_time(published.leads.clone().wait_for(Option::is_some)).await.unwrap();
-    say(&master, FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 }).await;
+    say(
+        &master,
+        FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Default::default(),
+        },
+    )
+    .await;
     (master, published)
 }
 
@@ -326,7 +340,14 @@ async fn a_leader_that_cannot_prove_that_it_leads_renews_no_lease() {
     masters.group.lock().unwrap().is_silent = true;
     heard.lock().unwrap().clear();
     say(heartbeat(2)).await.unwrap();
-    say(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 }).await.unwrap();
+    say(FromWorker::Hello {
+        profile: WorkerProfile::default(),
+        running: None,
+        greeted_us: 0,
+        capabilities: Default::default(),
+    })
+    .await
+    .unwrap();
     assert!(!has_heard(|_| true).await, "{:?}", heard.lock().unwrap());
     masters.elect(1);
     masters.group.lock().unwrap().is_silent = false;

@@ -13,6 +13,7 @@
 //! - [`validity_limits`]: how much may disturb a run
 //! - [`http`]: what scenarios and the HTTP client share
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
+//! - [`settings`]: the named settings of a run, and the capabilities of workers
 //! - [`positional`]: how types are written that later versions extend
 //! - [`hooks`], [`masking`]: setup and teardown, and their secret values
 //! - [`receiver`]: URLs and secrets of OTLP collectors and webhooks
@@ -41,6 +42,7 @@ pub mod receiver;
 pub mod rows;
 pub mod samples;
 pub mod secret_names;
+pub mod settings;
 pub mod stats;
 pub mod text_file;
 pub mod url_credentials;

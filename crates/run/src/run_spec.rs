@@ -89,7 +89,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
         gate: Some(gate),
-        seed: params.seed,
+        settings: params.to_settings(),
     })
 }
 

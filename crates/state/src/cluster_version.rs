@@ -61,7 +61,7 @@ impl Command {
     pub fn since(&self) -> u32 {
         match self {
             Self::StartRun { spec, .. } if spec.search.is_some_and(|search| search.is_strict) => RELEASE_0_3,
-            Self::StartRun { spec, .. } if spec.gate.is_some() || spec.seed.is_some() => RELEASE_0_3,
+            Self::StartRun { spec, .. } if spec.gate.is_some() || !spec.settings.is_empty() => RELEASE_0_3,
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } if outcome.has_recorded => RELEASE_0_3,
             Self::StopRun { reason: StopReason::Interrupted, .. } => RELEASE_0_3,
             Self::MergeDeltas(batch)

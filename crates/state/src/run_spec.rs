@@ -10,6 +10,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::samples::CaptureSettings;
 use akrida_model::serialize_by_position;
+use akrida_model::settings::RunSettings;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
@@ -72,15 +73,15 @@ pub struct RunSpec {
     /// How it is judged; `None` before cluster version 6, when only its client knew.
     #[serde(default)]
     pub gate: Option<Gate>,
-    /// The seed of its random values, if one was given. From version 6 on.
+    /// What only workers act on. From version 6 on.
     #[serde(default)]
-    pub seed: Option<u64>,
+    pub settings: RunSettings,
 }
 
 serialize_by_position!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks, max_names, capture, provenance, gate, seed });
+} optional { validity, search, metrics, hooks, max_names, capture, provenance, gate, settings });
 
 impl RunSpec {
     /// Whether it has custom metrics, or thresholds on any.
@@ -114,7 +115,7 @@ impl RunSpec {
             capture: CaptureSettings::default(),
             provenance: None,
             gate: None,
-            seed: None,
+            settings: RunSettings::default(),
         }
     }
 }

@@ -36,7 +36,7 @@ fn begin(is_hosted: bool) -> ToWorker {
         shares_rows: false,
         has_hooks: false,
         max_names: None,
-        seed: None,
+        settings: Default::default(),
         capture: Default::default(),
         is_hosted,
     }))

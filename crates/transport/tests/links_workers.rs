@@ -278,7 +278,11 @@ async fn a_worker_that_says_more_than_one_may_loses_its_link() {
     raw.call(worker_hello("w1"), None).await.unwrap();
     master.attached().await;
     let profile = WorkerProfile { version: "9".repeat(1_000_000).into(), ..WorkerProfile::default() };
-    raw.say(FrameKind::FromWorker, pack(&FromWorker::Hello { profile, running: None, greeted_us: 0 })).await;
+    raw.say(
+        FrameKind::FromWorker,
+        pack(&FromWorker::Hello { profile, running: None, greeted_us: 0, capabilities: Default::default() }),
+    )
+    .await;
     master.detached().await;
     assert!(raw.has_ended().await);
 }

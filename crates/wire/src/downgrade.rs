@@ -7,14 +7,15 @@
 //! - protocol 3: load reports and client paths in deltas
 //! - protocol 4: custom metrics in deltas; setup and teardown; plans of several loads
 //! - protocol 5: the limit of names; wider intervals; samples in deltas, and their settings
-//! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas; the seed
-//!   of a run; exchanges of rows; whether a hook has recorded
+//! - protocol 6: unanswered requests by name, requests from before a reset, and the loads of names in deltas;
+//!   capabilities, without which no worker is sent settings; exchanges of rows; whether a hook has recorded
 
 use std::sync::Arc;
 
 use akrida_model::bundle::BundleKind;
 use akrida_model::positional::is_set;
 use akrida_model::samples::CaptureSettings;
+use akrida_model::settings::Capabilities;
 
 use super::frame::FrameKind;
 use super::hooks::HookReport;
@@ -30,8 +31,8 @@ impl ToWorker {
     pub fn for_protocol(self, protocol: u8) -> Option<Self> {
         match self {
             Self::RowReply { .. } if protocol < 6 => None,
-            Self::Begin(mut assignment) if protocol < 6 && (assignment.shares_rows || assignment.seed.is_some()) => {
-                (assignment.shares_rows, assignment.seed) = (false, None);
+            Self::Begin(mut assignment) if protocol < 6 && assignment.shares_rows => {
+                assignment.shares_rows = false;
                 Self::Begin(assignment).for_protocol(protocol)
             }
             Self::IntervalWidth { .. } if protocol < 5 => None,
@@ -80,6 +81,9 @@ impl FromWorker {
             Self::MasterSide { .. } | Self::Warning { .. } if protocol < 2 => None,
             Self::Hook(_) if protocol < 4 => None,
             Self::ExchangeRows { .. } if protocol < 6 => None,
+            Self::Hello { profile, running, greeted_us, .. } if protocol < 6 => {
+                Some(Self::Hello { profile, running, greeted_us, capabilities: Capabilities::default() })
+            }
             Self::Hook(HookReport::Ended(job, mut outcome)) if protocol < 6 => {
                 outcome.has_recorded = false;
                 Some(Self::Hook(HookReport::Ended(job, outcome)))

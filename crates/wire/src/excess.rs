@@ -30,6 +30,9 @@ impl FromWorker {
     pub fn check_bounds(&self) -> Result<(), Excess> {
         match self {
             Self::Hello { profile, .. } if !is_short(profile) => Err(Excess("its tags and version")),
+            Self::Hello { capabilities, .. } if packed_size(capabilities) > WORKER_PROFILE_BYTES_MAX => {
+                Err(Excess("its capabilities"))
+            }
             Self::Hook(HookReport::Ended(_, outcome)) if outcome.values.0.len() > VALUES_BYTES_MAX => {
                 Err(Excess("the values of a setup"))
             }
@@ -125,7 +128,7 @@ mod tests {
 
     fn hello(tag: &str, version: &str) -> Result<(), Excess> {
         let profile = WorkerProfile { tags: vec![tag.into()], version: version.into(), ..WorkerProfile::default() };
-        FromWorker::Hello { profile, running: None, greeted_us: 0 }.check_bounds()
+        FromWorker::Hello { profile, running: None, greeted_us: 0, capabilities: Default::default() }.check_bounds()
     }
 
     #[test]

@@ -36,6 +36,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::samples::CaptureSettings;
 use akrida_model::serialize_by_position;
+use akrida_model::settings::{Capabilities, RunSettings};
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
 use akrida_state::rows::exchange::{RowExchange, RowReply};
@@ -234,14 +235,14 @@ pub struct Assignment {
     /// Whether rows are leased with [`FromWorker::ExchangeRows`]. From protocol 6 on.
     #[serde(default)]
     pub shares_rows: bool,
-    /// The seed of its random values, if one was given. From protocol 6 on.
+    /// What only workers act on. From protocol 6 on.
     #[serde(default)]
-    pub seed: Option<u64>,
+    pub settings: RunSettings,
 }
 
 serialize_by_position!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks, max_names, capture, shares_rows, seed });
+} optional { is_hosted, has_hooks, max_names, capture, shares_rows, settings });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -255,6 +256,9 @@ pub enum FromWorker {
         /// When it turned to this leader, by its own clock.
         #[serde(default)]
         greeted_us: u64,
+        /// What it can do. From protocol 6 on.
+        #[serde(default, skip_serializing_if = "Capabilities::is_empty")]
+        capabilities: Capabilities,
     },
     /// Ready for a run: its scenario is compiled and its data read.
     Ready {

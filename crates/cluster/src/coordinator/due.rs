@@ -244,7 +244,7 @@ impl Coordinator {
             let every = if knows_run { limits::REMIND_EVERY } else { limits::SEND_SCENARIO_AGAIN };
             let begun = session.begun.filter(|begun| begun.run == run.id());
             let is_due = begun.is_none_or(|begun| is_over(begun.sent_us, every, at));
-            return if is_due { vec![self.begin(worker, run, position, at)] } else { Vec::new() };
+            return if is_due { self.begin(worker, run, position, at) } else { Vec::new() };
         }
         if run.phase() == RunPhase::Preparing || !participant.is_live() {
             return Vec::new();

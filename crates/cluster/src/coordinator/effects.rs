@@ -53,7 +53,7 @@ impl Coordinator {
         }
         let place = |position: &usize| run.participants().get(*position).map(|known| (*position, &known.worker));
         let places: Vec<(usize, &WorkerId)> = positions.iter().filter_map(place).collect();
-        places.into_iter().map(|(position, worker)| self.begin(worker, run, position, at)).collect()
+        places.into_iter().flat_map(|(position, worker)| self.begin(worker, run, position, at)).collect()
     }
 
     fn launch_run(&mut self, id: RunId, positions: &[usize], at: At<'_>) -> Vec<Output> {

@@ -76,7 +76,7 @@ impl Coordinator {
         }
         let Some((run, position, participant)) = at.place(worker, incarnation) else { return outputs };
         if !session.is_ready(run.id()) {
-            outputs.push(self.begin(worker, run, position, at));
+            outputs.extend(self.begin(worker, run, position, at));
             return outputs;
         }
         if participant.is_live() && run.phase() != RunPhase::Preparing {
@@ -93,14 +93,23 @@ impl Coordinator {
         outputs
     }
 
-    /// Has a worker get ready. One that is in the run has the scenario already.
-    pub(super) fn begin(&mut self, worker: &WorkerId, run: &Run, position: usize, at: At<'_>) -> Output {
-        let mut has_bundle = false;
+    /// Has a worker get ready, or excludes one that lacks a capability. One that is in the run has the scenario already.
+    pub(super) fn begin(&mut self, worker: &WorkerId, run: &Run, position: usize, at: At<'_>) -> Vec<Output> {
+        let (settings, mut has_bundle) = (&run.spec().settings, false);
         if let Some(session) = self.sessions.get_mut(worker) {
             has_bundle = session.in_run(run.id()).is_some();
             session.begin(run.id(), at.now);
         }
-        to(worker, ToWorker::Begin(Box::new(assignment(run, position, has_bundle))))
+        let greeted = self.sessions.get(worker).filter(|session| session.profile.is_some());
+        match greeted.map(|session| settings.find_unsupported(&session.capabilities)) {
+            // Its hello will lead here again.
+            None if !settings.is_empty() => Vec::new(),
+            Some(names) if !names.is_empty() => {
+                let reason = format!("its version does not support `{}`: upgrade it", names.join("`, `"));
+                self.exclude(run.id(), worker, reason.into())
+            }
+            _ => vec![to(worker, ToWorker::Begin(Box::new(assignment(run, position, has_bundle))))],
+        }
     }
 
     /// Has a worker generate load, unless it says that it does. Nothing as long as plan time is not known.
@@ -197,6 +206,6 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },
-        seed: spec.seed,
+        settings: spec.settings.clone(),
     }
 }

@@ -275,9 +275,10 @@ impl Coordinator {
                 Vec::new()
             }
             Input::Message { worker, incarnation, message } => match message {
-                FromWorker::Hello { profile, running, greeted_us } => {
+                FromWorker::Hello { profile, running, greeted_us, capabilities } => {
                     let mut session = Session::heard(incarnation, now);
                     (session.profile, session.running, session.greeted_us) = (Some(profile), running, greeted_us);
+                    session.capabilities = capabilities;
                     self.hello(&worker, session, at)
                 }
                 other => self.hear(&worker, incarnation, other, at),

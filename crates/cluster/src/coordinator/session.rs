@@ -1,6 +1,7 @@
 //! A worker's session with this leader: what the leader knows of it beside the replicated state.
 
 use akrida_model::ids::{Incarnation, RunId};
+use akrida_model::settings::Capabilities;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_wire::Running;
 
@@ -12,6 +13,7 @@ pub(super) struct Session {
     pub(super) incarnation: Incarnation,
     /// What it said of itself; `None` while it has not said hello to this leader.
     pub(super) profile: Option<WorkerProfile>,
+    pub(super) capabilities: Capabilities,
     /// When it turned to this leader, by its own clock.
     pub(super) greeted_us: u64,
     pub(super) heard_us: u64,
@@ -58,6 +60,7 @@ impl Session {
         Self {
             incarnation,
             profile: None,
+            capabilities: Capabilities::default(),
             greeted_us: 0,
             heard_us: now.mono_us,
             was_heard: false,

@@ -144,7 +144,16 @@ impl Leader {
         if let Some(before) = before {
             self.step(Input::Unlinked { worker: worker(name), incarnation: before, died: false });
         }
-        self.hear(name, incarnation, FromWorker::Hello { profile: WorkerProfile::default(), running, greeted_us: 0 });
+        self.hear(
+            name,
+            incarnation,
+            FromWorker::Hello {
+                profile: WorkerProfile::default(),
+                running,
+                greeted_us: 0,
+                capabilities: Default::default(),
+            },
+        );
     }
 
     fn say(&mut self, name: &str, message: FromWorker) {

@@ -71,7 +71,12 @@ impl Group {
     }
 
     fn greet(&mut self) {
-        self.say(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 });
+        self.say(FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Default::default(),
+        });
     }
 
     fn beat(&mut self, sent_us: u64) {

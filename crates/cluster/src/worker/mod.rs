@@ -33,6 +33,7 @@ mod users;
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::settings::Capabilities;
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
@@ -410,7 +411,7 @@ impl WorkerCore {
 
     fn hello(&self) -> Output {
         let (profile, greeted_us) = (self.profile.clone(), self.session.greeted_us());
-        say(FromWorker::Hello { profile, running: self.running(), greeted_us })
+        say(FromWorker::Hello { profile, running: self.running(), greeted_us, capabilities: Capabilities::own() })
     }
 
     fn running(&self) -> Option<Running> {

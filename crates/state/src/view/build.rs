@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::plan::Plan;
+use akrida_model::settings::SEED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
 use akrida_model::stats::run::RunStats;
@@ -67,7 +68,7 @@ impl RunView {
             metric_spans_s: metric_sources
                 .map(|(name, loads)| (Arc::clone(name), active_s(stats, until_us, *loads)))
                 .collect(),
-            seed: run.spec().gate.as_ref().map(|_| run.spec().seed.unwrap_or(run.id().default_seed())),
+            seed: run.spec().gate.as_ref().map(|_| run.spec().settings.get(SEED).unwrap_or(run.id().default_seed())),
             ..Self::outline(run)
         }
     }

@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::mixed::finalised;
 use akrida_model::plan::slots::SlotSet;
+use akrida_model::settings::SEED;
 use akrida_wire::Assignment;
 
 /// The seeds of one worker in one run.
@@ -29,7 +30,7 @@ impl UserSeeds {
     /// Those of one worker's part of a run.
     #[must_use]
     pub fn from_assignment(assignment: &Assignment) -> Self {
-        let run_seed = assignment.seed.unwrap_or(assignment.run.default_seed());
+        let run_seed = assignment.settings.get(SEED).unwrap_or(assignment.run.default_seed());
         Self { position: assignment.position as u64, first_slots: assignment.slots.clone(), ..Self::new(run_seed) }
     }
 

@@ -10,7 +10,12 @@ impl Leader {
         self.hear(
             name,
             incarnation,
-            FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 },
+            FromWorker::Hello {
+                profile: WorkerProfile::default(),
+                running: None,
+                greeted_us: 0,
+                capabilities: Default::default(),
+            },
         );
         self.commit_all();
         match self.sent_to.pop()? {
@@ -81,7 +86,16 @@ fn after_a_change_of_the_leader_the_registered_process_has_two_heartbeats_to_be_
 #[test]
 fn of_two_new_processes_the_first_to_greet_is_taken() {
     let mut leader = Leader::new(Settings::default());
-    leader.hear("a", 1, FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 });
+    leader.hear(
+        "a",
+        1,
+        FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Default::default(),
+        },
+    );
     assert!(leader.greeted_by("a", 2).is_some(), "also before the first is registered");
     assert!(leader.state.worker(&worker("a")).is_some_and(|known| known.incarnation == Incarnation(1)));
 }

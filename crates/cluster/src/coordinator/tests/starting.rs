@@ -1,3 +1,4 @@
+use akrida_model::settings::{Capabilities, RunSettings, SEED};
 use akrida_state::limits::LAUNCH_AHEAD;
 
 use super::*;
@@ -99,4 +100,22 @@ fn a_participant_whose_link_broke_is_launched_when_it_is_back() {
     assert_eq!(begins(&leader.told("a")).len(), 1);
     leader.say("a", FromWorker::Ready { run: RUN });
     assert_eq!(launch(&leader.told("a")), Some(1_000_000));
+}
+
+#[test]
+fn a_worker_that_would_ignore_a_setting_is_excluded_by_its_name() {
+    let settings = RunSettings::default().with(SEED, Some(7));
+    let mut leader = Leader::new(Settings::default());
+    for (name, capabilities) in [("new", Capabilities::own()), ("old", Capabilities::default())] {
+        leader.say(
+            name,
+            FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0, capabilities },
+        );
+    }
+    leader.commit_all();
+    leader.order(OperatorCommand::Start(RUN, Box::new(RunSpec { settings, ..*spec(endless()) }))).expect("starts");
+    leader.commit_all();
+    let excluded: Vec<_> = leader.run().excluded().map(|(worker, reason)| format!("{worker}: {reason}")).collect();
+    assert_eq!(excluded, ["old: its version does not support `seed`: upgrade it"]);
+    assert_eq!(["new", "old"].map(|name| begins(&leader.told(name)).len()), [1, 0]);
 }

@@ -27,7 +27,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
         shares_rows: false,
         has_hooks: false,
         max_names: None,
-        seed: None,
+        settings: Default::default(),
         capture: Default::default(),
         is_hosted: false,
     }

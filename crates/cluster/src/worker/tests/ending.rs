@@ -21,7 +21,12 @@ fn the_end_of_the_plan_stops_all_users_then_seals_the_last_delta_and_forgets_the
     assert!(rig.hear(acknowledge(1)).contains(&Output::Finished(RUN)));
     assert_eq!(
         rig.worker.hello(),
-        Output::Send(FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 })
+        Output::Send(FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: None,
+            greeted_us: 0,
+            capabilities: Capabilities::own()
+        })
     );
 }
 

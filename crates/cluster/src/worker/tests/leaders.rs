@@ -6,7 +6,12 @@ use crate::limits::{NOT_NOW_RETRY, SAY_AGAIN};
 #[test]
 fn a_leader_is_greeted_until_it_answers() {
     let mut rig = Rig::new();
-    let hello = FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0 };
+    let hello = FromWorker::Hello {
+        profile: WorkerProfile::default(),
+        running: None,
+        greeted_us: 0,
+        capabilities: Capabilities::own(),
+    };
     assert_eq!(rig.give(Input::LeaderFound), [Output::Send(hello.clone())]);
     rig.pass(SAY_AGAIN.as_micros() as u64, false);
     assert_eq!(rig.take_said(), [hello.clone(), hello], "and nothing else is said before");
@@ -46,7 +51,12 @@ fn load_goes_on_without_a_leader_and_a_new_one_hears_what_is_not_safe() {
     let running = Some(Running { run: RUN, plan_us: Some(7 * SECOND) });
     assert_eq!(
         hello,
-        [Output::Send(FromWorker::Hello { profile: WorkerProfile::default(), running, greeted_us: 7 * SECOND })]
+        [Output::Send(FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running,
+            greeted_us: 7 * SECOND,
+            capabilities: Capabilities::own()
+        })]
     );
     rig.hear(welcome(2, None));
     let seqs: Vec<u64> = rig.take_deltas().iter().map(|delta| delta.seq.0).collect();

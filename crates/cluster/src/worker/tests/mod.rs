@@ -47,7 +47,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         shares_rows: false,
         has_hooks: false,
         max_names: None,
-        seed: None,
+        settings: Default::default(),
         capture: Default::default(),
         is_hosted: false,
     }

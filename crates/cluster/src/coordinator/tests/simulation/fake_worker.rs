@@ -98,7 +98,12 @@ impl FakeWorker {
 
     pub(super) fn hello(&mut self, now_us: u64) -> FromWorker {
         (self.linked_as, self.hello_us, self.is_welcome) = (self.incarnation, now_us, false);
-        FromWorker::Hello { profile: WorkerProfile::default(), running: self.running(now_us), greeted_us: now_us }
+        FromWorker::Hello {
+            profile: WorkerProfile::default(),
+            running: self.running(now_us),
+            greeted_us: now_us,
+            capabilities: Default::default(),
+        }
     }
 
     /// Whether users of a slot exist.

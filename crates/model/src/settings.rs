@@ -1,0 +1,94 @@
+//! The settings of a run that only workers act on. They are stored and sent by name, so a new one changes no format.
+//!
+//! A master keeps those that it does not know, so its state is that of the others. Each is a capability of the same name:
+//! workers announce theirs, and one that lacks any is excluded from the run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The seed of the users' random values.
+pub const SEED: Setting<u64> = Setting::new("seed");
+
+/// What workers of this build can do.
+const SUPPORTED: &[&str] = &[SEED.name];
+
+/// The name and the type of a setting. Neither changes once it is released.
+#[derive(Debug)]
+pub struct Setting<T> {
+    name: &'static str,
+    value: PhantomData<T>,
+}
+
+impl<T> Setting<T> {
+    const fn new(name: &'static str) -> Self {
+        Self { name, value: PhantomData }
+    }
+}
+
+/// The settings that were given for a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunSettings(BTreeMap<Arc<str>, Value>);
+
+impl RunSettings {
+    /// The same with a further one, if it is given.
+    #[must_use]
+    pub fn with<T: Into<Value>>(mut self, setting: Setting<T>, value: Option<T>) -> Self {
+        self.0.extend(value.map(|value| (setting.name.into(), value.into())));
+        self
+    }
+
+    /// The value of one.
+    #[must_use]
+    pub fn get<T: DeserializeOwned>(&self, setting: Setting<T>) -> Option<T> {
+        T::deserialize(self.0.get(setting.name)?).ok()
+    }
+
+    /// Whether none was given.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The names of those that a worker would ignore.
+    #[must_use]
+    pub fn find_unsupported(&self, worker: &Capabilities) -> Vec<&str> {
+        self.0.keys().filter(|name| !worker.0.contains(*name)).map(|name| &**name).collect()
+    }
+}
+
+/// What a worker can do beyond version 0.2.0.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Capabilities(BTreeSet<Arc<str>>);
+
+impl Capabilities {
+    /// Those of this build.
+    #[must_use]
+    pub fn own() -> Self {
+        Self(SUPPORTED.iter().copied().map(Arc::from).collect())
+    }
+
+    /// Whether there are none.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_of_a_later_build_keeps_its_bytes_and_is_named() {
+        let later = RunSettings::default().with(SEED, Some(u64::MAX)).with(Setting::new("later"), Some(vec![0.5]));
+        let bytes = rmp_serde::to_vec(&later).expect("bytes");
+        let read: RunSettings = rmp_serde::from_slice(&bytes).expect("settings");
+        assert_eq!((rmp_serde::to_vec(&read).expect("bytes"), read.get(SEED)), (bytes, Some(u64::MAX)));
+        assert_eq!(read.find_unsupported(&Capabilities::own()), ["later"]);
+    }
+}
