@@ -16,12 +16,17 @@ const HEAD_BYTES: u64 = 128;
 
 /// The files that arguments name, even if others of them are invalid.
 pub(crate) fn find_in(arguments: &[OsString]) -> Vec<PathBuf> {
-    let value_at = |at: usize, flag: &str| match arguments[at].as_bytes().strip_prefix(flag.as_bytes())? {
+    FLAGS.iter().flat_map(|flag| find_values(arguments, flag)).collect()
+}
+
+/// The values of one flag, likewise.
+pub(crate) fn find_values(arguments: &[OsString], flag: &str) -> Vec<PathBuf> {
+    let value_at = |at: usize| match arguments[at].as_bytes().strip_prefix(flag.as_bytes())? {
         [] => arguments.get(at + 1).map(PathBuf::from),
         [b'=', value @ ..] => Some(OsStr::from_bytes(value).into()),
         _ => None,
     };
-    (0..arguments.len()).flat_map(|at| FLAGS.map(|flag| value_at(at, flag))).flatten().collect()
+    (0..arguments.len()).filter_map(value_at).collect()
 }
 
 /// Removes those that are reports: an invalid command line may name any file. A link or a mounted file is emptied.

@@ -162,6 +162,7 @@ users:
         ("first_event /events/a", hang, "{ get: /events/a, stream: sse }"),
         ("first_event /events/a", lambda reply: reply.begin(), "{ get: /events/a, stream: sse }"),
         ("event_gap /events/a", hang_in_body, "{ get: /events/a, stream: sse }"),
+        ("event_gap /events/a", hang_in_body, "{ get: /events/a, stream: { format: sse, idle_timeout: 1200ms } }"),
     ],
 )
 def test_a_timing_that_is_cut_off_breaks_a_limit_by_its_age(process, tmp_path, figure, fault, step):
@@ -169,3 +170,45 @@ def test_a_timing_that_is_cut_off_breaks_a_limit_by_its_age(process, tmp_path, f
     with Target(lambda *_: answer if len(target.received) == 1 else fault) as target:
         low, high = process.run(tmp_path, target, scenario(step, top), "-t", "2s")["thresholds"]
     assert (low["verdict"], high["verdict"]) == ("failed", "passed")
+
+
+def test_a_dead_stream_that_no_percentile_sees_is_a_gap(process, tmp_path):
+    def die(reply):
+        reply.begin()
+        reply.write(reply.body * 30)
+
+    top = "thresholds: [ 'p90(event_gap /events/a) < 1s' ]"
+    text = scenario("{ get: /events/a, stream: { format: sse, for: 1m } }", top)
+    with Target(lambda *_: die) as target:
+        (reason,) = process.run(tmp_path, target, text, "--strict", "-t", "3s")["verdict"]["reasons"]
+    assert reason.startswith("strict: streams went silent: event_gap /events/a")
+
+
+def test_the_usual_silence_before_a_stream_is_closed_is_no_event_gap(process, tmp_path):
+    def close_late(reply):
+        reply.begin()
+        reply.write(reply.body)
+        time.sleep(2)
+        reply.end()
+
+    text = scenario("{ get: /events/a, stream: sse }", "thresholds: [ 'max(event_gap /events/a) < 1s' ]")
+    with Target(lambda *_: close_late) as target:
+        assert process.run(tmp_path, target, text, "-t", "4s")["verdict"]["passed"]
+
+
+def test_the_first_event_of_a_stream_from_the_warm_up_does_not_count(process, tmp_path):
+    def answer_late(reply):
+        time.sleep(2 if len(target.received) == 1 else 0)
+        hang_in_body(reply)
+
+    top = "load: { warm_up: 1s }\nthresholds: [ 'max(first_event /events/a) < 1500ms' ]"
+    text = scenario("{ get: /events/a, stream: { format: sse, for: 2500ms } }", top)
+    with Target(lambda *_: answer_late) as target:
+        assert process.run(tmp_path, target, text, "-t", "4s")["verdict"]["passed"]
+
+
+def test_a_missing_value_leaves_no_report_that_a_configuration_names(tmp_path):
+    (tmp_path / "ci.conf").write_text("junit = junit.xml")
+    (tmp_path / "junit.xml").write_text("<testsuites></testsuites>")
+    assert finish(start(tmp_path, "-u", "--config", "ci.conf"))[0] == 2
+    assert not (tmp_path / "junit.xml").exists()

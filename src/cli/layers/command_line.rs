@@ -11,6 +11,7 @@ use clap::{Arg, ArgMatches};
 use super::{Reading, Setting, SettingValue};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
 use crate::cli::{CliError, argument_text, command};
+use crate::stale_reports::find_values;
 
 /// Unknown options that are reported; each costs a parse.
 const UNKNOWN_OPTIONS_MAX: usize = 20;
@@ -36,9 +37,13 @@ pub(super) fn read(mut arguments: Vec<OsString>) -> Result<Reading, CliError> {
         }
         match unknown_position(&error, &arguments) {
             Some(position) if problems.len() < UNKNOWN_OPTIONS_MAX => arguments.remove(position),
-            _ => return Ok(Reading { problems, ..Reading::default() }),
+            _ => break,
         };
     }
+    // That file may name reports, which a refused run must not leave behind.
+    let config = find_values(&arguments, "--config").pop();
+    let matches = config.and_then(|file| untyped.try_get_matches_from(["akrida".into(), "--config".into(), file]).ok());
+    Ok(Reading { settings: matches.iter().flat_map(settings).collect(), problems, ..Reading::default() })
 }
 
 fn without_type(argument: Arg) -> Arg {

@@ -6,6 +6,7 @@
 use std::ops::RangeInclusive;
 
 use akrida_model::limits::{CURRENT_WINDOW, WATERMARK_WAIT, WATERMARK_WAIT_MAX};
+use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::run::{MergedIntervals, RunStats};
 use serde::{Deserialize, Serialize};
 
@@ -167,13 +168,18 @@ impl ThresholdState {
             return result(verdict, Some(observed), Some(violation), None);
         }
         if let Some((figure, unanswered)) = threshold.broken_by_unanswered(figures.stats) {
-            let reason = format!("a lower bound, with the ages of {unanswered} unanswered");
+            let reason = format!("a lower bound, with the ages of {unanswered} that were cut off");
             return result(Verdict::Failed, Some(figure.rounded(threshold.limit)), None, Some(&reason));
         }
         let sustained = matches!(threshold.judged, Judged::Sustained { .. });
         let stats = figures.stats;
         let ended_before = stats.until_us < stats.since_us.saturating_add(u64::from(threshold.after_s) * 1_000_000);
         match threshold.total(figures) {
+            Found::NoSuchName
+                if stats.since_us > 0 && threshold.target.as_deref().and_then(StreamMetric::split).is_some() =>
+            {
+                result(Verdict::Failed, None, None, Some("no such event since the warm-up or the last reset"))
+            }
             Found::NoSuchName => result(Verdict::Failed, None, None, Some("no requests of that name")),
             Found::Figure(_) if sustained && self.worst.is_some() => result(Verdict::Passed, self.worst, None, None),
             Found::Figure(_) if sustained && ended_before => {

@@ -85,6 +85,8 @@ struct Slot {
     has_source: bool,
     is_long_lived: bool,
     slowest_left_out_us: u64,
+    /// The longest time from the last event of a stream until its server closed it.
+    closing_silence_us: u64,
 }
 
 impl Recorder {
@@ -110,6 +112,7 @@ impl Recorder {
             has_source: false,
             is_long_lived: false,
             slowest_left_out_us: 0,
+            closing_silence_us: 0,
         });
         self.ids.insert(key.clone(), id);
         id
@@ -188,9 +191,19 @@ impl Recorder {
         self.open.rest.unanswered.row_mut(&slot.key).cancelled += 1;
     }
 
+    /// Notes how long after its last event the server closed a stream.
+    pub fn note_closing_silence(&mut self, endpoint: EndpointId, silence_us: u64) {
+        let Some(slot) = self.endpoints.get_mut(endpoint.index()) else { return };
+        slot.closing_silence_us = slot.closing_silence_us.max(silence_us);
+    }
+
     /// Records the age of a group, or of a timing of a streamed request, that was cut off.
     pub fn record_unfinished(&mut self, endpoint: EndpointId, metric: Option<StreamMetric>, age_us: u64) {
-        let Some(Slot { key, .. }) = self.endpoints.get(endpoint.index()) else { return };
+        let Some(Slot { key, closing_silence_us, .. }) = self.endpoints.get(endpoint.index()) else { return };
+        // Such a stream may have had all of its events.
+        if metric == Some(StreamMetric::EventGap) && age_us / 2 < *closing_silence_us {
+            return;
+        }
         let key = metric.map_or_else(|| key.clone(), |metric| EndpointKey::group(&metric.name(&key.name)).bounded());
         self.open.rest.unfinished_timings.row_mut(&key).ages_mut(RequestState::Pending).record(age_us);
     }

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
 
 use super::{Findings, list};
@@ -47,8 +48,29 @@ pub(super) fn find(run: &Run) -> Findings {
     let silence = Silence::from_run(run).map(|silence| silence.to_string());
     Findings {
         stalls: silence.into_iter().chain(stalled.map(|names| format!("no answer from {names}"))).collect(),
-        gaps: others.map(|names| format!("answers were overdue from {names}")).into_iter().collect(),
+        gaps: others
+            .map(|names| format!("answers were overdue from {names}"))
+            .into_iter()
+            .chain(find_silent_streams(run))
+            .collect(),
     }
+}
+
+/// A dead stream adds one silence to many short gaps, which no percentile sees, and none at all before its first event.
+fn find_silent_streams(run: &Run) -> Option<String> {
+    let total = &run.stats().total;
+    let silent = total.unfinished_timings.0.iter().filter_map(|(key, row)| {
+        let (_, request) = StreamMetric::split(&key.name)?;
+        let limits_us = run.spec().thresholds.iter().filter_map(|threshold| {
+            StreamMetric::split(threshold.target.as_deref()?).filter(|(_, name)| *name == request)?;
+            threshold.latency_limit_us()
+        });
+        let longest_us = total.metrics.0.get(&key.name)?.times().max_us()?;
+        let allowed_us = limits_us.max()?.max(longest_us.saturating_mul(2)).max(OVERDUE_MIN_US);
+        let silence_us = row.select(|_| true).max_us().filter(|silence_us| *silence_us > allowed_us)?;
+        Some(format!("{} ({:.1} s)", key.name, silence_us as f64 / 1e6))
+    });
+    Some(format!("streams went silent: {}", list(silent)?))
 }
 
 /// A stall lasts as long as the silence of a whole target, or most of a shorter run.

@@ -147,14 +147,22 @@ impl<'u> OpenStream<'u> {
         self.is_receiving = false;
         let event = match (read, idle) {
             (Ok(Ok(Some(event))), _) if reader.received_at() - self.began < length => event,
-            (Ok(Ok(None)), _) => return Err(Ending::Closed),
-            (Ok(Err(error)), _) => return Err(Ending::Failed(error.to_string())),
-            (Err(_), Some(idle)) => return Err(Ending::Failed(format!("no event for {idle:?}"))),
-            _ if self.duration.is_some() => {
-                self.record_silence(length);
-                return Err(Ending::Elapsed);
+            (Ok(Ok(None)), _) => {
+                let silence = self.counted.map_or(Duration::ZERO, |(_, _, last)| last.elapsed());
+                self.user.context.recorder.borrow_mut().note_closing_silence(self.endpoint, silence.as_micros() as u64);
+                return Err(Ending::Closed);
             }
-            _ => return Err(Ending::Failed(HttpError::TimedOut(length).to_string())),
+            (Ok(Err(error)), _) => return Err(Ending::Failed(error.to_string())),
+            (read, idle) => {
+                if !self.is_left_out(false) {
+                    self.record_silence(self.elapsed().min(length));
+                }
+                return Err(match idle.filter(|_| read.is_err()) {
+                    Some(idle) => Ending::Failed(format!("no event for {idle:?}")),
+                    None if self.duration.is_some() => Ending::Elapsed,
+                    None => Ending::Failed(HttpError::TimedOut(length).to_string()),
+                });
+            }
         };
         self.heard = Some(reader.received_at());
         self.user.context.show(&Event::ReceivesEvent(&event));
@@ -182,11 +190,18 @@ impl<'u> OpenStream<'u> {
         count
     }
 
+    /// Whether a timing belongs to the warm-up. A stream with `for` may span the whole run, so its later events count.
+    fn is_left_out(&self, is_first_event: bool) -> bool {
+        let context = &self.user.context;
+        (is_first_event || self.duration.is_none())
+            && context.recorder.borrow().is_before_reset(context.clock.at_us(self.began))
+    }
+
     fn record(&self, metric: MetricId, millionths: u128, at: Instant) {
         let context = &self.user.context;
-        let is_left_out =
-            self.duration.is_none() && context.recorder.borrow().is_before_reset(context.clock.at_us(self.began));
-        if !is_left_out && let Ok(value) = Fixed(millionths as i128).within_range() {
+        if !self.is_left_out(metric == self.metrics[0])
+            && let Ok(value) = Fixed(millionths as i128).within_range()
+        {
             context.recorder.borrow_mut().metrics.record(metric, value, context.clock.at_us(at));
         }
     }
