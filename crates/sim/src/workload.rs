@@ -7,6 +7,7 @@ use akrida_model::hooks::HookPlan;
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::settings::{RunSettings, SEED};
 use akrida_state::cluster_version;
 use akrida_state::command::{Command, LossPolicy, RunSpec, Strategy};
 use akrida_state::master_side::HostKind;
@@ -241,6 +242,7 @@ pub(crate) fn spec(users: u64, per_s: u32, run_time_us: Option<u64>) -> RunSpec 
     RunSpec {
         run_time_ms,
         gate,
+        settings: RunSettings::default().with(SEED, users.is_multiple_of(2).then_some(users)),
         ..RunSpec::of_one_class("simulated", "User", Plan::new(users, rate(per_s), run_time_us))
     }
 }
