@@ -121,6 +121,8 @@ fn a_master_that_was_removed_while_it_was_away_is_told_so() {
     // Whoever asks all of them sees the cluster, and what is wrong with that one.
     let shown = cluster.operated(&["status"]);
     assert!(shown.contains(": ready") && shown.contains(&format!("{name}: ")), "{shown}");
+    // The first master that runs is asked, and this one knows only the former members.
+    cluster.kill_master(away);
     assert_eq!(cluster.member_names().map(|names| names.len()), Some(2));
 }
 
