@@ -24,7 +24,8 @@ mod extended {
     #[test]
     fn the_new_commands_wait_for_the_last_master() {
         let (target, mut cluster) = (Target::start(&[]), Cluster::with_workers(&["worker-1"]));
-        let is_mixed = std::env::var_os("AKRIDA_EARLIER_BUILD").is_some();
+        // Version 0.2.0 has these commands.
+        let is_mixed = cluster.await_that("the status", || cluster.status())["version"] == "0.1.0";
         let scenario = json!({"name": "shop", "text": "users: { A: { tasks: { t: / } } }"});
         let changes = [("scenarios", scenario), ("tokens", json!({"name": "ci", "role": "tester"}))];
         upgrade(&mut cluster, 1);
