@@ -212,3 +212,21 @@ def test_a_missing_value_leaves_no_report_that_a_configuration_names(tmp_path):
     (tmp_path / "junit.xml").write_text("<testsuites></testsuites>")
     assert finish(start(tmp_path, "-u", "--config", "ci.conf"))[0] == 2
     assert not (tmp_path / "junit.xml").exists()
+
+
+def test_the_last_report_waits_for_users_whose_kill_is_scheduled(cluster, tmp_path):
+    text = """
+from locust import HttpUser, runners
+
+class U(HttpUser):
+    tasks = [lambda user: user.client.get("/a")]
+
+def stop(runner, stock=runners.Runner.stop):
+    runner.user_greenlets.kill(block=False)
+    stock(runner)
+
+runners.Runner.stop = stop
+"""
+    with Target(lambda *_: hang) as target:
+        summary = cluster.run(tmp_path, target, text, "-u", "4", "-r", "100", "-t", "1s")
+    assert summary["totals"]["interrupted"] == len(target.received) == 4

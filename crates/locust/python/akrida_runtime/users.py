@@ -9,6 +9,7 @@ import gevent
 from gevent.event import AsyncResult
 from locust import User
 from locust.event import EventHook
+from locust.runners import Runner
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
 from .patching import frames, module_of, wrap
@@ -36,7 +37,15 @@ def let_requests_finish() -> None:
             task.join()
         return True if task.dead else original(user, force=True)
 
+    def stop_users(original: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
+        """Locust no longer counts a user whose kill is scheduled, so the last report would miss its request."""
+        original(runner, *arguments, **keywords)
+        dying = list(runner.user_greenlets.dying)
+        if dying and gevent.getcurrent() not in dying:
+            gevent.joinall(dying, timeout=STOP_GRACE_S)
+
     wrap(User, "stop", stop)
+    wrap(Runner, "stop_users", stop_users)
 
 
 def kill_in_wait(user: Any) -> bool:
