@@ -124,7 +124,7 @@ fn select_classes(outline: &Outline, name: &str, selection: &BundleSelection) ->
     Ok(selected)
 }
 
-/// A class as the tables show it, but for what is in its task sets. What its users do, and when, is up to Locust.
+/// A class as the tables show it, without the contents of its task sets. What its users do, and when, is up to Locust.
 fn native_class(class: &Class) -> NativeClass {
     let mut tasks: Vec<NativeTask> = Vec::new();
     for task in &class.tasks {
