@@ -115,7 +115,7 @@ impl UserPool for RunningUsers {
             let drained = drained.await;
             // This thread starts users on schedule.
             let added = tokio::task::spawn_blocking(move || add_up(drained)).await;
-            let mut sealed = added.unwrap_or_else(|_| add_up(vec![Err(MailboxError::Closed)]));
+            let mut sealed = added.unwrap_or_else(|_| Sealed::lost());
             sealed.users_out_of_rows = feeders.take_users_out_of_rows();
             sealed
         })
@@ -127,7 +127,7 @@ fn add_up(arbiters: Vec<Result<Drained, MailboxError>>) -> Sealed {
     for drained in arbiters {
         let Ok(drained) = drained else {
             tracing::error!("{STATISTICS_LOST} to a panic");
-            *sealed.measurements.generator_errors.entry(STATISTICS_LOST.into()).or_default() += 1;
+            sealed.measurements.merge(&Sealed::lost().measurements);
             continue;
         };
         sealed.users.resize(sealed.users.len().max(drained.users.len()), 0);

@@ -290,7 +290,7 @@ impl UserPool for LocustUsers {
         Box::pin(async move {
             drained.await.unwrap_or_else(|error| {
                 tracing::error!(%error, "the bridge to Locust has ended: its unreported statistics are lost");
-                Sealed::default()
+                Sealed::lost()
             })
         })
     }

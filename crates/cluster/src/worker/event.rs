@@ -9,7 +9,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::IterationTally;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::UsersOutOfRows;
-use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::measurements::{Measurements, STATISTICS_LOST};
 use akrida_state::command::StopReason;
 use akrida_state::rows::exchange::{RowExchange, RowReply};
 use akrida_wire::hooks::JobId;
@@ -102,6 +102,15 @@ pub struct Sealed {
     pub users_without_process: u64,
     /// For each load of a plan that has several: what became of its iterations, if it counts them.
     pub iterations: Vec<Option<IterationTally>>,
+}
+
+impl Sealed {
+    /// In place of statistics that a panic took with it: the run then says that they are missing.
+    pub fn lost() -> Self {
+        let mut sealed = Self::default();
+        sealed.measurements.generator_errors.insert(STATISTICS_LOST.into(), 1);
+        sealed
+    }
 }
 
 /// An output: something that a worker has to do.
