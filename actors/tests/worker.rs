@@ -24,7 +24,7 @@ use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 use akrida_users::clock::PlanClock;
 use akrida_users::session::functions;
 use akrida_users::shared::context::{StopMode, UserSpec};
-use akrida_wire::{Assignment, FromWorker, ToWorker};
+use akrida_wire::{Assignment, FromWorker, Greeting, ToWorker};
 use futures_util::future::LocalBoxFuture;
 
 use crate::support::{Reply, Served, in_time, response, scenario_with_data, until};
@@ -76,7 +76,7 @@ impl Master {
     async fn leading(link: u16, worker: &Addr<WorkerActor>, lease_ms: Option<u64>) -> Self {
         let master = Self::linked(link, worker).await;
         master.tell(LinkEvent::Says(Downlink::Leads { term: 1 })).await;
-        master.hears(|said| matches!(said, FromWorker::Hello { .. })).await;
+        master.hears(|said| matches!(said, FromWorker::Hello(_))).await;
         master.say(welcome(0, lease_ms)).await;
         master
     }
@@ -94,7 +94,7 @@ impl Master {
         if let ToWorker::Welcome { greeted_us, .. } = &mut message {
             let said = self.said.borrow();
             let greeting = said.iter().rev().find_map(|said| match said {
-                FromWorker::Hello { greeted_us, .. } => Some(*greeted_us),
+                FromWorker::Hello(Greeting { greeted_us, .. }) => Some(*greeted_us),
                 _ => None,
             });
             *greeted_us = greeting.expect("a greeting");
@@ -293,8 +293,7 @@ async fn a_new_leader_is_greeted_and_gets_what_is_not_safe_while_load_goes_on() 
     let before = server.lines().len();
     server.has_read(before + 10).await;
     second.tell(LinkEvent::Says(Downlink::Leads { term: 2 })).await;
-    let runs =
-        |said: &FromWorker| matches!(said, FromWorker::Hello { running: Some(running), .. } if running.run == RUN);
+    let runs = |said: &FromWorker| matches!(said, FromWorker::Hello(Greeting { running: Some(running), .. }) if running.run == RUN);
     second.hears(runs).await;
     assert_eq!(second.said.borrow().len(), 1, "nothing else before the answer");
     second.say(welcome(1, None)).await;

@@ -12,8 +12,8 @@ use akrida_state::record::Record;
 use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
-use akrida_wire::FromWorker;
 use akrida_wire::body::unpack;
+use akrida_wire::{FromWorker, Greeting};
 
 const RUN: RunId = RunId(1);
 const LIFE: Incarnation = Incarnation(1);
@@ -57,12 +57,12 @@ impl Leader {
         let (state, now) = (ClusterState::default(), Now { mono_us: 7_000_000, unix_ms: 1_000_000 });
         let core = Coordinator::lead(Settings::default(), now, &state);
         let mut leader = Self { state, core, now, next: 1, proposals: VecDeque::new() };
-        leader.hear(FromWorker::Hello {
+        leader.hear(FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Default::default(),
-        });
+        }));
         leader.commit_all();
         let plan = Plan::new(10, SpawnRate::ONE_PER_SECOND, None);
         let order = OperatorCommand::Start(RUN, Box::new(RunSpec::of_one_class("f", "A", plan)));

@@ -1,6 +1,6 @@
 //! The cluster over HTTP.
 
-use akrida_state::cluster_version::SHARED_CLUSTER;
+use akrida_state::cluster_version::RELEASE_0_2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -75,7 +75,7 @@ impl ClusterStatus {
     /// Whether all masters know the queue and concurrent runs. An older leader would ignore those keys of a start.
     #[must_use]
     pub fn can_be_shared(&self) -> bool {
-        self.cluster_version >= SHARED_CLUSTER
+        self.cluster_version >= RELEASE_0_2
     }
 
     /// How many masters have a vote, and how many of them are not known to be unreachable.

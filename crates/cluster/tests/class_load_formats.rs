@@ -1,4 +1,4 @@
-//! Plans of several loads and their iterations keep their bytes, and builds that do not know them get none.
+//! Plans of several loads and their iterations keep their bytes.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
@@ -9,12 +9,10 @@ use akrida_model::stats::delta::Interval;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::ClusterState;
-use akrida_state::cluster_version::TEST_PLANS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
 use akrida_state::worker::WorkerProfile;
-use akrida_wire::ToWorker;
 
 use crate::fixtures::state_after;
 use crate::golden::compare;
@@ -66,15 +64,12 @@ fn commands() -> Vec<Command> {
 }
 
 #[test]
-fn loads_keep_their_bytes_and_need_their_version() {
+fn loads_keep_their_bytes() {
     let state = state_after(commands());
     let snapshot = ("snapshot".to_owned(), state.to_bytes());
     let known =
         compare("class-loads", &[snapshot, sample_of("commands", &commands()), sample_of("interval", &interval())]);
     assert_eq!(ClusterState::from_bytes(&known[0].1).unwrap(), state);
-    assert_eq!([commands()[1].since(), new_commands()[0].since()], [TEST_PLANS; 2]);
-    let update = |protocol| ToWorker::Update { run: RUN, plan: plan(), segment: 0 }.for_protocol(protocol).is_some();
-    assert_eq!([3, 4].map(update), [false, true]);
 }
 
 #[test]

@@ -1,11 +1,11 @@
-//! The paths of a locustfile's requests keep their bytes, and builds that do not know them get none.
+//! The paths of a locustfile's requests keep their bytes.
 
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths};
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::{MergedIntervals, RunStats};
 use akrida_wire::FromWorker;
-use akrida_wire::body::{pack, unpack};
+use akrida_wire::body::unpack;
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;
@@ -40,12 +40,4 @@ fn client_paths_keep_their_bytes_on_the_wire_in_the_log_in_snapshots_and_in_view
     let known = compare("client-paths", &samples);
     assert_same("delta", &unpack::<FromWorker>(&known[0].1).unwrap(), &message);
     assert_same("run-stats", &unpack::<RunStats>(&known[2].1).unwrap(), &stats);
-}
-
-#[test]
-fn earlier_protocols_get_deltas_without_client_paths() {
-    let message = |paths| FromWorker::Delta(Box::new(delta(paths)));
-    let sent = |protocol| message(paths()).for_protocol(protocol).map(|message| pack(&message));
-    let (plain, full) = (pack(&message(ClientPaths::default())), pack(&message(paths())));
-    assert_eq!([1, 2, 3].map(sent), [Some(plain.clone()), Some(plain), Some(full)]);
 }

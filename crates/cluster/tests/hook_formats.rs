@@ -1,4 +1,4 @@
-//! Setup and teardown keep their bytes, and builds that do not know them get none.
+//! Setup and teardown keep their bytes.
 
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookPlan, HookValues};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
@@ -6,7 +6,6 @@ use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookRecord, HookState};
 use akrida_state::view::hooks::HookStatus;
 use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
-use akrida_wire::{FromWorker, ToWorker};
 
 use crate::golden::compare;
 use crate::golden::variants::{sample_of, samples_of};
@@ -44,12 +43,4 @@ fn hooks_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
         vec![sample_of("command", &command()), sample_of("state", &state), sample_of("plan", &plan)],
     ];
     compare("hooks", &samples.concat());
-}
-
-#[test]
-fn earlier_protocols_get_no_message_about_hooks() {
-    let down = |protocol| ToWorker::Hook(HookMessage::Cancel(JOB)).for_protocol(protocol).is_some();
-    let up = |protocol| FromWorker::Hook(HookReport::HasValues { run: JOB.run, version: 1 }).for_protocol(protocol);
-    assert_eq!([1, 2, 3, 4].map(down), [false, false, false, true]);
-    assert_eq!([1, 2, 3, 4].map(|protocol| up(protocol).is_some()), [false, false, false, true]);
 }

@@ -1,4 +1,4 @@
-//! Load reports keep their bytes, and builds that do not know them get none.
+//! Load reports keep their bytes.
 
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
@@ -7,12 +7,10 @@ use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime, UsersOutOfRows};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::ClusterState;
-use akrida_state::cluster_version::LOAD_REPORTS;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::FromWorker;
-use akrida_wire::body::pack;
 
 use crate::fixtures::{first_delta, state_after};
 use crate::golden::compare;
@@ -44,7 +42,7 @@ fn state() -> ClusterState {
     let spec = RunSpec::of_one_class("test", "A", Plan::new(2, SpawnRate::per_second(1e6).unwrap(), None));
     let profile = WorkerProfile { version: "0.2.0".into(), ..WorkerProfile::default() };
     let commands = [
-        Command::RaiseVersion(LOAD_REPORTS),
+        Command::RaiseVersion(3),
         Command::RegisterWorker { worker, incarnation, profile },
         Command::StartRun { run: RUN, spec: Box::new(spec) },
         Command::LaunchRun { run: RUN },
@@ -65,15 +63,4 @@ fn load_reports_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
     ];
     let known = compare("load-reports", &samples);
     assert_eq!(ClusterState::from_bytes(&known[2].1).unwrap(), state());
-    assert_eq!(merge().since(), LOAD_REPORTS);
-}
-
-#[test]
-fn earlier_protocols_get_deltas_without_them() {
-    let sent = |protocol| FromWorker::Delta(Box::new(delta())).for_protocol(protocol).map(|message| pack(&message));
-    let mut plain = delta();
-    plain.interval.load = None;
-    let plain = Some(pack(&FromWorker::Delta(Box::new(plain))));
-    assert_eq!([sent(1), sent(2)], [plain.clone(), plain]);
-    assert_eq!(sent(3), Some(pack(&FromWorker::Delta(Box::new(delta())))));
 }

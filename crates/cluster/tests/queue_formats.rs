@@ -3,7 +3,7 @@
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::cluster_version::SHARED_CLUSTER;
+use akrida_state::cluster_version::RELEASE_0_2;
 use akrida_state::command::{Command, QueuePolicy, RunSpec, StopReason};
 use akrida_state::queue::DequeueReason;
 use akrida_state::worker::WorkerProfile;
@@ -26,7 +26,7 @@ pub(crate) fn commands() -> Vec<Command> {
         incarnation: Incarnation(1),
         profile: WorkerProfile::default(),
     };
-    let mut commands = vec![Command::RaiseVersion(SHARED_CLUSTER), register("w1"), register("w2")];
+    let mut commands = vec![Command::RaiseVersion(RELEASE_0_2), register("w1"), register("w2")];
     commands.extend((1..=5).map(start));
     commands.extend([
         Command::Dequeue { run: RunId(3), reason: DequeueReason::Cancelled },

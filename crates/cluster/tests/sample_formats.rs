@@ -1,19 +1,14 @@
-//! Samples and their settings keep their bytes, and builds that do not know them get none.
+//! Samples and their settings keep their bytes.
 
 use std::sync::Arc;
 
-use akrida_model::ids::RunId;
-use akrida_model::plan::Plan;
-use akrida_model::plan::rate::SpawnRate;
 use akrida_model::samples::{
     CaptureSettings, DELTA_BYTES_MAX, Message, ReceivedResponse, RequestSample, Samples, SentRequest, TraceContext,
 };
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{ErrorKey, Measurements};
-use akrida_state::cluster_version::DETAILS;
-use akrida_state::command::{Command, RunSpec};
 use akrida_wire::FromWorker;
-use akrida_wire::body::{pack, unpack};
+use akrida_wire::body::unpack;
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::variants::sample_of;
@@ -51,16 +46,6 @@ fn message(samples: Samples) -> FromWorker {
 fn samples_and_their_settings_keep_their_bytes() {
     let known = compare("samples", &[sample_of("samples", &samples("c")), sample_of("settings", &settings())]);
     assert_same("samples", &unpack::<Samples>(&known[0].1).unwrap(), &samples("c"));
-}
-
-#[test]
-fn earlier_builds_get_neither() {
-    let sent = |protocol| message(samples("c")).for_protocol(protocol).map(|message| pack(&message));
-    let (plain, full) = (pack(&message(Samples::default())), pack(&message(samples("c"))));
-    assert_eq!([1, 4, 5].map(sent), [Some(plain.clone()), Some(plain), Some(full)]);
-    let spec = RunSpec::of_one_class("a", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
-    let spec = Box::new(RunSpec { capture: settings(), ..spec });
-    assert_eq!(Command::StartRun { run: RunId(1), spec }.since(), DETAILS);
 }
 
 #[test]

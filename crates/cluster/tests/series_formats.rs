@@ -8,7 +8,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::ClusterState;
-use akrida_state::cluster_version::DETAILS;
+use akrida_state::cluster_version::RELEASE_0_2;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::body::unpack;
@@ -31,7 +31,7 @@ fn commands() -> Vec<Command> {
     let part = DeltaPart { worker: worker.clone(), incarnation, first, last, finished: false, exchanges_so_far: 0 };
     let spec = RunSpec::of_one_class("shop.yml", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
     vec![
-        Command::RaiseVersion(DETAILS),
+        Command::RaiseVersion(RELEASE_0_2),
         Command::RegisterWorker { worker, incarnation, profile: WorkerProfile::default() },
         Command::StartRun { run: RUN, spec: Box::new(spec) },
         Command::LaunchRun { run: RUN },

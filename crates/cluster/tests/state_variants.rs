@@ -181,6 +181,7 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::NoSuchToken,
         Refusal::NotLetIn,
         Refusal::NotKnownToAll,
+        Refusal::Unsupported { capability: "seed".to_owned() },
         Refusal::NoSuchWorker { worker: worker() },
         Refusal::NoWorkerHasTags { tags: "zone:a".to_owned(), connected: 2 },
         Refusal::WrongHostEpoch,

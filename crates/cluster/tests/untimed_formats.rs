@@ -1,4 +1,4 @@
-//! Requests without a response time keep their bytes, and release 0.1.0 gets them as it wrote them itself.
+//! Requests without a response time keep their bytes.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::delta::{Delta, Interval};
@@ -6,7 +6,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{EndpointMeasurements, Untimed};
 use akrida_model::stats::run::{MergedIntervals, RunStats};
 use akrida_wire::FromWorker;
-use akrida_wire::body::{pack, unpack};
+use akrida_wire::body::unpack;
 
 use crate::golden::variants::sample_of;
 use crate::golden::{assert_same, compare};
@@ -41,15 +41,4 @@ fn untimed_requests_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
     let samples = [sample_of("delta", &message), sample_of("intervals", &intervals), sample_of("run-stats", &stats)];
     let known = compare("untimed", &samples);
     assert_same("run-stats", &unpack::<RunStats>(&known[2].1).unwrap(), &stats);
-}
-
-#[test]
-fn protocol_1_has_them_as_requests_of_0_ms() {
-    let sent = |protocol| FromWorker::Delta(Box::new(untimed())).for_protocol(protocol).map(|message| pack(&message));
-    let folded = delta(|endpoint| {
-        (0..2).for_each(|_| endpoint.ok_latency.record(0));
-        endpoint.failed_latency.record(0);
-    });
-    assert_eq!(sent(1), Some(pack(&FromWorker::Delta(Box::new(folded)))));
-    assert_eq!(sent(2), Some(pack(&FromWorker::Delta(Box::new(untimed())))));
 }

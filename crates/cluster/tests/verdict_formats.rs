@@ -1,18 +1,19 @@
-//! The inputs of a verdict keep their bytes, and builds that do not know them get none.
+//! The inputs of a verdict keep their bytes.
 
 use akrida_model::hooks::{HookEnd, HookOutcome};
-use akrida_model::ids::RunId;
+use akrida_model::ids::{ProposalId, RunId};
+use akrida_model::layout::Versioned;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{Capabilities, RunSettings, SEED};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::unanswered::RequestState;
-use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::{Command, RunSpec};
+use akrida_state::record::Record;
 use akrida_state::verdict::Gate;
-use akrida_wire::FromWorker;
 use akrida_wire::hooks::{HookReport, JobId};
+use akrida_wire::{FromWorker, Greeting};
 
 use crate::fixtures::{first_delta, first_second};
 use crate::golden::compare;
@@ -32,7 +33,7 @@ fn delta(measurements: Measurements) -> FromWorker {
 }
 
 fn hello(capabilities: Capabilities) -> FromWorker {
-    FromWorker::Hello { profile: Default::default(), running: None, greeted_us: 0, capabilities }
+    FromWorker::Hello(Greeting { profile: Default::default(), running: None, greeted_us: 0, capabilities })
 }
 
 fn hook_ended(has_recorded: bool) -> FromWorker {
@@ -71,10 +72,30 @@ fn they_keep_their_bytes() {
 }
 
 #[test]
-fn earlier_builds_get_only_the_count_of_unanswered_requests() {
-    assert_eq!(start().since(), RELEASE_0_3);
-    assert_eq!(hello(Capabilities::own()).for_protocol(5), Some(hello(Capabilities::default())));
-    assert_eq!(hook_ended(true).for_protocol(5), Some(hook_ended(false)));
-    let expected = [Measurements { interrupted: 3, ..Measurements::default() }, measurements()].map(delta).map(Some);
-    assert_eq!([5, 6].map(|protocol| delta(measurements()).for_protocol(protocol)), expected);
+fn the_log_of_version_5_gets_only_the_count_of_unanswered_requests() {
+    assert_eq!((start().find_unsupported(5), start().find_unsupported(6)), (Some("strict"), None));
+    let mut measured = measurements();
+    measured.downgrade(5);
+    assert_eq!(measured, Measurements { interrupted: 3, ..Measurements::default() });
+}
+
+#[test]
+fn the_endpoints_of_a_delta_with_named_fields_stay_packed() {
+    let endpoints = [(EndpointKey::request("GET", "/"), Default::default())].into();
+    let body = delta(Measurements { endpoints, ..measurements() }).into_body();
+    let read = FromWorker::from_body(&body).unwrap();
+    assert!(matches!(read, FromWorker::PackedDelta(_)));
+    assert_eq!(read.into_body(), body);
+}
+
+#[test]
+fn a_record_with_an_unknown_field_or_command_is_refused_by_its_name() {
+    for (known, unknown) in [("settings", "schedule"), ("StartRun", "PauseRun")] {
+        let mut bytes = Record { proposal: ProposalId(1), time_ms: 0, request: None, command: start() }.to_bytes();
+        assert_eq!(Record::from_bytes(&bytes).unwrap().command, start());
+        let at = bytes.windows(known.len()).position(|window| window == known.as_bytes()).unwrap();
+        bytes.splice(at..at + known.len(), unknown.bytes());
+        let error = Record::from_bytes(&bytes).unwrap_err().to_string();
+        assert!(error.contains(&format!("`{unknown}`")), "{error}");
+    }
 }

@@ -1,7 +1,6 @@
-//! The commands and the state of webhooks keep their bytes, and older builds meet neither.
+//! The commands and the state of webhooks keep their bytes.
 
 use akrida_model::ids::RunId;
-use akrida_state::cluster_version::SHARED_CLUSTER;
 use akrida_state::command::Command;
 use akrida_state::webhooks::{AttemptOutcome, Delivery, Subscription, WebhookChange, WebhookEvent};
 
@@ -29,5 +28,4 @@ fn webhooks_keep_their_bytes_in_the_log_and_in_snapshots() {
         vec![sample_of("state", &state_after([command()]))],
     ];
     compare("webhooks", &samples.concat());
-    assert_eq!(command().since(), SHARED_CLUSTER);
 }

@@ -23,7 +23,7 @@ use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_wire::body::{pack, pack_named, unpack};
 use akrida_wire::hooks::{HookMessage, HookReport, JobId};
 use akrida_wire::master_side::Segment;
-use akrida_wire::{Assignment, FromWorker, Leadership, PlanTime, Running, ToWorker};
+use akrida_wire::{Assignment, FromWorker, Greeting, Leadership, PlanTime, Running, ToWorker};
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -223,12 +223,12 @@ impl Draw {
             memory_limit_bytes: Some(self.numbers[2] / 2),
         };
         vec![
-            FromWorker::Hello {
+            FromWorker::Hello(Greeting {
                 profile,
                 running: self.running(),
                 greeted_us: self.numbers[1],
                 capabilities: Default::default(),
-            },
+            }),
             FromWorker::Ready { run },
             FromWorker::CannotRun { run, reason: self.text() },
             FromWorker::Heartbeat { sent_us: self.numbers[1], running: self.running(), vitals },
@@ -268,7 +268,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Refused { .. } => {}
     }
     match from {
-        FromWorker::Hello { .. }
+        FromWorker::Hello(_)
         | FromWorker::Ready { .. }
         | FromWorker::CannotRun { .. }
         | FromWorker::Heartbeat { .. }
@@ -355,27 +355,15 @@ fn messages_of_an_earlier_build_are_understood() {
 }
 
 #[test]
-fn a_hosted_assignment_has_one_more_field_which_protocol_1_is_not_sent() {
+fn a_hosted_assignment_has_one_more_field() {
     let begin = |is_hosted| ToWorker::Begin(Box::new(Assignment { is_hosted, ..a_draw().assignment() }));
     crate::golden::compare("to-worker-2", &[sample_of("Begin.hosted", &begin(true))]);
-    assert_eq!([1, 2].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
 }
 
 #[test]
-fn a_worker_of_protocol_5_is_not_told_to_share_rows() {
+fn an_assignment_that_shares_rows_keeps_its_bytes() {
     let begin = |shares_rows| ToWorker::Begin(Box::new(Assignment { shares_rows, ..a_draw().assignment() }));
     crate::golden::compare("row-assignment", &[sample_of("Begin.shares_rows", &begin(true))]);
-    assert_eq!([5, 6].map(|protocol| begin(true).for_protocol(protocol)), [Some(begin(false)), Some(begin(true))]);
-}
-
-#[test]
-fn a_worker_that_knows_no_hooks_gets_a_program_with_some_as_one_that_it_rejects() {
-    let program = Bundle { kind: BundleKind::Program, ..a_draw().bundle() };
-    let assignment = Assignment { has_hooks: true, bundle: Some(program.into()), ..a_draw().assignment() };
-    let begin = ToWorker::Begin(Box::new(assignment));
-    assert_eq!(begin.clone().for_protocol(4).as_ref(), Some(&begin));
-    let Some(ToWorker::Begin(earlier)) = begin.for_protocol(3) else { panic!("it is sent") };
-    assert!(!earlier.has_hooks && earlier.bundle.unwrap().text.contains("setup: []"));
 }
 
 #[test]

@@ -18,7 +18,7 @@ use akrida_state::request::{Reply, RequestKey};
 use akrida_state::view::Status;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::{Attach, Downlink, Uplink};
-use akrida_wire::{FromWorker, ToWorker};
+use akrida_wire::{FromWorker, Greeting, ToWorker};
 use bytes::Bytes;
 use futures_util::FutureExt;
 
@@ -153,12 +153,12 @@ impl Masters {
         for master in &self.masters {
             master.send(attach.clone()).await.unwrap();
         }
-        let message = FromWorker::Hello {
+        let message = FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Default::default(),
-        };
+        });
         self.masters[leader].send(Uplink { worker, incarnation, message }).await.unwrap();
         heard
     }
@@ -261,12 +261,12 @@ async fn alone() -> (Addr<CoordinatorActor>, Published) {
     in_time(published.leads.clone().wait_for(Option::is_some)).await.unwrap();
     say(
         &master,
-        FromWorker::Hello {
+        FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Default::default(),
-        },
+        }),
     )
     .await;
     (master, published)
@@ -340,12 +340,12 @@ async fn a_leader_that_cannot_prove_that_it_leads_renews_no_lease() {
     masters.group.lock().unwrap().is_silent = true;
     heard.lock().unwrap().clear();
     say(heartbeat(2)).await.unwrap();
-    say(FromWorker::Hello {
+    say(FromWorker::Hello(Greeting {
         profile: WorkerProfile::default(),
         running: None,
         greeted_us: 0,
         capabilities: Default::default(),
-    })
+    }))
     .await
     .unwrap();
     assert!(!has_heard(|_| true).await, "{:?}", heard.lock().unwrap());

@@ -98,16 +98,18 @@ pub enum HookEnd {
 }
 
 /// The result of a hook.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct HookOutcome {
     /// How it ended.
     pub end: HookEnd,
     /// The values at that moment; after a failure, those that were set until then.
     pub values: HookValues,
-    /// Whether it recorded a custom metric, which is in no statistics. From cluster version and protocol 6 on.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Whether it recorded a custom metric, which is in no statistics.
+    #[serde(default)]
     pub has_recorded: bool,
 }
+
+crate::layout!(HookOutcome { end, values } since 6 { has_recorded });
 
 impl From<HookEnd> for HookOutcome {
     fn from(end: HookEnd) -> Self {

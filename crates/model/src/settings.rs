@@ -48,16 +48,15 @@ impl RunSettings {
         T::deserialize(self.0.get(setting.name)?).ok()
     }
 
-    /// Whether none was given.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    /// Their names.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(|name| &**name)
     }
 
     /// The names of those that a worker would ignore.
     #[must_use]
     pub fn find_unsupported(&self, worker: &Capabilities) -> Vec<&str> {
-        self.0.keys().filter(|name| !worker.0.contains(*name)).map(|name| &**name).collect()
+        self.names().filter(|name| !worker.0.contains(*name)).collect()
     }
 }
 
@@ -70,12 +69,6 @@ impl Capabilities {
     #[must_use]
     pub fn own() -> Self {
         Self(SUPPORTED.iter().copied().map(Arc::from).collect())
-    }
-
-    /// Whether there are none.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 }
 

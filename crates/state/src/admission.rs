@@ -5,7 +5,7 @@
 
 use akrida_model::ids::{RunId, WorkerId};
 
-use crate::cluster_version::SHARED_CLUSTER;
+use crate::cluster_version::RELEASE_0_2;
 use crate::command::{Refusal, RunSpec};
 use crate::master_side::HostKind;
 use crate::participant::{Participant, ParticipantState};
@@ -82,7 +82,7 @@ impl ClusterState {
     /// # Errors
     /// Why it would be refused.
     pub fn check_start(&self, spec: &RunSpec) -> Result<(), Refusal> {
-        if spec.distribution.shares_cluster() && self.cluster_version < SHARED_CLUSTER {
+        if spec.distribution.shares_cluster() && self.cluster_version < RELEASE_0_2 {
             return Err(Refusal::NotKnownToAll);
         }
         self.refuse_second_run()?;
@@ -126,7 +126,7 @@ impl ClusterState {
 
     /// Older masters know one run at a time.
     fn refuse_second_run(&self) -> Result<(), Refusal> {
-        if self.cluster_version < SHARED_CLUSTER && self.has_active_run() { Err(Refusal::RunIsActive) } else { Ok(()) }
+        if self.cluster_version < RELEASE_0_2 && self.has_active_run() { Err(Refusal::RunIsActive) } else { Ok(()) }
     }
 
     /// The participants of a new run; `None` if it joins the queue.

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use crate::cluster_version::SHARED_CLUSTER;
+use crate::cluster_version::RELEASE_0_2;
 use crate::master_side::MasterSide;
 use crate::participant::ParticipantState;
 use crate::run::Run;
@@ -40,7 +40,7 @@ impl ClusterState {
     }
 
     fn archive_ended_runs(&mut self) {
-        let is_shared = self.cluster_version >= SHARED_CLUSTER;
+        let is_shared = self.cluster_version >= RELEASE_0_2;
         let number = if is_shared { self.last_archive_number() + 1 } else { 0 };
         let open = self.history.iter_mut().filter(|run| !run.is_archived()).take(self.sharing.open_in_history);
         let mut leavers = Vec::new();

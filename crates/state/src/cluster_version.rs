@@ -1,109 +1,55 @@
 //! The version of a cluster: what its masters may write to the log while they are of different builds.
 //!
-//! A command that a build does not know, or knows with another meaning, would make its state another one than that of the
-//! others. So a release that adds one raises [`NEWEST`] and names it in [`Command::since`]; a leader writes it only where
-//! [`ClusterState::cluster_version`] has got there, and refuses it before. The leader raises that, by a command, when every
-//! master of the group has said that it knows so much. From then on an older build cannot take part any more.
+//! A master that ignores a command or a field diverges from the others. So a leader writes none that the cluster's version
+//! lacks, and raises that version, by a command, once every master has announced a higher one.
 
-use akrida_model::positional::is_set;
+use akrida_model::layout::Versioned;
 
 use crate::ClusterState;
-use crate::access::{AccessChange, Role};
-use crate::command::{Command, StopReason};
+use crate::command::{Command, RunSpec, StopReason};
 use crate::hooks::HookChange;
 
-/// The highest version that this build knows. What changes before the first release is part of that.
-///
-/// - 0: the first release, before any master has been heard
-/// - 1: every master has been heard; [`Command::ReadmitWorker`]
-/// - 2: [`MASTER_SIDE`], [`UNTIMED_REQUESTS`]
-/// - 3: [`LOAD_REPORTS`], [`CLIENT_PATHS`]
-/// - 4: [`TEST_PLANS`]
-/// - 5: [`DETAILS`], [`SHARED_CLUSTER`]
-/// - 6: [`RELEASE_0_3`]
-pub const NEWEST: u32 = 6;
+/// The highest version that this build knows.
+pub const NEWEST: u32 = RELEASE_0_3;
 
-/// The version that has hosted runs and warnings.
-pub const MASTER_SIDE: u32 = 2;
+/// The lowest version of a master that can connect to this build. Logs and snapshots of earlier ones are only read.
+pub const OLDEST: u32 = RELEASE_0_2;
 
-/// The version whose statistics keep requests without a response time out of the latencies.
-pub const UNTIMED_REQUESTS: u32 = 2;
-
-/// The version that compares the delivered load with the plan.
-pub const LOAD_REPORTS: u32 = 3;
-
-/// The version that counts the requests of a locustfile by the path that they took.
-pub const CLIENT_PATHS: u32 = 3;
-
-/// The version that has setup and teardown, iterations, loads by class, custom metrics and capacity searches.
-pub const TEST_PLANS: u32 = 4;
-
-/// The version that has time series by endpoint and by worker, failure samples, and a configurable limit of names.
-pub const DETAILS: u32 = 5;
-
-/// The version that has the queue, concurrent runs, named scenarios, owners, baselines and webhooks.
-pub const SHARED_CLUSTER: u32 = 5;
+/// The version of release 0.2.0. Below it, a cluster has one run at a time, no queue and no named scenarios.
+pub const RELEASE_0_2: u32 = 5;
 
 /// The version that has all that release 0.3.0 adds. It may change until that release.
 pub const RELEASE_0_3: u32 = 6;
 
-/// The highest version that all masters know, of what each of them knows. `None` if nothing is known of one, because it is
-/// away: it may come back as it was.
+/// The highest version that all masters know, of what each has announced. One that is away may come back with the oldest.
 #[must_use]
-pub fn common(known: impl IntoIterator<Item = Option<u32>>) -> Option<u32> {
-    let known: Option<Vec<u32>> = known.into_iter().collect();
-    known?.into_iter().min()
+pub fn find_common(announced: impl IntoIterator<Item = Option<u32>>) -> u32 {
+    announced.into_iter().min().flatten().unwrap_or(OLDEST)
 }
 
 impl Command {
-    /// The version that all masters must know before this is written.
+    /// The name of a capability that it needs, and that masters of this version lack.
     #[must_use]
-    pub fn since(&self) -> u32 {
+    pub fn find_unsupported(&self, version: u32) -> Option<&str> {
+        let since = |first: u32, name| (version < first).then_some(name);
         match self {
-            Self::StartRun { spec, .. } if spec.search.is_some_and(|search| search.is_strict) => RELEASE_0_3,
-            Self::StartRun { spec, .. } if spec.gate.is_some() || !spec.settings.is_empty() => RELEASE_0_3,
-            Self::Hook { change: HookChange::Finish { outcome, .. }, .. } if outcome.has_recorded => RELEASE_0_3,
-            Self::StopRun { reason: StopReason::Interrupted, .. } => RELEASE_0_3,
-            Self::MergeDeltas(batch)
-                if batch.intervals.seconds.values().any(|second| second.measurements.needs_version_6()) =>
-            {
-                RELEASE_0_3
-            }
-            Self::StartRun { spec, .. } if spec.distribution.shares_cluster() => SHARED_CLUSTER,
-            Self::StartQueued { .. } | Self::Dequeue { .. } => SHARED_CLUSTER,
-            Self::MergeDeltas(batch) if batch.intervals.has_worker_counts() => DETAILS,
-            Self::StartRun { spec, .. } if spec.max_names.is_some() => DETAILS,
-            Self::MergeDeltas(batch) if batch.intervals.has_resolution() => DETAILS,
-            Self::StartRun { spec, .. } if is_set(&spec.capture) => DETAILS,
-            Self::MergeDeltas(batch)
-                if batch.intervals.seconds.values().any(|second| !second.measurements.samples.is_empty()) =>
-            {
-                DETAILS
-            }
-            Self::Library(_) => SHARED_CLUSTER,
-            Self::StartRun { spec, .. } if spec.provenance.is_some() => SHARED_CLUSTER,
-            Self::Access { change: AccessChange::MakeToken { role: Role::Tester, .. }, .. } => SHARED_CLUSTER,
-            Self::StartRun { spec, .. } if spec.search.is_some() => TEST_PLANS,
-            Self::StartRun { spec, .. } if spec.has_metrics() => TEST_PLANS,
-            Self::MergeDeltas(batch) if batch.intervals.has_metrics() => TEST_PLANS,
-            Self::StartRun { spec, .. } if !spec.hooks.is_empty() => TEST_PLANS,
-            Self::StartRun { spec, .. } if !spec.plan.loads().is_empty() => TEST_PLANS,
-            Self::BeginLoad { .. } => TEST_PLANS,
-            Self::StartRun { spec, .. } if spec.distribution.master_side.is_some() => MASTER_SIDE,
-            Self::MergeDeltas(batch) if batch.intervals.has_load_reports() => LOAD_REPORTS,
-            Self::MergeDeltas(batch) if batch.intervals.has_client_paths() => CLIENT_PATHS,
-            Self::MergeDeltas(batch)
-                if batch.intervals.seconds.values().any(|second| second.measurements.has_untimed()) =>
-            {
-                UNTIMED_REQUESTS
-            }
+            Self::StartRun { spec, .. } => spec.find_unsupported(version),
+            Self::MergeDeltas(batch) => batch.intervals.seconds.values().find_map(|second| {
+                second.measurements.find_newer(version).or_else(|| second.load.as_ref()?.find_newer(version))
+            }),
+            Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
+            Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
+            Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
             Self::RegisterWorker { .. }
             | Self::LoseWorker { .. }
+            | Self::ReadmitWorker { .. }
             | Self::SetScenario { .. }
             | Self::IntendRun { .. }
             | Self::CancelIntended { .. }
-            | Self::StartRun { .. }
+            | Self::StartQueued { .. }
+            | Self::Dequeue { .. }
             | Self::LaunchRun { .. }
+            | Self::BeginLoad { .. }
             | Self::ExcludeWorker { .. }
             | Self::Rebalance { .. }
             | Self::AdmitWorker { .. }
@@ -115,7 +61,6 @@ impl Command {
             | Self::EditRun { .. }
             | Self::ResetStatistics { .. }
             | Self::StopRun { .. }
-            | Self::MergeDeltas(..)
             | Self::EndRun { .. }
             | Self::NoteDrill { .. }
             | Self::NoteRequest
@@ -123,17 +68,31 @@ impl Command {
             | Self::RaiseVersion(..)
             | Self::NoteLeader { .. }
             | Self::DescribeRun { .. }
-            | Self::Access { .. } => 0,
-            Self::Hook { .. } => TEST_PLANS,
-            Self::Webhook(_) => SHARED_CLUSTER,
-            Self::ExchangeRows { .. } => RELEASE_0_3,
-            Self::ReadmitWorker { .. } => 1,
-            Self::ClaimHost { .. }
+            | Self::Access { .. }
+            | Self::Hook { .. }
+            | Self::Library(..)
+            | Self::Webhook(..)
+            | Self::ClaimHost { .. }
             | Self::HostAct { .. }
             | Self::LoseHost { .. }
             | Self::TimeOutHostClaim { .. }
-            | Self::NoteWarning { .. } => MASTER_SIDE,
+            | Self::NoteWarning { .. } => None,
         }
+    }
+}
+
+impl RunSpec {
+    fn find_unsupported(&self, version: u32) -> Option<&str> {
+        // First by the names that a user knows.
+        let strict = self.gate.as_ref().filter(|gate| gate.is_strict).map(|_| "strict");
+        let mut options = strict.into_iter().chain(self.settings.names());
+        options
+            .next()
+            .filter(|_| version < RELEASE_0_3)
+            .or_else(|| self.find_newer(version))
+            .or_else(|| self.plan.find_newer(version))
+            .or_else(|| self.distribution.find_newer(version))
+            .or_else(|| self.search?.find_newer(version))
     }
 }
 
@@ -155,10 +114,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_build_decides_and_nobody_may_be_away() {
-        assert_eq!(common([Some(3), Some(2), Some(3)]), Some(2));
-        assert_eq!(common([Some(3), None, Some(3)]), None);
-        assert_eq!(common([]), None);
+    fn the_oldest_build_decides_and_one_that_is_away_may_be_it() {
+        assert_eq!(find_common([Some(7), Some(6), Some(7)]), 6);
+        assert_eq!(find_common([Some(6), None, Some(6)]), OLDEST);
     }
 
     #[test]

@@ -81,7 +81,7 @@ impl Run {
 
     /// Adds the load reports of intervals, before these are merged into the statistics.
     pub(super) fn add_load(&mut self, intervals: &MergedIntervals) {
-        if self.extension.delivery.is_none() && intervals.has_load_reports() {
+        if self.extension.delivery.is_none() && intervals.seconds.values().any(|second| second.load.is_some()) {
             let measured_since_us = if self.stats.workers.is_empty() { 0 } else { self.stats.until_us };
             let reset_us = if self.stats.segment == 0 { 0 } else { self.stats.since_us };
             self.extension.delivery = Some(Delivery { measured_since_us, reset_us, ..Delivery::default() });

@@ -27,9 +27,9 @@ pub enum FormatError {
     /// There is nothing.
     #[error("empty {0}")]
     Empty(&'static str),
-    /// It cannot be read.
-    #[error("{0} cannot be read")]
-    Malformed(&'static str, #[source] rmp_serde::decode::Error),
+    /// It is damaged, or has a field or command of a newer build, which the cause names.
+    #[error("{0} cannot be read: {1}")]
+    Malformed(&'static str, rmp_serde::decode::Error),
 }
 
 impl Format {

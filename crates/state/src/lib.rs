@@ -63,8 +63,8 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{LogIndex, RunId, Seq, WorkerId};
+use akrida_model::layout;
 use akrida_model::rows::ranges::RowRange;
-use akrida_model::serialize_by_position;
 use serde::{Deserialize, Serialize};
 
 use access::Access;
@@ -83,6 +83,7 @@ use worker::Worker;
 
 /// Everything that is replicated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct ClusterState {
     applied: LogIndex,
     /// The latest time of an entry so far. Requests are forgotten by it, since it never goes back.
@@ -126,10 +127,12 @@ pub struct ClusterState {
     library: Library,
 }
 
-serialize_by_position!(ClusterState {
-    applied, time_ms, clock_ms, members, workers, run, history, requests, scenario, intended, cluster_version, elections,
-    access, audit
-} optional { sharing, webhooks, library });
+layout!(ClusterState {
+    applied, time_ms, clock_ms, members, workers, run, history, requests, scenario, intended, cluster_version,
+    elections, access, audit
+} optional {
+    sharing, webhooks, library
+});
 
 /// A command at its place in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -125,7 +125,7 @@ impl ClusterState {
     #[must_use]
     pub fn backup_chunks(&self) -> BTreeSet<ChunkHash> {
         let stored = self.library.bundles().chain(&self.scenario);
-        let stored = stored.filter(|_| self.cluster_version >= cluster_version::SHARED_CLUSTER);
+        let stored = stored.filter(|_| self.cluster_version >= cluster_version::RELEASE_0_2);
         stored.flat_map(|bundle| bundle.chunks()).collect()
     }
 

@@ -121,6 +121,12 @@ pub enum Refusal {
     /// Masters of an earlier version do not know the command.
     #[error("not all masters support this; upgrade all masters first")]
     NotKnownToAll,
+    /// Masters of an earlier version lack something that the command needs.
+    #[error("not all masters support this ({capability}); upgrade all masters first")]
+    Unsupported {
+        /// Its name.
+        capability: String,
+    },
     /// No worker of that name has ever registered, or it is forgotten.
     #[error("there is no worker {worker}")]
     NoSuchWorker {

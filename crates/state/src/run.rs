@@ -6,9 +6,9 @@ use akrida_criteria::search::Search;
 use akrida_criteria::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::layout;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
-use akrida_model::serialize_by_position;
 use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::RunStats;
 use serde::{Deserialize, Serialize};
@@ -70,6 +70,7 @@ pub struct Run {
 /// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
 /// that uses none of it must keep the bytes of version 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Extension {
     pub(super) master_side: Option<MasterSide>,
     pub(super) warnings: Vec<Warning>,
@@ -99,8 +100,12 @@ pub(super) struct Extension {
     pub(super) row_sharing: Option<RowSharing>,
 }
 
-serialize_by_position!(Extension { master_side, warnings } optional {
-    delivery, search, hooks, loads, archive_number, breakdown, is_baseline, row_sharing
+layout!(Extension {
+    master_side, warnings
+} optional {
+    delivery, search, hooks, loads, archive_number, breakdown, is_baseline
+} since 6 {
+    row_sharing
 });
 
 impl Extension {

@@ -6,10 +6,10 @@ use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::Bundle;
 use akrida_model::hooks::HookPlan;
+use akrida_model::layout;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::samples::CaptureSettings;
-use akrida_model::serialize_by_position;
 use akrida_model::settings::RunSettings;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
@@ -22,6 +22,7 @@ use crate::worker::Worker;
 
 /// The specification of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct RunSpec {
     /// The load.
     pub plan: Plan,
@@ -78,18 +79,16 @@ pub struct RunSpec {
     pub settings: RunSettings,
 }
 
-serialize_by_position!(RunSpec {
+layout!(RunSpec {
     plan, run_time_ms, scenario, host, profile, classes, shares, stop_timeout_ms, reset_when_spawned, warm_up_ms,
     thresholds, bundle, distribution
-} optional { validity, search, metrics, hooks, max_names, capture, provenance, gate, settings });
+} optional {
+    validity, search, metrics, hooks, max_names, capture, provenance
+} since 6 {
+    gate, settings
+});
 
 impl RunSpec {
-    /// Whether it has custom metrics, or thresholds on any.
-    #[must_use]
-    pub fn has_metrics(&self) -> bool {
-        !self.metrics.is_empty() || self.thresholds.iter().any(Threshold::is_custom)
-    }
-
     /// A run of one class of users, of which nothing is asked but its load.
     #[must_use]
     pub fn of_one_class(scenario: &str, class: &str, plan: Plan) -> Self {
@@ -146,6 +145,7 @@ pub enum Strategy {
 
 /// How a run uses the workers of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct WorkerPolicy {
     /// How the slots are dealt.
     pub strategy: Strategy,
@@ -166,12 +166,14 @@ pub struct WorkerPolicy {
     pub queue: Option<QueuePolicy>,
 }
 
-serialize_by_position!(WorkerPolicy {
+layout!(WorkerPolicy {
     strategy, on_loss, select_tags, unique_rows
-} optional { master_side, workers, queue });
+} optional {
+    master_side, workers, queue
+});
 
 impl WorkerPolicy {
-    /// Whether it needs [`crate::cluster_version::SHARED_CLUSTER`].
+    /// Whether it needs [`crate::cluster_version::RELEASE_0_2`].
     #[must_use]
     pub fn shares_cluster(&self) -> bool {
         self.workers.is_some() || self.queue.is_some()

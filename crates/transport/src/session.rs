@@ -99,7 +99,8 @@ fn packed(message: Downlink, protocol: u8) -> Option<(FrameKind, Bytes)> {
         Downlink::Leads { term } => (FrameKind::Leadership, pack(&Leadership::Leads { term })),
         Downlink::Follows { term } => (FrameKind::Leadership, pack(&Leadership::Follows { term })),
         Downlink::Masters(masters) => (FrameKind::Masters, pack(&masters)),
-        Downlink::Message(message) => (FrameKind::ToWorker, pack(&message.for_protocol(protocol)?)),
+        Downlink::Message(message) if message.is_in_protocol(protocol) => (FrameKind::ToWorker, pack(&message)),
+        Downlink::Message(_) => return None,
     })
 }
 

@@ -16,7 +16,7 @@ use akrida_wire::body::{pack, unpack};
 use akrida_wire::frame::FrameKind;
 use akrida_wire::handshake::refusal::Refusal;
 use akrida_wire::handshake::{HandshakeError, PeerHello};
-use akrida_wire::{FromWorker, Leadership, MasterEndpoint, ToWorker};
+use akrida_wire::{FromWorker, Greeting, Leadership, MasterEndpoint, ToWorker};
 use bytes::Bytes;
 use tokio::net::TcpListener;
 
@@ -280,7 +280,7 @@ async fn a_worker_that_says_more_than_one_may_loses_its_link() {
     let profile = WorkerProfile { version: "9".repeat(1_000_000).into(), ..WorkerProfile::default() };
     raw.say(
         FrameKind::FromWorker,
-        pack(&FromWorker::Hello { profile, running: None, greeted_us: 0, capabilities: Default::default() }),
+        pack(&FromWorker::Hello(Greeting { profile, running: None, greeted_us: 0, capabilities: Default::default() })),
     )
     .await;
     master.detached().await;

@@ -2,16 +2,14 @@
 
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
-use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
-use akrida_api::{Done, StartRun, run_id};
+use akrida_api::{Done, run_id};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::ids::RunId;
 use akrida_state::command::Refusal;
-use tokio::time::{Instant, sleep};
 
 use crate::app_state::AppState;
-use crate::cluster_handle::{ControlError, Role};
+use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits;
 use crate::relayed::Relayed;
@@ -65,24 +63,5 @@ impl AppState {
     async fn queue_status(&self, run: RunId) -> Local {
         self.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(self.cluster().queue_status(run).await?.ok_or_else(Failure::no_such_run)?))
-    }
-
-    /// Refuses to forward a start to a leader that may be older: it would ignore `workers`, and take them all.
-    pub(super) async fn check_leader_knows(&self, start: &Relayed) -> Result<(), Failure> {
-        let may_be_older = async || {
-            let follows = matches!(self.cluster().leadership().role, Role::Following { .. });
-            follows && self.cluster().status().await.is_ok_and(|status| !status.can_be_shared())
-        };
-        if !may_be_older().await || !start.parsed::<StartRun>().is_ok_and(|start| start.shares_cluster()) {
-            return Ok(());
-        }
-        let deadline = Instant::now() + CLUSTER_VERSION_WAIT;
-        while may_be_older().await {
-            if Instant::now() >= deadline {
-                return Err(ControlError::Refused(Refusal::NotKnownToAll).into());
-            }
-            sleep(CLUSTER_VERSION_POLL).await;
-        }
-        Ok(())
     }
 }

@@ -37,7 +37,7 @@ const TOLERANCE: f64 = 0.1;
 /// Starts a run.
 pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
     let (relayed, _permit) = site.with_bundle(&request, payload).await?;
-    site.check_leader_knows(&relayed).await?;
+
     site.at_leader(&relayed, WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
 }
 

@@ -12,9 +12,9 @@ use akrida_model::{limits, samples};
 use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
 
-use super::FromWorker;
 use super::hooks::HookReport;
 use super::packed_delta::PackedDelta;
+use super::{FromWorker, Greeting};
 use crate::limits::{INTERVAL_WIDTH_MAX_S, USER_CLASSES_TOLD_MAX, WORKER_PROFILE_BYTES_MAX};
 
 /// What is longer than any worker makes it.
@@ -29,8 +29,8 @@ impl FromWorker {
     /// When it does not: it is none of ours.
     pub fn check_bounds(&self) -> Result<(), Excess> {
         match self {
-            Self::Hello { profile, .. } if !is_short(profile) => Err(Excess("its tags and version")),
-            Self::Hello { capabilities, .. } if packed_size(capabilities) > WORKER_PROFILE_BYTES_MAX => {
+            Self::Hello(Greeting { profile, .. }) if !is_short(profile) => Err(Excess("its tags and version")),
+            Self::Hello(Greeting { capabilities, .. }) if packed_size(capabilities) > WORKER_PROFILE_BYTES_MAX => {
                 Err(Excess("its capabilities"))
             }
             Self::Hook(HookReport::Ended(_, outcome)) if outcome.values.0.len() > VALUES_BYTES_MAX => {
@@ -128,7 +128,8 @@ mod tests {
 
     fn hello(tag: &str, version: &str) -> Result<(), Excess> {
         let profile = WorkerProfile { tags: vec![tag.into()], version: version.into(), ..WorkerProfile::default() };
-        FromWorker::Hello { profile, running: None, greeted_us: 0, capabilities: Default::default() }.check_bounds()
+        FromWorker::Hello(Greeting { profile, running: None, greeted_us: 0, capabilities: Default::default() })
+            .check_bounds()
     }
 
     #[test]

@@ -9,13 +9,11 @@
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
-//! - [`downgrade`]: what a peer of an earlier protocol is sent
 //! - [`excess`]: what is more than a worker says
 //! - [`refused`]: who was not let in
 
 pub mod body;
 pub mod chunks;
-pub mod downgrade;
 pub mod excess;
 pub mod frame;
 pub mod handshake;
@@ -29,13 +27,13 @@ use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{RunId, Seq};
+use akrida_model::layout;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::samples::CaptureSettings;
-use akrida_model::serialize_by_position;
 use akrida_model::settings::{Capabilities, RunSettings};
 use akrida_model::stats::delta::Delta;
 use akrida_state::command::StopReason;
@@ -229,37 +227,30 @@ pub struct Assignment {
     /// The limit of names in the statistics, if not the default.
     #[serde(default)]
     pub max_names: Option<u32>,
-    /// Its samples and trace context. From protocol 5 on.
+    /// Its samples and trace context.
     #[serde(default)]
     pub capture: CaptureSettings,
-    /// Whether rows are leased with [`FromWorker::ExchangeRows`]. From protocol 6 on.
+    /// Whether rows are leased with [`FromWorker::ExchangeRows`].
     #[serde(default)]
     pub shares_rows: bool,
-    /// What only workers act on. From protocol 6 on.
+    /// What only workers act on.
     #[serde(default)]
     pub settings: RunSettings,
 }
 
-serialize_by_position!(Assignment {
+layout!(Assignment {
     run, bundle, plan, shares, slots, epoch, position, workers, segment, stop_timeout_ms
-} optional { is_hosted, has_hooks, max_names, capture, shares_rows, settings });
+} optional {
+    is_hosted, has_hooks, max_names, capture
+} since 6 {
+    shares_rows, settings
+});
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromWorker {
     /// The first message to a leader.
-    Hello {
-        /// What it is.
-        profile: WorkerProfile,
-        /// The run that it is in.
-        running: Option<Running>,
-        /// When it turned to this leader, by its own clock.
-        #[serde(default)]
-        greeted_us: u64,
-        /// What it can do. From protocol 6 on.
-        #[serde(default, skip_serializing_if = "Capabilities::is_empty")]
-        capabilities: Capabilities,
-    },
+    Hello(Greeting),
     /// Ready for a run: its scenario is compiled and its data read.
     Ready {
         /// Which run.
@@ -359,6 +350,23 @@ pub enum FromWorker {
     PackedDelta(PackedDelta),
 }
 
+/// What a worker tells a leader first.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct Greeting {
+    /// What it is.
+    pub profile: WorkerProfile,
+    /// The run that it is in.
+    pub running: Option<Running>,
+    /// When it turned to this leader, by its own clock.
+    #[serde(default)]
+    pub greeted_us: u64,
+    /// What it can do.
+    #[serde(default)]
+    pub capabilities: Capabilities,
+}
+
+layout!(Greeting { profile, running, greeted_us } since 6 { capabilities });
+
 /// Plan time as the leader knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanTime {
@@ -383,5 +391,21 @@ impl Assignment {
     pub fn for_load(&self, load: &ClassLoad) -> Self {
         let plan = self.plan.ends_at_us().map_or_else(|| load.plan().clone(), |end_us| load.plan().ended_at(end_us));
         Self { plan, shares: load.shares(&self.shares), ..self.clone() }
+    }
+}
+
+impl ToWorker {
+    /// Whether a worker of this protocol can read it. It skips unknown fields, but ends its link over an unknown message.
+    #[must_use]
+    pub fn is_in_protocol(&self, protocol: u8) -> bool {
+        protocol >= 6 || !matches!(self, Self::RowReply { .. })
+    }
+}
+
+impl FromWorker {
+    /// Whether a master of this protocol can read it.
+    #[must_use]
+    pub fn is_in_protocol(&self, protocol: u8) -> bool {
+        protocol >= 6 || !matches!(self, Self::ExchangeRows { .. })
     }
 }

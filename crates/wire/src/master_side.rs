@@ -127,7 +127,7 @@ pub struct HostedWorker {
     pub name: WorkerId,
     /// Whether it has prepared the run.
     pub is_ready: bool,
-    /// The version of its program. 0.1.0 exchanges no segments.
+    /// The version of its program.
     pub version: Arc<str>,
 }
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::WorkerId;
+use akrida_model::layout::Versioned;
 use akrida_model::limits::{ENDPOINTS_DEFAULT, ROUNDED_LATENCY_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::resolution::{NameQuota, Resolution};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
-use akrida_state::cluster_version::{DETAILS, LOAD_REPORTS};
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::Run;
 use akrida_wire::packed_delta::{Endpoints, PackedDelta, add_up};
@@ -15,15 +15,13 @@ use akrida_wire::packed_delta::{Endpoints, PackedDelta, add_up};
 /// Merges deltas of a run. Those of each worker are consecutive.
 pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) -> DeltaBatch {
     let max_names = run.spec().max_names.unwrap_or(ENDPOINTS_DEFAULT as u32);
-    let max_names = if cluster_version >= DETAILS { max_names } else { 0 };
+
     let mut intervals = add_up_endpoints(deltas, run, Resolution { max_names, ..Resolution::default() });
     let mut parts: BTreeMap<&WorkerId, DeltaPart> = BTreeMap::new();
     for PackedDelta { delta, endpoints } in deltas {
         // After the endpoints: a failure is listed under its endpoint only if that has a row.
         intervals.add(&delta.worker, &delta.interval);
-        if cluster_version >= DETAILS {
-            intervals.credit_worker(&delta.worker, &delta.interval, endpoints.counts());
-        }
+        intervals.credit_worker(&delta.worker, &delta.interval, endpoints.counts());
         let part = parts.entry(&delta.worker).or_insert_with(|| DeltaPart {
             worker: delta.worker.clone(),
             incarnation: delta.incarnation,
@@ -38,7 +36,7 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) ->
         let resolution = &mut second.measurements.resolution;
         *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };
         second.measurements.downgrade(cluster_version);
-        second.load.take_if(|_| cluster_version < LOAD_REPORTS);
+        second.load.iter_mut().for_each(|load| load.downgrade(cluster_version));
     }
     DeltaBatch { run: run.id(), parts: parts.into_values().collect(), intervals }
 }

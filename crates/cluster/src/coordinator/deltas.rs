@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
-use akrida_state::cluster_version::DETAILS;
 use akrida_state::command::DeltaBatch;
 use akrida_state::packed_size::packed_size;
 use akrida_state::run::Run;
@@ -123,8 +122,7 @@ impl Deltas {
             let mut batch = batch::merge(&deltas, run, version);
             let (mut bytes, mut unrounded_bytes) = (packed_size(&batch), self.unrounded_bytes);
             unrounded_bytes.propose(bytes, rate, now_us);
-            // An earlier version could not tell the user about it.
-            if version >= DETAILS && unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us) {
+            if unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us) {
                 batch::round(&mut batch);
                 bytes = packed_size(&batch);
             }

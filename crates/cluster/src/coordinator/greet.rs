@@ -103,7 +103,7 @@ impl Coordinator {
         let greeted = self.sessions.get(worker).filter(|session| session.profile.is_some());
         match greeted.map(|session| settings.find_unsupported(&session.capabilities)) {
             // Its hello will lead here again.
-            None if !settings.is_empty() => Vec::new(),
+            None if settings.names().next().is_some() => Vec::new(),
             Some(names) if !names.is_empty() => {
                 let reason = format!("its version does not support `{}`: upgrade it", names.join("`, `"));
                 self.exclude(run.id(), worker, reason.into())

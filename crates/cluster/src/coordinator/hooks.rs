@@ -2,8 +2,8 @@
 
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::layout::Versioned;
 use akrida_model::one_line::one_line;
-use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookState};
 use akrida_state::participant::ParticipantState;
@@ -166,7 +166,7 @@ impl Coordinator {
                 if let HookEnd::Failed(reason) = &mut outcome.end {
                     *reason = one_line(reason);
                 }
-                outcome.has_recorded &= at.state.cluster_version() >= RELEASE_0_3;
+                outcome.downgrade(at.state.cluster_version());
                 self.finish_job(id, outcome)
             }
             HookReport::Ended(id, _) => vec![to(worker, ToWorker::Hook(HookMessage::Settled(id)))],

@@ -42,7 +42,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_state::{Applied, ClusterState};
 use akrida_wire::master_side::{FromHost, ToHost};
-use akrida_wire::{FromWorker, ToWorker};
+use akrida_wire::{FromWorker, Greeting, ToWorker};
 use duplicates::DuplicateWorker;
 use intent::Intent;
 pub use operator_commands::Decision;
@@ -275,7 +275,7 @@ impl Coordinator {
                 Vec::new()
             }
             Input::Message { worker, incarnation, message } => match message {
-                FromWorker::Hello { profile, running, greeted_us, capabilities } => {
+                FromWorker::Hello(Greeting { profile, running, greeted_us, capabilities }) => {
                     let mut session = Session::heard(incarnation, now);
                     (session.profile, session.running, session.greeted_us) = (Some(profile), running, greeted_us);
                     session.capabilities = capabilities;

@@ -26,13 +26,7 @@ impl Coordinator {
         let command = match order {
             OperatorCommand::Start(run, mut spec) => {
                 may_start(&spec, at)?;
-                if state.cluster_version() < cluster_version::MASTER_SIDE {
-                    // A master of 0.1.0 may be among us. The run goes ahead as it would there.
-                    spec.distribution.master_side = None;
-                }
-                if state.cluster_version() < cluster_version::SHARED_CLUSTER {
-                    spec.provenance = None;
-                }
+
                 if state.cluster_version() < cluster_version::RELEASE_0_3 {
                     // Its client judges it. A strict run is refused, since it must not pass unchecked.
                     spec.gate.take_if(|gate| !gate.is_strict);

@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-use akrida_state::cluster_version::DETAILS;
 use akrida_state::run::{Run, RunPhase};
 use akrida_wire::{IntervalWidth, ToWorker};
 
@@ -118,9 +117,9 @@ impl Coordinator {
             return Vec::new();
         }
         (overload.sampled_us, overload.live_workers) = (now_us, Some(run.live().count()));
-        // A search needs every second, and an earlier version could not tell the user.
+        // A search needs every second.
         let may_widen = run.phase() == RunPhase::Active && run.search().is_none();
-        let Some(plan_us) = plan_us.filter(|_| may_widen && at.state.cluster_version() >= DETAILS) else {
+        let Some(plan_us) = plan_us.filter(|_| may_widen) else {
             return Vec::new();
         };
         // The median of those that send: a worker that is cut off, or catches up, says nothing about the leader.

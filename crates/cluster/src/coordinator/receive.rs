@@ -41,7 +41,7 @@ impl Coordinator {
             return self.hear_of_stranger(worker, incarnation, message, at);
         }
         match message {
-            FromWorker::Hello { .. } => Vec::new(),
+            FromWorker::Hello(_) => Vec::new(),
             FromWorker::Heartbeat { sent_us, running, vitals } => {
                 // Its heartbeat may be older than its assignment.
                 let of_worker = || at.place(worker, incarnation).map(|(run, ..)| run.id());

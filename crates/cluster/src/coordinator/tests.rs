@@ -30,7 +30,7 @@ use akrida_state::participant::ParticipantState;
 use akrida_state::view::RunView;
 use akrida_state::view::validity::Verdict;
 use akrida_state::worker::{Vitals, WorkerProfile};
-use akrida_wire::Running;
+use akrida_wire::{Greeting, Running};
 
 use super::*;
 
@@ -147,12 +147,12 @@ impl Leader {
         self.hear(
             name,
             incarnation,
-            FromWorker::Hello {
+            FromWorker::Hello(Greeting {
                 profile: WorkerProfile::default(),
                 running,
                 greeted_us: 0,
                 capabilities: Default::default(),
-            },
+            }),
         );
     }
 

@@ -62,8 +62,7 @@ pub struct Master<A> {
     held: Vec<Order<A>>,
     reads: Reads<A>,
     unconfirmed: PendingConfirmations,
-    /// [`Command::since`]; tests know of other versions.
-    since: fn(&Command) -> u32,
+
     actions: Vec<Action<A>>,
 }
 
@@ -125,7 +124,7 @@ impl<A> Master<A> {
             held: Vec::new(),
             reads: Reads::default(),
             unconfirmed: PendingConfirmations::default(),
-            since: Command::since,
+
             actions: Vec::new(),
         }
     }
@@ -273,7 +272,7 @@ impl<A> Master<A> {
 
     /// A worker's life says something.
     pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
-        let waits = self.gives_leases() && matches!(message, FromWorker::Hello { .. });
+        let waits = self.gives_leases() && matches!(message, FromWorker::Hello(_));
         match &mut self.role {
             Role::Leads { core, .. } if waits => {
                 core.hears_of(&worker, incarnation, &message, now, &self.state);
@@ -347,9 +346,7 @@ impl<A> Master<A> {
         // What is applied was committed by this leader, and a greeting comes here only after the proof.
         let is_proved = matches!(
             input,
-            Input::Applied { .. }
-                | Input::AppliedLate { .. }
-                | Input::Message { message: FromWorker::Hello { .. }, .. }
+            Input::Applied { .. } | Input::AppliedLate { .. } | Input::Message { message: FromWorker::Hello(_), .. }
         );
         let outputs = core.step(input, now, &self.state);
         self.carry_out(outputs, is_proved, now);
@@ -379,8 +376,8 @@ impl<A> Master<A> {
     }
 
     fn propose(&mut self, command: Command, request: Option<RequestKey>, asker: Option<A>, now: Now) {
-        let refused = if (self.since)(&command) > self.state.cluster_version() {
-            Some(CommandError::Refused(Refusal::NotKnownToAll))
+        let refused = if let Some(capability) = command.find_unsupported(self.state.cluster_version()) {
+            Some(CommandError::Refused(Refusal::Unsupported { capability: capability.to_owned() }))
         } else {
             (self.proposals.len() >= limits::PROPOSALS_MAX).then_some(CommandError::Unknown)
         };

@@ -5,7 +5,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::RunSpec;
 use akrida_state::worker::{Vitals, WorkerProfile};
-use akrida_wire::Running;
+use akrida_wire::{Greeting, Running};
 
 use super::*;
 use crate::coordinator::OperatorCommand;
@@ -71,12 +71,12 @@ impl Group {
     }
 
     fn greet(&mut self) {
-        self.say(FromWorker::Hello {
+        self.say(FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Default::default(),
-        });
+        }));
     }
 
     fn beat(&mut self, sent_us: u64) {
@@ -170,17 +170,18 @@ fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
 fn what_some_master_may_not_know_is_not_written() {
     let mut group = Group::led();
     let before = group.entries;
-    group.master.since = |command| u32::from(matches!(command, Command::NoteRequest));
-    group.master.command(Command::NoteRequest, None, "too early", group.now);
+    let stop = Command::StopRun { run: RunId(1), at_us: 0, reason: akrida_state::command::StopReason::Interrupted };
+    group.master.command(stop.clone(), None, "too early", group.now);
     let actions = group.settle();
-    let refused = CommandError::Refused(Refusal::NotKnownToAll);
+    let refused = CommandError::Refused(Refusal::Unsupported { capability: "interrupts".to_owned() });
     assert!(matches!(&actions[..], [Action::Answer("too early", Err(why))] if *why == refused), "{actions:?}");
     assert_eq!(group.entries, before);
 
-    group.master.command(Command::RaiseVersion(1), None, "all know it", group.now);
+    group.master.command(Command::RaiseVersion(6), None, "all know it", group.now);
     group.settle();
-    group.master.command(Command::NoteRequest, None, "known", group.now);
-    assert!(matches!(group.settle()[..], [Action::Answer("known", Ok(Reply::Done))]));
+    group.master.command(stop, None, "known", group.now);
+    group.settle();
+    assert_eq!(group.entries, before + 2);
 }
 
 #[test]

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_wire::{FromWorker, PlanTime, Running, ToWorker};
+use akrida_wire::{FromWorker, Greeting, PlanTime, Running, ToWorker};
 
 use super::reads::Reader;
 use super::{Action, Master};
@@ -129,7 +129,9 @@ impl<A> Master<A> {
         }
         if let Some((mut message, heard_us)) = held.hello {
             // Where it was then, it is no longer.
-            if let FromWorker::Hello { running: Some(Running { plan_us: Some(plan_us), .. }), .. } = &mut message {
+            if let FromWorker::Hello(Greeting { running: Some(Running { plan_us: Some(plan_us), .. }), .. }) =
+                &mut message
+            {
                 *plan_us = plan_us.saturating_add(now.mono_us.saturating_sub(heard_us));
             }
             self.step(Input::Message { worker, incarnation: life, message }, now);

@@ -35,7 +35,7 @@ use std::sync::Arc;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::settings::Capabilities;
 use akrida_state::worker::WorkerProfile;
-use akrida_wire::{Assignment, FromWorker, PlanTime, Running, ToWorker};
+use akrida_wire::{Assignment, FromWorker, Greeting, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
 pub use hooks::HookAction;
 use hooks::HookJobs;
@@ -411,7 +411,12 @@ impl WorkerCore {
 
     fn hello(&self) -> Output {
         let (profile, greeted_us) = (self.profile.clone(), self.session.greeted_us());
-        say(FromWorker::Hello { profile, running: self.running(), greeted_us, capabilities: Capabilities::own() })
+        say(FromWorker::Hello(Greeting {
+            profile,
+            running: self.running(),
+            greeted_us,
+            capabilities: Capabilities::own(),
+        }))
     }
 
     fn running(&self) -> Option<Running> {
@@ -424,7 +429,7 @@ fn say(message: FromWorker) -> Output {
 }
 
 fn is_greeting(message: &FromWorker) -> bool {
-    matches!(message, FromWorker::Hello { .. })
+    matches!(message, FromWorker::Hello(_))
 }
 
 #[cfg(test)]

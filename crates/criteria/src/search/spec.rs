@@ -26,9 +26,7 @@ pub struct SearchSpec {
     pub is_strict: bool,
 }
 
-akrida_model::serialize_by_position!(SearchSpec {
-    lowest, highest, step_s, settle_s, precision_ppm, recovery_s
-} optional { is_strict });
+akrida_model::layout!(SearchSpec { lowest, highest, step_s, settle_s, precision_ppm, recovery_s } since 6 { is_strict });
 
 impl SearchSpec {
     /// The arrivals with which the run starts: the first step, and then none.

@@ -36,10 +36,12 @@ pub struct Step {
     pub silent_endpoint: Option<EndpointKey>,
 }
 
-akrida_model::serialize_by_position!(Step {
+akrida_model::layout!(Step {
     rate, from_s, measured_s, ended_early, finished_tasks, requests, failures, percentiles_us, service_mean_us,
     thresholds, verdict
-} optional { silent_endpoint });
+} since 6 {
+    silent_endpoint
+});
 
 /// What a step shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -30,6 +30,7 @@ pub(super) enum Purpose {
 
 /// All times are seconds of plan time.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Trial {
     pub(super) purpose: Purpose,
     pub(super) rate: ArrivalRate,
@@ -55,10 +56,12 @@ pub(super) struct Trial {
     pub(super) silence: SilenceWatch,
 }
 
-akrida_model::serialize_by_position!(Trial {
+akrida_model::layout!(Trial {
     purpose, rate, start_s, from_s, end_s, ended_early, has_lost_worker, due, stats, watch, window, unfinished,
     violated_s, is_hopeless
-} optional { silence });
+} since 6 {
+    silence
+});
 
 /// What was measured from `from_s` to `end_s`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

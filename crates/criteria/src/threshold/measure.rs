@@ -55,7 +55,7 @@ pub(super) struct Sample {
     values: Option<MetricValues>,
 }
 
-akrida_model::serialize_by_position!(Sample { requests, failures, latency } optional { values });
+akrida_model::layout!(Sample { requests, failures, latency } optional { values });
 
 impl Fraction {
     /// Nothing when the denominator is 0.

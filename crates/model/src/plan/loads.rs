@@ -171,12 +171,6 @@ impl Plan {
         self.loads.is_empty().then_some(self).into_iter().chain(self.loads.iter().map(ClassLoad::plan))
     }
 
-    /// The plan without its loads, which is no load at all.
-    #[must_use]
-    pub fn without_loads(self) -> Self {
-        Self { loads: Vec::new(), ..self }
-    }
-
     /// How the arrivals of all its loads are distributed: Poisson if any are. `None` without arrivals.
     #[must_use]
     pub fn distribution(&self) -> Option<Distribution> {

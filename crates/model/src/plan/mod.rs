@@ -32,7 +32,7 @@ pub struct Plan {
     loads: Vec<ClassLoad>,
 }
 
-crate::serialize_by_position!(Plan { stages, arrivals, ends_at_us } optional { loads });
+crate::layout!(Plan { stages, arrivals, ends_at_us } optional { loads });
 
 /// From an instant on, users are started or stopped at a rate until a target is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

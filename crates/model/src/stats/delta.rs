@@ -45,14 +45,16 @@ pub struct Interval {
     /// Whether users did not start because the worker had no memory for them.
     #[serde(default)]
     pub is_held_back: bool,
-    /// The load that was delivered. Written only from protocol 3 on.
+    /// The load that was delivered.
     #[serde(default)]
     pub load: Option<LoadReport>,
 }
 
-crate::serialize_by_position!(Interval {
+crate::layout!(Interval {
     from_us, to_us, segment, users, cpu_permille, measurements, is_held_back
-} optional { load });
+} optional {
+    load
+});
 
 impl Interval {
     /// Its segment, and the second of plan time in which it begins.

@@ -91,7 +91,7 @@ pub struct LoadReport {
     pub iterations: Vec<Option<IterationProgress>>,
 }
 
-crate::serialize_by_position!(LoadReport { time, users_out_of_rows } optional { loads, iterations });
+crate::layout!(LoadReport { time, users_out_of_rows } optional { loads, iterations });
 
 /// The reports for intervals that begin in the same second.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -110,7 +110,7 @@ pub struct MergedLoadReports {
     pub iterations: BTreeMap<WorkerId, Vec<Option<IterationProgress>>>,
 }
 
-crate::serialize_by_position!(MergedLoadReports { count, spans, users_out_of_rows } optional { loads, iterations });
+crate::layout!(MergedLoadReports { count, spans, users_out_of_rows } optional { loads, iterations });
 
 impl MergedLoadReports {
     /// Adds the report for a span.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::client_paths::ClientPaths;
 use super::endpoint::{EndpointKey, EndpointKind};
-use super::histogram::{Exact, Histogram};
+use super::histogram::Histogram;
 use super::metrics::Metrics;
 use super::resolution::{NameQuota, Resolution};
 use super::sources::Sources;
@@ -46,23 +46,22 @@ pub struct Measurements {
     /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds, as Locust does it.
     #[serde(default)]
     pub rounded_latencies: u64,
-    /// How the requests of a locustfile's `self.client` were sent. Written only from cluster version and protocol 3 on.
+    /// How the requests of a locustfile's `self.client` were sent.
     #[serde(default)]
     pub client_paths: ClientPaths,
-    /// Tasks that were queued or running when the interval ended. Counted only in a capacity search, which needs cluster
-    /// version and protocol 4.
+    /// Tasks that were queued or running when the interval ended. Counted only in a capacity search.
     #[serde(default)]
     pub unfinished_tasks: u64,
-    /// Custom metrics. Written only from cluster version and protocol 4 on.
+    /// Custom metrics.
     #[serde(default)]
     pub metrics: Metrics,
-    /// The level of detail. Written only from cluster version and protocol 5 on.
+    /// The level of detail.
     #[serde(default)]
     pub resolution: Resolution,
-    /// Examples of failures and of slow requests. Written only from cluster version and protocol 5 on.
+    /// Examples of failures and of slow requests.
     #[serde(default)]
     pub samples: Samples,
-    /// The interrupted requests by name. This field and the following are written from cluster version and protocol 6 on.
+    /// The interrupted requests by name.
     #[serde(default)]
     pub unanswered: Unanswered,
     /// Requests that ended here, and are left out because they were sent before the statistics were reset.
@@ -76,11 +75,12 @@ pub struct Measurements {
     pub unfinished_timings: Unanswered,
 }
 
-crate::serialize_by_position!(Measurements {
+crate::layout!(Measurements {
     endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
 } optional {
-    rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples, unanswered, sent_before_reset, sources,
-    unfinished_timings
+    rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
+} since 6 {
+    unanswered, sent_before_reset, sources, unfinished_timings
 });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -129,7 +129,7 @@ pub struct EndpointMeasurements {
     pub tls: Histogram,
     /// Time from the start of a request to the first byte of its response, of requests that got one.
     pub first_byte: Histogram,
-    /// Requests without a response time. They are in no histogram. Written only from cluster version and protocol 2 on.
+    /// Requests without a response time. They are in no histogram.
     #[serde(default, skip_serializing_if = "Untimed::is_empty")]
     pub untimed: Untimed,
 }
@@ -334,52 +334,6 @@ impl Measurements {
         self.unfinished_timings.merge(&other.unfinished_timings);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
-        }
-    }
-
-    /// Whether they have anything that release 0.2.0 cannot read.
-    #[must_use]
-    pub fn needs_version_6(&self) -> bool {
-        !self.unanswered.is_empty()
-            || self.sent_before_reset > 0
-            || !self.sources.is_empty()
-            || !self.unfinished_timings.is_empty()
-    }
-
-    /// Removes what a build of this cluster version or protocol cannot read. The two are numbered alike.
-    pub fn downgrade(&mut self, version: u32) {
-        if version < 6 {
-            (self.unanswered, self.sent_before_reset, self.sources, self.unfinished_timings) = Default::default();
-        }
-        if version < 5 {
-            (self.resolution, self.samples) = Default::default();
-        }
-        if version < 4 {
-            // Users in Rust may read streams without their run declaring it.
-            self.metrics.0.clear();
-        }
-        if version < 3 {
-            self.client_paths = ClientPaths::default();
-        }
-        if version < 2 {
-            self.fold_untimed();
-        }
-    }
-
-    /// Whether any request has no response time.
-    #[must_use]
-    pub fn has_untimed(&self) -> bool {
-        self.endpoints.values().any(|measured| !measured.untimed.is_empty())
-    }
-
-    /// Counts requests without a response time as taking 0 ms, which is all that release 0.1.0 can read.
-    pub fn fold_untimed(&mut self) {
-        for measured in self.endpoints.values_mut().filter(|measured| !measured.untimed.is_empty()) {
-            let Untimed { ok, failed } = std::mem::take(&mut measured.untimed);
-            for (latency, count) in [(&mut measured.ok_latency, ok), (&mut measured.failed_latency, failed)] {
-                let zeros = Exact { sum_us: 0, min_us: 0, max_us: 0 };
-                latency.merge(&Histogram::from_counts(latency.digits(), [(0, count)], zeros));
-            }
         }
     }
 

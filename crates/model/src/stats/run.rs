@@ -13,7 +13,6 @@ use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::load_report::MergedLoadReports;
 use super::measurements::{EndpointMeasurements, Measurements, requests_of, total_of};
-use super::resolution::Resolution;
 use super::series::{BucketKey, Point, Series};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -65,24 +64,6 @@ impl MergedIntervals {
         self.seconds.values().map(|merged| merged.measurements.http_exchanges).fold(0, u64::saturating_add)
     }
 
-    /// Whether any of them reports the load that was delivered.
-    #[must_use]
-    pub fn has_load_reports(&self) -> bool {
-        self.seconds.values().any(|merged| merged.load.is_some())
-    }
-
-    /// Whether any of them counts requests by the path that they took.
-    #[must_use]
-    pub fn has_client_paths(&self) -> bool {
-        self.seconds.values().any(|merged| !merged.measurements.client_paths.is_empty())
-    }
-
-    /// Whether any of them has values of custom metrics.
-    #[must_use]
-    pub fn has_metrics(&self) -> bool {
-        self.seconds.values().any(|merged| !merged.measurements.metrics.is_empty())
-    }
-
     /// Whether any of them counts the requests of each worker.
     #[must_use]
     pub fn has_worker_counts(&self) -> bool {
@@ -100,12 +81,6 @@ impl MergedIntervals {
     pub fn second_of(&mut self, interval: &Interval) -> &mut MergedInterval {
         let fresh = || MergedInterval { from_us: interval.from_us, ..MergedInterval::default() };
         self.seconds.entry(interval.key()).or_insert_with(fresh)
-    }
-
-    /// Whether any of them has a limit of names, or was coarsened.
-    #[must_use]
-    pub fn has_resolution(&self) -> bool {
-        self.seconds.values().any(|merged| merged.measurements.resolution != Resolution::default())
     }
 
     /// Adds a worker's interval.

@@ -34,7 +34,6 @@ fn a_run_that_began_in_an_earlier_version_has_no_series_and_says_so() {
     log.apply(batch(vec![part("a", 1, 1)])).expect("continues");
     log.apply(Command::ResetStatistics { run: RUN, at_us: SECOND, keep_series: false }).expect("resets");
     let upgraded = counted_batch(2, 1, &[("a", 10)]);
-    assert_eq!(upgraded.since(), cluster_version::DETAILS);
     log.apply(upgraded).expect("continues");
     assert!(log.run().breakdown().is_none() && RunView::from_run(log.run()).series_unavailable().is_some());
 }

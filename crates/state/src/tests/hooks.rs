@@ -110,9 +110,3 @@ fn a_run_that_stops_before_its_setup_has_nothing_to_tear_down() {
         (Status::Stopped, Some(HookStatus::Skipped))
     );
 }
-
-#[test]
-fn hooks_need_the_cluster_version_of_test_plans() {
-    let start = Command::StartRun { run: RUN, spec: Box::new(with_hooks()) };
-    assert_eq!([start.since(), assign(1, Hook::Setup, "a").since()], [cluster_version::TEST_PLANS; 2]);
-}

@@ -235,9 +235,3 @@ fn warnings_are_kept_once_and_within_limits() {
     assert_eq!(texts[limits::WARNINGS_MAX..], ["a listener hangs", "only the first 200 warnings are kept"]);
     assert_eq!(RunView::from_run(log.run()).validity.verdict, Verdict::Valid);
 }
-
-#[test]
-fn only_a_hosted_start_needs_version_2() {
-    let since = |spec| Command::StartRun { run: RUN, spec: Box::new(spec) }.since();
-    assert_eq!([since(spec(LossPolicy::Replace)), since(hosted_spec())], [0, 2]);
-}

@@ -89,7 +89,7 @@ fn the_content_of_a_run_outlives_it_and_its_secrets_do_not() {
 #[test]
 fn a_named_scenario_holds_its_chunks_and_secrets_until_it_is_deleted() {
     let mut log = Log::with_workers(&["a"]);
-    log.apply(Command::RaiseVersion(cluster_version::SHARED_CLUSTER)).expect("raised");
+    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_2)).expect("raised");
     log.apply(save("shop", "ann", "v1")).expect("saved");
     log.apply(save("shop", "ann", "v2")).expect("replaced");
     let chunks: BTreeSet<_> = bundle("v2").chunks().collect();

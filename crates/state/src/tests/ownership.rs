@@ -2,7 +2,6 @@
 
 use super::library::{finish, owned, owner, save, start};
 use super::*;
-use crate::access::{AccessChange, Role, SecretHash};
 use crate::audit::Author;
 use crate::command::{QueuePolicy, StopReason};
 use crate::library::LibraryChange;
@@ -110,22 +109,9 @@ fn a_tester_does_not_replace_the_baseline_of_another() {
 }
 
 #[test]
-fn older_masters_meet_neither_the_role_nor_the_commands() {
-    let token = |role| {
-        let change = AccessChange::MakeToken { name: "ci".into(), role, hash: SecretHash([0; 32]), lives_ms: None };
-        Command::Access { change, author: Author::default() }
-    };
-    let started = Command::StartRun { run: RUN, spec: Box::new(owned("ann", "shop", "v1")) };
-    for command in [token(Role::Tester), started, save("shop", "ann", "v1")] {
-        assert_eq!(command.since(), cluster_version::SHARED_CLUSTER, "{command:?}");
-    }
-    assert_eq!(token(Role::Operator).since(), 0);
-}
-
-#[test]
 fn a_queued_run_is_its_owners_and_keeps_its_scenario_from_being_deleted() {
     let mut log = Log::running(&["a"], owned("bob", "other", "v1"));
-    log.apply(Command::RaiseVersion(cluster_version::SHARED_CLUSTER)).expect("raised");
+    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_2)).expect("raised");
     log.apply(save("shop", "ann", "v1")).expect("saved");
     let mut queued = owned("ann", "shop", "v1");
     queued.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Named("shop".into()));

@@ -91,8 +91,8 @@ fn a_search_can_be_stopped_but_neither_edited_nor_reset() {
 
 #[test]
 fn a_search_waits_for_the_cluster_version_that_knows_it() {
-    assert_eq!(Command::StartRun { run: RUN, spec: Box::new(searching()) }.since(), cluster_version::TEST_PLANS);
+    assert_eq!(Command::StartRun { run: RUN, spec: Box::new(searching()) }.find_unsupported(5), None);
     let search = searching().search.map(|search| SearchSpec { is_strict: true, ..search });
     let spec = Box::new(RunSpec { search, ..searching() });
-    assert_eq!(Command::StartRun { run: RUN, spec }.since(), cluster_version::RELEASE_0_3);
+    assert_eq!(Command::StartRun { run: RUN, spec }.find_unsupported(5), Some("is_strict"));
 }

@@ -1,7 +1,7 @@
 use akrida_model::hooks::{Hook, HookPlan};
 
 use super::*;
-use crate::cluster_version::SHARED_CLUSTER;
+use crate::cluster_version::RELEASE_0_2;
 use crate::command::{QueuePolicy, StopReason};
 use crate::hooks::{HookChange, HookJob};
 use crate::master_side::{HostAction, HostId, HostKind};
@@ -10,7 +10,7 @@ use crate::queue::DequeueReason;
 impl Log {
     fn shared(names: &[&str]) -> Self {
         let mut log = Self::with_workers(names);
-        log.apply(Command::RaiseVersion(SHARED_CLUSTER)).expect("rises");
+        log.apply(Command::RaiseVersion(RELEASE_0_2)).expect("rises");
         log
     }
 
@@ -134,14 +134,13 @@ fn a_queued_run_is_cancelled_by_a_stop_and_the_queue_is_bounded() {
 #[test]
 fn below_version_5_there_is_one_run_and_no_queue() {
     let mut log = Log::with_workers(&[]);
-    log.apply(Command::RaiseVersion(SHARED_CLUSTER - 1)).expect("rises");
+    log.apply(Command::RaiseVersion(RELEASE_0_2 - 1)).expect("rises");
     log.register_as("a", 1, with_tag("eu"));
     log.register_as("b", 1, with_tag("us"));
     log.launch(1, tagged("eu"));
     assert_eq!(log.submit(2, tagged("us")), Err(Refusal::RunIsActive));
     for spec in [sized(1), waiting(tagged("us"))] {
         assert_eq!(log.state.check_start(&spec), Err(Refusal::NotKnownToAll));
-        assert_eq!(Command::StartRun { run: RUN, spec: Box::new(spec) }.since(), SHARED_CLUSTER);
     }
 }
 

@@ -149,7 +149,7 @@ impl Peers {
         self.0.peers().get(to).is_some_and(|peer| peer.outgoing.send(kind.into(), body))
     }
 
-    /// Forwards a message from or to a host, as [`Self::send`] does. A master of protocol 1 is sent none.
+    /// Forwards a message from or to a host, as [`Self::send`] does.
     pub fn forward(&self, to: &str, message: &Forwarded) -> bool {
         let body = pack(message);
         self.0

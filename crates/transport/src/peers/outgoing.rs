@@ -55,13 +55,7 @@ impl ReportedState {
 }
 
 /// Where messages go while a connection is up.
-type Slot = Arc<Mutex<Option<Up>>>;
-
-/// A connection that is up.
-struct Up {
-    queue: FrameSender,
-    protocol: u8,
-}
+type Slot = Arc<Mutex<Option<FrameSender>>>;
 
 impl Outgoing {
     pub(super) fn start(runtime: &Handle, site: &Arc<PeerContext>, address: &PeerAddress) -> Self {
@@ -73,19 +67,19 @@ impl Outgoing {
     /// Queues a message, if there is a connection and place.
     pub(super) fn send(&self, kind: FrameKind, body: Bytes) -> bool {
         let lane = if body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
-        body.len() <= PEER_MESSAGE_BYTES_MAX && lane.queue(kind, |queue| queue.try_push(kind, body).is_ok())
+        body.len() <= PEER_MESSAGE_BYTES_MAX && lane.queue(|queue| queue.try_push(kind, body).is_ok())
     }
 
     /// Queues a message that may be lost. Segments of all sizes take the bulk lane: there they stay in order, and no
     /// heartbeat waits behind them.
     pub(super) fn offer(&self, kind: FrameKind, body: Bytes, is_segment: bool) -> bool {
         let lane = if is_segment || body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
-        lane.queue(kind, |queue| queue.offer(kind, body))
+        lane.queue(|queue| queue.offer(kind, body))
     }
 
     /// Whether a large message is on its way.
     pub(super) fn is_busy(&self) -> bool {
-        lock_slot(&self.bulk.up).as_ref().is_some_and(|up| up.queue.is_busy())
+        lock_slot(&self.bulk.up).as_ref().is_some_and(FrameSender::is_busy)
     }
 
     /// Why it cannot be reached, if it was tried in vain.
@@ -109,9 +103,9 @@ impl Lane {
         Self { up, trouble, wake, task }
     }
 
-    /// Has `push` queue a frame, if the connection is up and its protocol has such frames.
-    fn queue(&self, kind: FrameKind, push: impl FnOnce(&FrameSender) -> bool) -> bool {
-        lock_slot(&self.up).as_ref().is_some_and(|up| kind.is_in_protocol(up.protocol) && push(&up.queue))
+    /// Has `push` queue a frame, if the connection is up.
+    fn queue(&self, push: impl FnOnce(&FrameSender) -> bool) -> bool {
+        lock_slot(&self.up).as_ref().is_some_and(push)
     }
 }
 
@@ -121,7 +115,7 @@ impl Drop for Lane {
     }
 }
 
-fn lock_slot(slot: &Slot) -> std::sync::MutexGuard<'_, Option<Up>> {
+fn lock_slot(slot: &Slot) -> std::sync::MutexGuard<'_, Option<FrameSender>> {
     slot.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -256,7 +250,7 @@ async fn call_at(
 /// Writes what is sent, until the connection ends.
 async fn carry(mut reader: FrameReader, writer: FrameWriter, slot: &Slot) -> LinkError {
     let (sender, waiting) = queue();
-    *lock_slot(slot) = Some(Up { queue: sender, protocol: writer.protocol() });
+    *lock_slot(slot) = Some(sender);
     let never = Notify::new();
     let ended = tokio::select! {
         error = writer.run(waiting, &never) => error,

@@ -77,6 +77,13 @@ fn endpoints_offset(body: &[u8]) -> Option<usize> {
     cursor.skip_uints(3)?;
     let classes = cursor.array()?;
     cursor.skip_uints(classes + 1)?;
-    cursor.array().filter(|fields| *fields > 0)?;
+    // Its measurements, as a list or as a map. The endpoints are at position 0.
+    let mut as_map = cursor;
+    if as_map.map().is_some_and(|fields| fields > 0) {
+        cursor = as_map;
+        cursor.uint().filter(|position| *position == 0)?;
+    } else {
+        cursor.array().filter(|fields| *fields > 0)?;
+    }
     Some(body.len() - cursor.0.len())
 }

@@ -22,54 +22,48 @@ fn nothing_is_acknowledged_before_it_is_applied() {
 }
 
 #[test]
-fn untimed_requests_take_no_time_until_every_master_knows_them() {
-    for (version, timed) in [(1, 4), (2, 1)] {
-        let mut leader = Leader::running(&["a"], endless());
-        leader.proposals.push_back(Command::RaiseVersion(version));
-        leader.commit_all();
-        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
-        delta.interval.measurements.endpoints.values_mut().for_each(|measured| measured.untimed.ok = 3);
-        leader.say("a", FromWorker::Delta(Box::new(delta)));
-        assert!(leader.proposals.iter().all(|command| command.since() <= version));
-        leader.commit_all();
-        let view = RunView::from_run(leader.run());
-        assert_eq!((view.total.requests, view.total.latency.count()), (4, timed));
-        assert_eq!((view.history[0].requests, view.history[0].mean_us), (4, Some(1.0 / timed as f64)));
-    }
+fn untimed_requests_count_and_have_no_latency() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.proposals.push_back(Command::RaiseVersion(5));
+    leader.commit_all();
+    let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+    delta.interval.measurements.endpoints.values_mut().for_each(|measured| measured.untimed.ok = 3);
+    leader.say("a", FromWorker::Delta(Box::new(delta)));
+    assert!(leader.proposals.iter().all(|command| command.find_unsupported(5).is_none()));
+    leader.commit_all();
+    let view = RunView::from_run(leader.run());
+    assert_eq!((view.total.requests, view.total.latency.count()), (4, 1));
+    assert_eq!((view.history[0].requests, view.history[0].mean_us), (4, Some(1.0)));
 }
 
 #[test]
-fn client_paths_count_once_and_only_when_every_master_knows_them() {
-    for (version, requests) in [(2, 0), (3, 5)] {
-        let mut leader = Leader::running(&["a"], endless());
-        leader.proposals.push_back(Command::RaiseVersion(version));
+fn client_paths_count_once() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.proposals.push_back(Command::RaiseVersion(5));
+    leader.commit_all();
+    let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+    delta.interval.measurements.client_paths.add(ClientPath::Stock, "stream=True", 5);
+    for _ in 0..2 {
+        leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
+        assert!(leader.proposals.iter().all(|command| command.find_unsupported(5).is_none()));
         leader.commit_all();
-        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
-        delta.interval.measurements.client_paths.add(ClientPath::Stock, "stream=True", 5);
-        for _ in 0..2 {
-            leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
-            assert!(leader.proposals.iter().all(|command| (command.since() == 3) == (version == 3)));
-            leader.commit_all();
-        }
-        assert_eq!(RunView::from_run(leader.run()).client_paths.requests(ClientPath::Stock), requests);
     }
+    assert_eq!(RunView::from_run(leader.run()).client_paths.requests(ClientPath::Stock), 5);
 }
 
 #[test]
-fn samples_count_once_and_only_when_every_master_knows_them() {
-    for (version, lines) in [(4, 0), (5, 3)] {
-        let mut leader = Leader::running(&["a"], endless());
-        leader.proposals.push_back(Command::RaiseVersion(version));
+fn samples_count_once() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.proposals.push_back(Command::RaiseVersion(5));
+    leader.commit_all();
+    let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
+    delta.interval.measurements.samples.dropped_log_lines = 3;
+    for _ in 0..2 {
+        leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
+        assert!(leader.proposals.iter().all(|command| command.find_unsupported(5).is_none()));
         leader.commit_all();
-        let mut delta = delta_of(&worker("a"), Incarnation(1), 1, "/", false);
-        delta.interval.measurements.samples.dropped_log_lines = 3;
-        for _ in 0..2 {
-            leader.say("a", FromWorker::Delta(Box::new(delta.clone())));
-            assert!(leader.proposals.iter().all(|command| (command.since() == 5) == (version == 5)));
-            leader.commit_all();
-        }
-        assert_eq!(RunView::from_run(leader.run()).samples.kept.dropped_log_lines, lines);
     }
+    assert_eq!(RunView::from_run(leader.run()).samples.kept.dropped_log_lines, 3);
 }
 
 #[test]

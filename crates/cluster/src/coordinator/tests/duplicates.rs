@@ -1,5 +1,7 @@
 use std::sync::Arc;
 
+use akrida_wire::Greeting;
+
 use super::*;
 use crate::limits::{AWAITED_WORKERS_WAIT, RIVAL_REMEMBERED};
 
@@ -10,12 +12,12 @@ impl Leader {
         self.hear(
             name,
             incarnation,
-            FromWorker::Hello {
+            FromWorker::Hello(Greeting {
                 profile: WorkerProfile::default(),
                 running: None,
                 greeted_us: 0,
                 capabilities: Default::default(),
-            },
+            }),
         );
         self.commit_all();
         match self.sent_to.pop()? {
@@ -89,12 +91,12 @@ fn of_two_new_processes_the_first_to_greet_is_taken() {
     leader.hear(
         "a",
         1,
-        FromWorker::Hello {
+        FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Default::default(),
-        },
+        }),
     );
     assert!(leader.greeted_by("a", 2).is_some(), "also before the first is registered");
     assert!(leader.state.worker(&worker("a")).is_some_and(|known| known.incarnation == Incarnation(1)));

@@ -34,7 +34,7 @@ impl Leader {
 
     /// The workers are ready, and `a` has begun the setup.
     fn in_setup() -> Self {
-        let mut leader = Self::asking_for_host(cluster_version::MASTER_SIDE);
+        let mut leader = Self::asking_for_host(cluster_version::RELEASE_0_2);
         ["w0", "w1"].iter().for_each(|name| leader.say(name, FromWorker::Ready { run: RUN }));
         leader.ask("a", HostRequest::Claim { after_epoch: 0 });
         leader.commit_all();
@@ -91,17 +91,6 @@ impl Leader {
 }
 
 #[test]
-fn beside_a_master_of_version_1_the_run_is_not_hosted() {
-    let mut leader = Leader::asking_for_host(1);
-    assert!(leader.told("w0").iter().any(|told| matches!(told, ToWorker::Begin(run) if !run.is_hosted)));
-    ["w0", "w1"].iter().for_each(|name| leader.say(name, FromWorker::Ready { run: RUN }));
-    leader.commit_all();
-    assert_eq!(leader.run().phase(), RunPhase::Active);
-    leader.ask("a", HostRequest::Claim { after_epoch: 0 });
-    assert_eq!(leader.to_hosts, [(host("a"), ToHost::NoSuchRun(RUN))]);
-}
-
-#[test]
 fn the_launch_waits_for_a_live_host_however_long_its_setup_takes() {
     let mut leader = Leader::in_setup();
     assert!(leader.told("w0").iter().any(|told| matches!(told, ToWorker::Begin(run) if run.is_hosted)));
@@ -117,7 +106,7 @@ fn the_launch_waits_for_a_live_host_however_long_its_setup_takes() {
 
 #[test]
 fn a_run_that_nobody_claims_fails() {
-    let mut leader = Leader::asking_for_host(cluster_version::MASTER_SIDE);
+    let mut leader = Leader::asking_for_host(cluster_version::RELEASE_0_2);
     leader.pass(&["onlooker"], 30);
     assert!(!leader.has_ended());
     leader.pass(&["onlooker"], 1);
@@ -205,7 +194,7 @@ fn an_ended_run_relays_for_finished_workers_and_is_watched_until_it_is_finished(
 
 #[test]
 fn the_owner_is_sent_a_status_when_the_run_advances_and_not_otherwise() {
-    let mut leader = Leader::asking_for_host(cluster_version::MASTER_SIDE);
+    let mut leader = Leader::asking_for_host(cluster_version::RELEASE_0_2);
     leader.ask("a", HostRequest::Claim { after_epoch: 0 });
     leader.commit_all();
     assert_eq!(leader.statuses().pop().map(|status| (status.epoch, status.owner)), Some((1, Some(host("a")))));
@@ -226,7 +215,7 @@ fn the_owner_is_sent_a_status_when_the_run_advances_and_not_otherwise() {
 
 #[test]
 fn a_warning_of_a_worker_that_prepares_is_noted_once() {
-    let mut leader = Leader::asking_for_host(cluster_version::MASTER_SIDE);
+    let mut leader = Leader::asking_for_host(cluster_version::RELEASE_0_2);
     let warning = || FromWorker::Warning { run: RUN, text: "its file\ndiffers".into() };
     ["w0", "w0", "stranger"].iter().for_each(|name| leader.say(name, warning()));
     assert_eq!(leader.proposals.len(), 1);

@@ -1,7 +1,7 @@
 //! A leader with many workers, many names, or more statistics than it can replicate.
 
-use akrida_model::limits::{ENDPOINTS_DEFAULT, ENDPOINTS_LEGACY};
-use akrida_state::cluster_version::DETAILS;
+use akrida_model::limits::ENDPOINTS_DEFAULT;
+use akrida_state::cluster_version::RELEASE_0_2;
 
 use super::*;
 use crate::limits::{GATHER_WAIT, UNGATHERED_WORKERS_MAX};
@@ -14,7 +14,7 @@ impl Leader {
 
     /// Commits what is proposed, all of which this version must allow.
     fn commit_within(&mut self, version: u32) {
-        assert!(self.proposals.iter().all(|command| command.since() <= version));
+        assert!(self.proposals.iter().all(|command| command.find_unsupported(version).is_none()));
         self.commit_all();
     }
 }
@@ -62,23 +62,21 @@ fn a_backlog_of_large_deltas_is_merged_a_few_seconds_at_a_time() {
 }
 
 #[test]
-fn the_limit_of_names_rises_once_every_master_knows_it() {
-    for (version, limit) in [(DETAILS - 1, ENDPOINTS_LEGACY), (DETAILS, ENDPOINTS_DEFAULT)] {
-        let mut leader = Leader::running(&["a"], endless());
-        leader.raise_version(version);
-        leader.say("a", named(1, 0..1_100));
-        leader.commit_within(version);
-        let (verdict, notes) = leader.verdict();
-        assert_eq!((leader.requests(), verdict), (1_100, Verdict::Valid));
-        assert!(notes.contains(&format!("more than {limit} names")), "{notes}");
-        assert_eq!(notes.contains("100 requests counted under (other); use fewer names, or raise"), version == DETAILS);
-    }
+fn names_beyond_the_limit_are_counted_under_other() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.raise_version(RELEASE_0_2);
+    leader.say("a", named(1, 0..1_100));
+    leader.commit_within(RELEASE_0_2);
+    let (verdict, notes) = leader.verdict();
+    assert_eq!((leader.requests(), verdict), (1_100, Verdict::Valid));
+    assert!(notes.contains(&format!("more than {ENDPOINTS_DEFAULT} names")), "{notes}");
+    assert!(notes.contains("100 requests counted under (other); use fewer names, or raise"));
 }
 
 #[test]
 fn a_name_keeps_its_row_when_new_ones_come_before_it() {
     let mut leader = Leader::new(Settings::default());
-    leader.raise_version(DETAILS);
+    leader.raise_version(RELEASE_0_2);
     leader.hello("a", 1, None);
     leader.commit_all();
     let spec = RunSpec { max_names: Some(2), ..*spec(endless()) };
@@ -98,44 +96,40 @@ fn a_name_keeps_its_row_when_new_ones_come_before_it() {
 
 #[test]
 fn beyond_the_rate_of_the_log_latencies_are_rounded_and_totals_stay_exact() {
-    for version in [DETAILS - 1, DETAILS] {
-        let settings = Settings { statistics_bytes_per_s: 1_000, ..Settings::default() };
-        let mut leader = Leader::running_with(&["a"], settings, endless());
-        leader.raise_version(version);
-        for seq in 1..=10 {
-            let mut delta = delta_of(&worker("a"), Incarnation(1), seq, "/", seq == 10);
-            let latency = &mut delta.interval.measurements.endpoints.values_mut().next().expect("one").ok_latency;
-            (1_024..2_023).for_each(|us| latency.record(us));
-            leader.say("a", FromWorker::Delta(Box::new(delta)));
-            leader.commit_within(version);
-            leader.advance(SECOND);
-        }
-        leader.commit_within(version);
-        let latency = RunView::from_run(leader.run()).total.latency;
-        let sum_us = (1..=10).sum::<u64>() + 10 * (1_024..2_023).sum::<u64>();
-        assert_eq!((latency.count(), latency.sum_us(), latency.max_us()), (10_000, sum_us, Some(2_022)));
-        // The exact median is 1522.
-        assert_eq!(latency.quantile_us(0.5) > Some(1_522), version == DETAILS);
-        assert!(latency.quantile_us(0.5) <= Some(1_527));
-        assert_eq!(leader.verdict().1.contains("the leader rounded 10000 of 10000 latencies"), version == DETAILS);
+    let settings = Settings { statistics_bytes_per_s: 1_000, ..Settings::default() };
+    let mut leader = Leader::running_with(&["a"], settings, endless());
+    leader.raise_version(RELEASE_0_2);
+    for seq in 1..=10 {
+        let mut delta = delta_of(&worker("a"), Incarnation(1), seq, "/", seq == 10);
+        let latency = &mut delta.interval.measurements.endpoints.values_mut().next().expect("one").ok_latency;
+        (1_024..2_023).for_each(|us| latency.record(us));
+        leader.say("a", FromWorker::Delta(Box::new(delta)));
+        leader.commit_within(RELEASE_0_2);
+        leader.advance(SECOND);
     }
+    leader.commit_within(RELEASE_0_2);
+    let latency = RunView::from_run(leader.run()).total.latency;
+    let sum_us = (1..=10).sum::<u64>() + 10 * (1_024..2_023).sum::<u64>();
+    assert_eq!((latency.count(), latency.sum_us(), latency.max_us()), (10_000, sum_us, Some(2_022)));
+    // The exact median is 1522.
+    assert!(latency.quantile_us(0.5) > Some(1_522));
+    assert!(latency.quantile_us(0.5) <= Some(1_527));
+    assert!(leader.verdict().1.contains("the leader rounded 10000 of 10000 latencies"));
 }
 
 #[test]
 fn a_leader_that_falls_ever_further_behind_orders_wider_intervals() {
-    for version in [DETAILS - 1, DETAILS] {
-        let settings = Settings { statistics_bytes_per_s: 400, ..Settings::default() };
-        let mut leader = Leader::running_with(&["a"], settings, endless());
-        leader.raise_version(version);
-        // Half as many deltas get through as are sealed.
-        for seq in 1..=10 {
-            leader.say("a", delta("a", seq, false));
-            leader.advance_with(&["a"], 2);
-        }
-        let width_s = |told| if let ToWorker::IntervalWidth { width, .. } = told { Some(width.width_s) } else { None };
-        let widths_s: Vec<u32> = leader.told("a").into_iter().filter_map(width_s).collect();
-        assert_eq!(widths_s, if version == DETAILS { vec![2] } else { vec![] });
+    let settings = Settings { statistics_bytes_per_s: 400, ..Settings::default() };
+    let mut leader = Leader::running_with(&["a"], settings, endless());
+    leader.raise_version(RELEASE_0_2);
+    // Half as many deltas get through as are sealed.
+    for seq in 1..=10 {
+        leader.say("a", delta("a", seq, false));
+        leader.advance_with(&["a"], 2);
     }
+    let width_s = |told| if let ToWorker::IntervalWidth { width, .. } = told { Some(width.width_s) } else { None };
+    let widths_s: Vec<u32> = leader.told("a").into_iter().filter_map(width_s).collect();
+    assert_eq!(widths_s, [2]);
 }
 
 #[test]
@@ -149,7 +143,7 @@ fn widened_intervals_are_noted_and_fail_neither_a_ramp_nor_a_rate() {
     let plan = ramp.plan.clone();
     let mut leader = Leader::preparing(&["a"], Settings::default(), ramp);
     leader.say("a", FromWorker::Ready { run: RUN });
-    leader.raise_version(DETAILS);
+    leader.raise_version(RELEASE_0_2);
     let mut from_s = 0;
     for (seq, width_s) in (1..).zip([[1; 10].as_slice(), &[10, 10, 5, 5, 2, 2, 1]].concat()) {
         let mut delta = delta_of(&worker("a"), Incarnation(1), seq, "/", false);

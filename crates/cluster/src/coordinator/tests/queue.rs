@@ -1,4 +1,4 @@
-use akrida_state::cluster_version::SHARED_CLUSTER;
+use akrida_state::cluster_version::RELEASE_0_2;
 use akrida_state::command::QueuePolicy;
 use akrida_state::limits::{QUEUE_CLIENT_TIMEOUT, QUEUE_WORKERS_TIMEOUT};
 use akrida_state::queue::DequeueReason;
@@ -12,7 +12,7 @@ impl Leader {
     /// One of two workers prepares [`RUN`] for as long as a test takes.
     fn sharing() -> Self {
         let mut leader = Self::new(Settings { lost_after: HOUR, ready_wait: HOUR, ..Settings::default() });
-        leader.proposals.push_back(Command::RaiseVersion(SHARED_CLUSTER));
+        leader.proposals.push_back(Command::RaiseVersion(RELEASE_0_2));
         ["a", "b"].iter().for_each(|name| leader.hello(name, 1, None));
         leader.commit_all();
         leader.submit(RUN, 1, None);

@@ -1,5 +1,6 @@
 use akrida_model::settings::{Capabilities, RunSettings, SEED};
 use akrida_state::limits::LAUNCH_AHEAD;
+use akrida_wire::Greeting;
 
 use super::*;
 use crate::limits::{READY_WAIT, REMIND_EVERY, SEND_SCENARIO_AGAIN};
@@ -109,7 +110,12 @@ fn a_worker_that_would_ignore_a_setting_is_excluded_by_its_name() {
     for (name, capabilities) in [("new", Capabilities::own()), ("old", Capabilities::default())] {
         leader.say(
             name,
-            FromWorker::Hello { profile: WorkerProfile::default(), running: None, greeted_us: 0, capabilities },
+            FromWorker::Hello(Greeting {
+                profile: WorkerProfile::default(),
+                running: None,
+                greeted_us: 0,
+                capabilities,
+            }),
         );
     }
     leader.commit_all();

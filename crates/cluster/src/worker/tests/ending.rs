@@ -1,6 +1,7 @@
 //! The end of a run for a worker, and the end of a worker.
 
 use akrida_state::command::StopReason;
+use akrida_wire::Greeting;
 
 use super::*;
 use crate::limits::{RETIRE_STOP_MAX, RETIRE_WAIT};
@@ -21,12 +22,12 @@ fn the_end_of_the_plan_stops_all_users_then_seals_the_last_delta_and_forgets_the
     assert!(rig.hear(acknowledge(1)).contains(&Output::Finished(RUN)));
     assert_eq!(
         rig.worker.hello(),
-        Output::Send(FromWorker::Hello {
+        Output::Send(FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
             capabilities: Capabilities::own()
-        })
+        }))
     );
 }
 

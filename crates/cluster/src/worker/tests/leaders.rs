@@ -1,17 +1,19 @@
 //! Leaders come and go; what they have to know is said again, and load waits for none of it.
 
+use akrida_wire::Greeting;
+
 use super::*;
 use crate::limits::{NOT_NOW_RETRY, SAY_AGAIN};
 
 #[test]
 fn a_leader_is_greeted_until_it_answers() {
     let mut rig = Rig::new();
-    let hello = FromWorker::Hello {
+    let hello = FromWorker::Hello(Greeting {
         profile: WorkerProfile::default(),
         running: None,
         greeted_us: 0,
         capabilities: Capabilities::own(),
-    };
+    });
     assert_eq!(rig.give(Input::LeaderFound), [Output::Send(hello.clone())]);
     rig.pass(SAY_AGAIN.as_micros() as u64, false);
     assert_eq!(rig.take_said(), [hello.clone(), hello], "and nothing else is said before");
@@ -51,12 +53,12 @@ fn load_goes_on_without_a_leader_and_a_new_one_hears_what_is_not_safe() {
     let running = Some(Running { run: RUN, plan_us: Some(7 * SECOND) });
     assert_eq!(
         hello,
-        [Output::Send(FromWorker::Hello {
+        [Output::Send(FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running,
             greeted_us: 7 * SECOND,
             capabilities: Capabilities::own()
-        })]
+        }))]
     );
     rig.hear(welcome(2, None));
     let seqs: Vec<u64> = rig.take_deltas().iter().map(|delta| delta.seq.0).collect();
@@ -132,7 +134,7 @@ fn a_worker_that_is_put_off_stops_its_users_and_asks_again_later() {
     rig.pass(NOT_NOW_RETRY.as_micros() as u64 - 1_000, false);
     assert_eq!(rig.said, [], "it says nothing meanwhile");
     rig.pass(2_000, false);
-    assert!(matches!(rig.said[..], [FromWorker::Hello { running: None, .. }]), "{:?}", rig.said);
+    assert!(matches!(rig.said[..], [FromWorker::Hello(Greeting { running: None, .. })]), "{:?}", rig.said);
     assert_eq!(rig.hear(ToWorker::NotNow { reason: "in use".into() }), [told]);
     rig.hear(welcome(0, None));
     rig.hear(begin(Plan::new(5, rate(100.0), None)));

@@ -39,18 +39,13 @@ fn other_takes_up_a_name_only_in_batches_without_a_limit() {
 }
 
 #[test]
-fn untimed_requests_count_and_have_no_latency_until_they_are_folded() {
+fn untimed_requests_count_and_have_no_latency() {
     let mut pushed = one("/");
     pushed.endpoints.values_mut().for_each(|measured| measured.untimed = Untimed { ok: 3, failed: 1 });
     let mut all = pushed.clone();
     all.merge(&pushed);
-    let figures = |all: &Measurements| {
-        let (total, latency) = (all.total(), all.total().latency());
-        (total.requests(), total.failures(), latency.count(), latency.min_us(), all.has_untimed())
-    };
-    assert_eq!(figures(&all), (10, 4, 2, Some(5), true));
-    all.fold_untimed();
-    assert_eq!(figures(&all), (10, 4, 10, Some(0), false));
+    let (total, latency) = (all.total(), all.total().latency());
+    assert_eq!((total.requests(), total.failures(), latency.count(), latency.min_us()), (10, 4, 2, Some(5)));
 }
 
 #[test]

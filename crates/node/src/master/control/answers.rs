@@ -134,8 +134,8 @@ impl MasterControl for Control {
             {
                 self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
             }
-            if let OperatorCommand::Start(_, spec) = &order {
-                self.raise_version_for_run(spec.distribution.master_side.is_some()).await;
+            if matches!(order, OperatorCommand::Start(..)) {
+                self.raise_version_for_run().await;
             }
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
             // Whoever is answered looks at the views next.

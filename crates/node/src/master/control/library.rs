@@ -10,7 +10,7 @@ use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_run::recipe::Repeat;
 use akrida_state::ClusterState;
-use akrida_state::cluster_version::SHARED_CLUSTER;
+use akrida_state::cluster_version::RELEASE_0_2;
 use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::library::{LibraryChange, NamedScenario};
 use akrida_state::ownership::Owner;
@@ -39,9 +39,8 @@ impl LibraryControl for Control {
     fn is_shared(&self) -> Answering<'_, bool> {
         Box::pin(async {
             let deadline = Instant::now() + PEER_VERSION_WAIT;
-            while self.look(|sight| sight.state.cluster_version() < SHARED_CLUSTER).await? {
-                let has_old_master = self.there().iter().any(|master| master.newest_version < SHARED_CLUSTER);
-                if has_old_master || Instant::now() >= deadline {
+            while self.look(|sight| sight.state.cluster_version() < RELEASE_0_2).await? {
+                if Instant::now() >= deadline {
                     return Ok(false);
                 }
                 let led = self.raft.status().borrow().group.clone().filter(|group| group.leads);

@@ -295,7 +295,7 @@ impl Control {
             let mut heard = present.iter().chain([&own]);
             heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
         };
-        let Some(common) = cluster_version::common(group.iter().map(newest_of)) else { return false };
+        let common = cluster_version::find_common(group.iter().map(newest_of));
         let is_raised = self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
             && self.propose(Command::RaiseVersion(common)).await.is_ok();
         if is_raised {
@@ -306,20 +306,20 @@ impl Control {
 
     /// Raises the version now, so that the first run of a new cluster does not depend on when the reconciler looks. A
     /// master that has not connected yet gets a moment to do so.
-    async fn raise_version_for_run(&self, is_hosted: bool) {
+    async fn raise_version_for_run(&self) {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
         while self.look(|sight| sight.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
             let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else { return };
+            if self.raise_version(&group.members).await {
+                continue;
+            }
             let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::NEWEST);
             if has_old_master || Instant::now() >= deadline {
-                let unhosted = if is_hosted { ", and its master-side code may not be hosted" } else { "" };
                 return tracing::warn!(
-                    "not all masters are known to be upgraded: the load of the run is not compared with its plan{unhosted}"
+                    "not all masters are known to be upgraded: the run is judged as in version 0.2.0"
                 );
             }
-            if !self.raise_version(&group.members).await {
-                sleep(PEER_VERSION_POLL).await;
-            }
+            sleep(PEER_VERSION_POLL).await;
         }
     }
 

@@ -7,7 +7,6 @@ use std::time::Duration;
 use actix::Arbiter;
 use akrida_config::webhook::WebhookConfig;
 use akrida_push::webhook::Webhook;
-use akrida_state::cluster_version::SHARED_CLUSTER;
 use akrida_state::command::Command;
 use akrida_state::view::RunView;
 use akrida_state::webhooks::{Delivery, Subscription, WebhookChange};
@@ -18,9 +17,6 @@ use crate::master::control::Control;
 
 /// How often the leader looks at the state.
 const POLL: Duration = Duration::from_millis(200);
-
-/// How long a new leader gets to raise the cluster version before the warning.
-const VERSION_WAIT: Duration = Duration::from_secs(5);
 
 /// How long masters that exit after their run stay for the first attempts.
 const EXIT_WAIT: Duration = Duration::from_secs(5);
@@ -70,23 +66,13 @@ fn leads(control: &Control) -> bool {
 async fn subscribe(wanted: BTreeSet<Subscription>, control: Arc<Control>) {
     let mut status = control.raft_status();
     while status.wait_for(|status| status.leads()).await.is_ok() {
-        let mut warn_at = Some(Instant::now() + VERSION_WAIT);
         while leads(&control) {
             let seen = control.look(|sight| {
                 let subscriptions: BTreeSet<_> = sight.state.subscriptions().cloned().collect();
-                sight.core.map(|_| (sight.state.cluster_version(), subscriptions))
+                sight.core.map(|_| subscriptions)
             });
-            match seen.await.ok().flatten() {
-                Some((_, current)) if current == wanted => {}
-                Some((version, current)) if version >= SHARED_CLUSTER => replace(&current, &wanted, &control).await,
-                Some((version, _)) if warn_at.is_some_and(|at| at <= Instant::now()) => {
-                    warn_at = None;
-                    tracing::warn!(
-                        "no webhooks are sent: they need cluster version {SHARED_CLUSTER}, and the cluster is at \
-                         {version} until all masters are upgraded and connected"
-                    );
-                }
-                Some(_) | None => {}
+            if let Some(current) = seen.await.ok().flatten().filter(|current| *current != wanted) {
+                replace(&current, &wanted, &control).await;
             }
             sleep(POLL).await;
         }

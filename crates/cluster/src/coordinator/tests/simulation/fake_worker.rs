@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
+use akrida_wire::Greeting;
+
 use super::super::*;
 
 /// How long users go on after the last heartbeat that was answered.
@@ -98,12 +100,12 @@ impl FakeWorker {
 
     pub(super) fn hello(&mut self, now_us: u64) -> FromWorker {
         (self.linked_as, self.hello_us, self.is_welcome) = (self.incarnation, now_us, false);
-        FromWorker::Hello {
+        FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: self.running(now_us),
             greeted_us: now_us,
             capabilities: Default::default(),
-        }
+        })
     }
 
     /// Whether users of a slot exist.
