@@ -119,6 +119,18 @@ def test_requests_of_the_warm_up_are_counted_apart(process, tmp_path):
     assert (totals["sent_before_reset"], totals["requests"]) == (1, len(target.received) - 1)
 
 
+@pytest.mark.parametrize(("limit", "passed"), [("> 0", True), ("== 0", False)])
+def test_thresholds_and_the_summary_have_the_built_in_metrics(cluster, tmp_path, limit, passed):
+    top = f'thresholds: [ "count(akrida.http_exchanges) {limit}", "max(akrida.schedule_lag) < 60s" ]'
+    with Target(lambda *_: answer) as target:
+        summary = cluster.run(tmp_path, target, scenario("get: /", top), "-t", "1s", "--stop-timeout", "30")
+    rows = {row["name"]: row for row in summary["builtin_metrics"]}
+    expected = [len(target.received), summary["schedule_lag_us"]["max"]]
+    assert [rows["akrida.http_exchanges"]["value"], rows["akrida.schedule_lag"]["max"]] == expected
+    assert [threshold["observed"] for threshold in summary["thresholds"]] == expected
+    assert summary["verdict"]["passed"] == passed
+
+
 def test_a_refused_run_leaves_no_earlier_verdict(process, tmp_path):
     top = "load: { iterations: 1 }\nmetrics: { lost: counter }\nteardown: [ record: { lost: 1 } ]"
     for mistake, message in [("--strict", "teardown[0].record"), ("--users=many", "many"), ("--no-such", "no-such")]:

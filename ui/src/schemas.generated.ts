@@ -802,6 +802,25 @@ export type RunSummary = {
     "p99.9": number | null;
     "p99.99": number | null;
   }>;
+  "builtin_metrics"?: Array<{
+    "name": string;
+    "type": "counter" | "rate" | "gauge" | "trend";
+    "unit": "us" | "ratio" | "number";
+    "count": number;
+    "per_s": number | null;
+    "value": number | null;
+    "sum": number | null;
+    "min": number | null;
+    "mean": number | null;
+    "max": number | null;
+    "p50": number | null;
+    "p75": number | null;
+    "p90": number | null;
+    "p95": number | null;
+    "p99": number | null;
+    "p99.9": number | null;
+    "p99.99": number | null;
+  }>;
   "hooks"?: {
     "setup": {
       "status": "pending" | "running" | "succeeded" | "failed" | "interrupted" | "skipped";

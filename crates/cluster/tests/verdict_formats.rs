@@ -8,6 +8,8 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{Capabilities, RunSettings, SEED};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::Fixed;
+use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::record::Record;
@@ -44,10 +46,9 @@ fn hook_ended(has_recorded: bool) -> FromWorker {
 }
 
 fn measurements() -> Measurements {
-    let (mut measured, key) = (
-        Measurements { interrupted: 3, sent_before_reset: 2, ..Measurements::default() },
-        EndpointKey::request("GET", "/"),
-    );
+    let (mut measured, key) =
+        (Measurements { interrupted: 3, ..Measurements::default() }, EndpointKey::request("GET", "/"));
+    measured.record(&SENT_BEFORE_RESET, Fixed::whole(1));
     for state in [RequestState::Pending, RequestState::Streaming, RequestState::Waiting, RequestState::WithinTimeout] {
         measured.unanswered.row_mut(&key).ages_mut(state).record(1_500_000);
     }

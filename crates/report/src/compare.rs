@@ -4,11 +4,14 @@
 //! than a thousandth of the requests) never count, whatever the tolerance. Nor do percentiles of so few requests that
 //! chance can account for the difference: the p99 of fifty is their slowest one.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::sync::Arc;
 
 use akrida_state::view::{EndpointView, RunView};
 use serde_json::{Value, json};
 
+use crate::metrics::select_main_figure;
 use crate::table::{self, Column};
 use crate::{milliseconds, utc};
 
@@ -32,6 +35,8 @@ pub struct Comparison {
     tolerance: f64,
     runs: [String; 2],
     lines: Vec<Line>,
+    /// The main figure of each metric in both runs. None is judged: more may be better or worse.
+    metrics: BTreeMap<(Arc<str>, &'static str), [Option<f64>; 2]>,
 }
 
 /// One figure of one endpoint.
@@ -68,7 +73,14 @@ impl Comparison {
             lines.extend(self::lines(None, Some(line), tolerance));
         }
         let head = [("A", base), ("B", new)].map(|(name, view)| run_head(name, view)).concat();
-        Self { head, tolerance, runs: [base.run.id.to_string(), new.run.id.to_string()], lines }
+        let mut metrics: BTreeMap<_, [Option<f64>; 2]> = BTreeMap::new();
+        for (at, view) in [base, new].into_iter().enumerate() {
+            for (name, values) in view.builtins.0.iter().chain(&view.metrics.0) {
+                let (figure, value) = select_main_figure(values);
+                metrics.entry((Arc::clone(name), figure)).or_default()[at] = value;
+            }
+        }
+        Self { head, tolerance, runs: [base.run.id.to_string(), new.run.id.to_string()], lines, metrics }
     }
 
     /// Whether anything has become worse beyond the tolerance. An endpoint that got no requests any more has.
@@ -102,6 +114,14 @@ impl Comparison {
         let value = Column::right(12, 1);
         let columns = [Column::TEXT, Column::left(9, 1), value, value, Column::right(10, 2), Column::TEXT];
         let mut text = format!("{}\n{}", self.head, table::render(&columns, rows));
+        if !self.metrics.is_empty() {
+            let rows = self.metrics.iter().map(|((name, figure), values)| {
+                let [base, new] = values.map(|value| value.map_or_else(|| "-".to_owned(), |value| value.to_string()));
+                [name.replace(char::is_control, "?"), (*figure).to_owned(), base, new]
+            });
+            let titles = ["NOT JUDGED", "FIGURE", "A", "B"].map(str::to_owned);
+            let _ = write!(text, "\n{}", table::render(&columns[..4], std::iter::once(titles).chain(rows)));
+        }
         let worse = self.lines.iter().filter(|line| line.is_regression).count();
         // Without the error of binary fractions, by which 0.07 is 7.000000000000001 %.
         let percent = (self.tolerance * 1e6).round() / 1e4;
@@ -126,12 +146,17 @@ impl Comparison {
                 "regression": line.is_regression,
             })
         });
+        let metrics = self
+            .metrics
+            .iter()
+            .map(|((name, figure), [base, new])| json!({"name": name, "figure": figure, "base": base, "new": new}));
         json!({
             "base": self.runs[0],
             "new": self.runs[1],
             "tolerance": self.tolerance,
             "regressed": self.has_regressed(),
             "figures": lines.collect::<Vec<_>>(),
+            "metrics": metrics.collect::<Vec<_>>(),
         })
     }
 }

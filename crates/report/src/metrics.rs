@@ -1,6 +1,6 @@
-//! Custom metrics, as all outputs show them.
+//! Custom and built-in metrics, as all outputs show them.
 
-use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
+use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 use akrida_state::view::RunView;
 
 use crate::table::{self, Column};
@@ -36,7 +36,7 @@ impl Figures {
 }
 
 /// A row for each metric, with exact numbers: times in milliseconds, shares in percent.
-pub(crate) fn rows(view: &RunView) -> Vec<Vec<String>> {
+pub(crate) fn rows(metrics: &Metrics) -> Vec<Vec<String>> {
     let row = |name: &str, values: &MetricValues| {
         let (unit, value_scale, scale) = match values.kind() {
             MetricKind::Time => ("ms", 1, 1_000),
@@ -53,7 +53,7 @@ pub(crate) fn rows(view: &RunView) -> Vec<Vec<String>> {
         row.extend([sum, min, mean, p50, p90, p95, p99, max].map(|number| text(number, scale)));
         row
     };
-    view.metrics.0.iter().map(|(name, values)| row(name, values)).collect()
+    metrics.0.iter().map(|(name, values)| row(name, values)).collect()
 }
 
 /// The table on the console; nothing without metrics.
@@ -64,14 +64,22 @@ pub(crate) fn console(view: &RunView) -> String {
     let columns: [Column; TITLES.len()] =
         std::array::from_fn(|at| if at < TEXT_COLUMNS { Column::TEXT } else { Column::right(0, 2) });
     let titles = TITLES.map(str::to_owned).to_vec();
-    format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(view))))
+    format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(&view.metrics))))
+}
+
+/// The name and the value of the figure that stands for a metric in a comparison.
+pub(crate) fn select_main_figure(values: &MetricValues) -> (&'static str, Option<f64>) {
+    match values.kind() {
+        MetricKind::Time => ("p95_us", values.percentile(95_000).map(|us| us.0 as f64)),
+        MetricKind::Trend => ("p95", values.percentile(95_000).map(Fixed::to_f64)),
+        _ => ("value", Figures::from_values(values).value.map(Fixed::to_f64)),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use akrida_criteria::threshold::quantity::Quantity;
     use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
-
     use serde_json::json;
 
     use super::*;

@@ -66,6 +66,7 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     let mut metrics = interval.measurements.metrics.0.keys().chain(sources.metrics.keys());
     holds(metrics.all(is_short_metric), "the name of a metric")?;
+    holds(interval.measurements.builtins.0.keys().all(is_short_metric), "the name of a metric")?;
     holds(interval.measurements.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.

@@ -154,10 +154,14 @@ export function Statistics({ run }: { run: Run }) {
         </>
       )}
       {run.metrics !== undefined && (
-        <Metrics
-          metrics={run.metrics.filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)))}
-          empty={notFound}
-        />
+        <>
+          <h2>Metrics</h2>
+          <Metrics
+            label="Metrics"
+            metrics={run.metrics.filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)))}
+            empty={notFound}
+          />
+        </>
       )}
       <div class="cards">
         {run.verdict && (
@@ -180,6 +184,12 @@ export function Statistics({ run }: { run: Run }) {
           </section>
         )}
       </div>
+      {run.builtin_metrics && (
+        <details>
+          <summary>Built-in metrics</summary>
+          <Metrics label="Built-in metrics" metrics={run.builtin_metrics} empty={notFound} />
+        </details>
+      )}
     </>
   );
 }

@@ -27,19 +27,9 @@ const COLUMNS: Column<Metric>[] = [
   figure("max", "Max"),
 ];
 
-/** The custom metrics of a run, and the trends of its streams. */
-export function Metrics({ metrics, empty }: { metrics: Metric[]; empty: string }) {
+/** Custom or built-in metrics of a run. */
+export function Metrics({ label, metrics, empty }: { label: string; metrics: Metric[]; empty: string }) {
   return (
-    <>
-      <h2>Metrics</h2>
-      <Table
-        label="Metrics"
-        columns={COLUMNS}
-        rows={metrics}
-        rowKey={({ name }) => name}
-        empty={empty}
-        sortedBy="name"
-      />
-    </>
+    <Table label={label} columns={COLUMNS} rows={metrics} rowKey={({ name }) => name} empty={empty} sortedBy="name" />
   );
 }

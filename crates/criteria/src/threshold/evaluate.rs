@@ -180,6 +180,9 @@ impl ThresholdState {
             {
                 result(Verdict::Failed, None, None, Some("no such event since the warm-up or the last reset"))
             }
+            Found::NoSuchName if threshold.is_builtin() => {
+                result(Verdict::NoData, None, None, Some("no values were recorded"))
+            }
             Found::NoSuchName => result(Verdict::Failed, None, None, Some("no requests of that name")),
             Found::Figure(_) if sustained && self.worst.is_some() => result(Verdict::Passed, self.worst, None, None),
             Found::Figure(_) if sustained && ended_before => {

@@ -47,6 +47,7 @@ pub(super) enum Found {
 
 /// The requests, or the values of a custom metric, that a threshold looks at.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Sample {
     requests: u64,
     failures: u64,
@@ -163,6 +164,7 @@ impl Threshold {
     /// The figure if the unanswered requests had ended when they were cut off, and their number, if that breaks the limit.
     /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
     pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
+        let limit_us = self.latency_limit_us()?;
         let Measurements { endpoints, unanswered, unfinished_timings, .. } = &stats.total;
         let mut requests = endpoints.keys().chain(unanswered.0.keys()).filter(|key| key.kind == EndpointKind::Request);
         let is_of_requests = self.target.is_none() || requests.any(|key| self.applies_to(key));
@@ -172,7 +174,7 @@ impl Threshold {
         let ages: Vec<_> =
             rows.map(|(_, row)| row.select(|state| self.target.is_some() || !state.may_wait())).collect();
         let ages = Histogram::sum_of(LATENCY_DIGITS, &ages);
-        let over_limit_us = ages.max_us()?.checked_sub(self.latency_limit_us()?)?;
+        let over_limit_us = ages.max_us()?.checked_sub(limit_us)?;
         if let Judged::Sustained { violated_s } = self.judged {
             let judged_us =
                 stats.until_us.saturating_sub(stats.since_us).saturating_sub(u64::from(self.after_s) * 1_000_000);
@@ -198,10 +200,10 @@ impl Threshold {
             Some(_) => [EndpointKind::Request, EndpointKind::Group].into_iter().find(occurs),
         };
         let name = self.target.as_deref().unwrap_or_default();
-        if kind.is_none() && !self.is_custom() && !stats.total.metrics.0.contains_key(name) {
+        if kind.is_none() && !self.is_custom() && stats.total.find_metric(name).is_none() {
             return None;
         }
-        let mut sample = Sample { values: measured.metrics.0.get(name).cloned(), ..Sample::default() };
+        let mut sample = Sample { values: measured.find_metric(name), ..Sample::default() };
         let mut latencies = Vec::new();
         for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
             sample.requests = sample.requests.saturating_add(measured.requests());

@@ -64,9 +64,9 @@ pub struct Measurements {
     /// The interrupted requests by name.
     #[serde(default)]
     pub unanswered: Unanswered,
-    /// Requests that ended here, and are left out because they were sent before the statistics were reset.
+    /// The [built-in metrics](super::metrics::builtin) that have no field here. A master keeps those that it does not know.
     #[serde(default)]
-    pub sent_before_reset: u64,
+    pub builtins: Metrics,
     /// The loads behind each name.
     #[serde(default)]
     pub sources: Sources,
@@ -80,7 +80,7 @@ crate::layout!(Measurements {
 } optional {
     rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
 } since 6 {
-    unanswered, sent_before_reset, sources, unfinished_timings
+    unanswered, builtins, sources, unfinished_timings
 });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -329,7 +329,7 @@ impl Measurements {
         self.metrics.merge(&other.metrics);
         self.samples.merge(&other.samples);
         self.unanswered.merge(&other.unanswered);
-        self.sent_before_reset = self.sent_before_reset.saturating_add(other.sent_before_reset);
+        self.builtins.merge(&other.builtins);
         self.sources.merge(&other.sources);
         self.unfinished_timings.merge(&other.unfinished_timings);
         if let Some(lag) = &other.schedule_lag {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::measurements::{ErrorCount, ErrorKey, ExceptionKey, Measurements};
-use super::metrics::{MetricId, MetricRecorder, StreamMetric};
+use super::metrics::builtin::{Builtin, SENT_BEFORE_RESET};
+use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
 use super::sources::LoadSet;
 use super::text::error_text;
@@ -162,13 +163,20 @@ impl Recorder {
         let Some(slot) = self.endpoints.get_mut(sample.endpoint.0 as usize) else { return };
         if is_left_out {
             slot.slowest_left_out_us = slot.slowest_left_out_us.max(sample.latency_us);
-            self.open.rest.sent_before_reset += u64::from(slot.key.kind == EndpointKind::Request);
+            if slot.key.kind == EndpointKind::Request {
+                self.record_builtin(&SENT_BEFORE_RESET, Fixed::whole(1));
+            }
             return;
         }
         slot.timers.get_or_insert_default().record(sample);
         if let Some(text) = sample.failure {
             self.record_error(sample.endpoint, text, sample.ended_us);
         }
+    }
+
+    /// Records a value of a built-in metric.
+    pub fn record_builtin(&mut self, metric: &Builtin, value: Fixed) {
+        self.open.rest.record(metric, value);
     }
 
     /// Counts a request that was written to the wire in full and is over.

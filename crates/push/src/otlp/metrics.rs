@@ -31,6 +31,7 @@ pub(super) fn build(view: &RunView, window: Window, resource: &[(String, String)
     batch.add_endpoints("group", &view.groups, None);
     batch.add_run(view);
     batch.add_thresholds(view);
+    batch.add_builtins(&view.builtins);
     batch.add_custom(&view.metrics);
     batch.add_streams(&view.metrics);
     let scope = proto::Scope { name: "akrida".to_owned(), version: VERSION.to_owned() };
@@ -121,12 +122,16 @@ impl Batch {
         self.add_gauge(("threshold.observed", "", "The value that decides the threshold."), observed);
     }
 
+    fn add_builtins(&mut self, metrics: &Metrics) {
+        let select = |kind| metrics.select(kind).map(label_by_name);
+        let counters = select(MetricKind::Counter).map(|(key, values)| (key, values.sum().to_f64()));
+        self.add_sum(("builtin.counter", "", "Built-in counters."), counters);
+        let times = select(MetricKind::Time).map(|(key, values)| (key, values.times()));
+        self.add_histogram(("builtin.time", "s", "Built-in times."), times);
+    }
+
     fn add_custom(&mut self, metrics: &Metrics) {
-        let declared = |kind: MetricKind| {
-            let all = metrics.0.iter();
-            let all = all.filter(move |(name, values)| values.kind() == kind && StreamMetric::split(name).is_none());
-            all.map(|(name, values)| (attributes([("name", &**name)]), values))
-        };
+        let declared = |kind| metrics.select(kind).map(label_by_name);
         let counters = declared(MetricKind::Counter).map(|(key, values)| (key, values.sum().to_f64()));
         self.add_sum(("custom.counter", "", "Counters that the scenario declares."), counters);
         let rates = declared(MetricKind::Rate).flat_map(|(key, values)| {
@@ -142,10 +147,7 @@ impl Batch {
 
     fn add_streams(&mut self, metrics: &Metrics) {
         for wanted in StreamMetric::ALL {
-            let streams = metrics.0.iter().filter_map(|(name, values)| {
-                let (_, name) = StreamMetric::split(name).filter(|(metric, _)| *metric == wanted)?;
-                Some((attributes([("name", name)]), values))
-            });
+            let streams = metrics.select_streams(wanted).map(label_by_name);
             let name = format!("stream.{}", wanted.as_str());
             if wanted.kind() == MetricKind::Time {
                 let times = streams.map(|(key, values)| (key, values.times()));
@@ -235,6 +237,10 @@ impl Batch {
             self.metrics.push(Metric { name, unit, description, ..wrap(points) });
         }
     }
+}
+
+fn label_by_name<'a>((name, values): (&str, &'a MetricValues)) -> (Attributes, &'a MetricValues) {
+    (attributes([("name", name)]), values)
 }
 
 /// A bucket includes its upper bound. A fine bucket that straddles a bound counts below it: an error of 0.1 %.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida_model::excerpt::summary;
 use akrida_model::plan::arrivals::Distribution;
+use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_state::view::{ArrivalsView, RunView};
 
 use super::{Layout, Rates, printable, tables};
@@ -44,8 +45,8 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
     text += &line("Interrupted", &view.interrupted.to_string());
     text += &unanswered(view);
-    if view.sent_before_reset > 0 {
-        text += &line("Left out", &format!("{} requests, sent before the statistics began", view.sent_before_reset));
+    if let count @ 1.. = SENT_BEFORE_RESET.count_in(&view.builtins) {
+        text += &line("Left out", &format!("{count} requests, sent before the statistics began"));
     }
     text += &locust_client(view);
     text += &generator_errors(view);

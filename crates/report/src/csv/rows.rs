@@ -55,7 +55,7 @@ pub(super) fn failures_header() -> String {
 /// `PREFIX_metrics.csv`: a row for each custom metric. Their names start with a letter or `_`, so none is a formula.
 #[must_use]
 pub fn metrics(view: &RunView) -> String {
-    header(crate::metrics::TITLES) + &text(crate::metrics::rows(view).into_iter())
+    header(crate::metrics::TITLES) + &text(crate::metrics::rows(&view.metrics).into_iter())
 }
 
 /// `PREFIX_exceptions.csv`: a row for each kind of exception.

@@ -37,7 +37,7 @@ pub(super) struct Page {
     groups: Vec<Row>,
     metric_titles: &'static [&'static str],
     metric_text_columns: usize,
-    metrics: Vec<Vec<String>>,
+    metric_tables: [(&'static str, Vec<Vec<String>>); 2],
     percentile_titles: Vec<&'static str>,
     failures: Vec<FailureRow>,
     exceptions: Vec<ExceptionRow>,
@@ -139,7 +139,8 @@ pub(super) fn content(view: &RunView) -> Page {
         groups: view.groups.iter().map(row).collect(),
         metric_titles: &crate::metrics::TITLES,
         metric_text_columns: crate::metrics::TEXT_COLUMNS,
-        metrics: crate::metrics::rows(view),
+        metric_tables: [("Metrics", &view.metrics), ("Built-in metrics", &view.builtins)]
+            .map(|(title, metrics)| (title, crate::metrics::rows(metrics))),
         percentile_titles: IN_HTML.iter().map(|(_, title)| *title).collect(),
         failures: view.errors.iter().map(failure).collect(),
         exceptions: view.exceptions.iter().map(exception).collect(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_state::view::{EndpointView, ErrorView, ExceptionView, HistoryPoint, RunView};
 use schemars::JsonSchema;
@@ -35,7 +36,7 @@ impl Totals {
             figures: Figures::new(&view.total),
             http_exchanges: view.http_exchanges,
             interrupted: view.interrupted,
-            sent_before_reset: view.sent_before_reset,
+            sent_before_reset: SENT_BEFORE_RESET.count_in(&view.builtins),
             rounded_latencies: view.rounded_latencies,
         }
     }
@@ -165,7 +166,7 @@ enum MetricUnit {
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Metric {
-    /// As declared, or that of a stream's trend, such as `first_event /chat`.
+    /// As declared, that of a built-in metric, or that of a stream's trend, such as `first_event /chat`.
     name: Arc<str>,
     #[serde(rename = "type")]
     #[schemars(extend("enum" = ["counter", "rate", "gauge", "trend"]))]

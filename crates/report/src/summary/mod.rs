@@ -117,6 +117,9 @@ pub(super) struct Overview<'v> {
     /// null.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     metrics: Vec<Metric>,
+    /// The built-in metrics that have values, by name; absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    builtin_metrics: Vec<Metric>,
     /// Setup and teardown; absent if the run has neither.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Hooks")]
@@ -153,6 +156,7 @@ impl<'v> Overview<'v> {
             drills: view.incidents.drills.iter().map(Drill::new).collect(),
             unanswered: unanswered::rows(view),
             metrics: view.metrics.0.iter().map(|(name, values)| Metric::new(name, values, view)).collect(),
+            builtin_metrics: view.builtins.0.iter().map(|(name, values)| Metric::new(name, values, view)).collect(),
             hooks: (!view.hooks.is_empty()).then(|| Hooks::new(&view.hooks)),
             locust_client: (!view.client_paths.is_empty()).then(|| LocustClient::new(&view.client_paths)),
             search: view.search.as_ref().map(Search::new),

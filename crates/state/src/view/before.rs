@@ -67,7 +67,7 @@ impl RunView {
             metrics: Metrics::default(),
             samples: super::samples::SamplesView::default(),
             unanswered: Default::default(),
-            sent_before_reset: 0,
+            builtins: Metrics::default(),
             metric_spans_s: Default::default(),
             seed: None,
             gate: None,

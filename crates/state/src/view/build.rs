@@ -64,7 +64,7 @@ impl RunView {
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
             samples: SamplesView::from_run(run),
             unanswered: stats.total.unanswered.clone(),
-            sent_before_reset: stats.total.sent_before_reset,
+            builtins: stats.total.collect_builtins(),
             metric_spans_s: metric_sources
                 .map(|(name, loads)| (Arc::clone(name), active_s(stats, until_us, *loads)))
                 .collect(),

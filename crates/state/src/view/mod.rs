@@ -124,9 +124,9 @@ pub struct RunView {
     /// The interrupted requests by name.
     #[serde(default)]
     pub unanswered: Unanswered,
-    /// Requests that are left out because they were sent before the statistics were reset.
+    /// The built-in metrics that have values. Clients of 0.2.0 read theirs from the fields above.
     #[serde(default)]
-    pub sent_before_reset: u64,
+    pub builtins: Metrics,
     /// For each custom metric of a run with several loads: the seconds in which its loads ran.
     #[serde(default)]
     pub metric_spans_s: BTreeMap<Arc<str>, f64>,

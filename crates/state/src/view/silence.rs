@@ -7,6 +7,7 @@ use std::fmt;
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::metrics::Metrics;
+use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_model::stats::unanswered::RequestState;
 
 use super::{HistoryPoint, RunView, build, history};
@@ -35,7 +36,7 @@ impl Silence {
         let total = &run.stats().total;
         let owed = total.interrupted.saturating_sub(total.unanswered.count(|state| state != RequestState::Pending));
         // The series lacks the answers that a reset has left out.
-        let has_only_left_out = total.sent_before_reset > 0 && total.requests() == 0;
+        let has_only_left_out = SENT_BEFORE_RESET.count_in(&total.builtins) > 0 && total.requests() == 0;
         let is_over = run.phase() == RunPhase::Ended
             && owed > 0
             && !has_only_left_out

@@ -1,5 +1,6 @@
-//! Custom metrics: those that a scenario declares, and the trends of streamed responses.
+//! Metrics: the built-in ones, those that a scenario declares, and the trends of streamed responses.
 
+pub mod builtin;
 mod fixed;
 #[cfg(test)]
 mod tests;
@@ -147,6 +148,20 @@ impl Metrics {
                 self.0.entry(name).or_insert_with(|| MetricValues::new(values.kind())).merge(values);
             }
         }
+    }
+
+    /// The names and values of one kind, without those of streams.
+    pub fn select(&self, kind: MetricKind) -> impl Iterator<Item = (&str, &MetricValues)> {
+        let all = self.0.iter().map(|(name, values)| (&**name, values));
+        all.filter(move |(name, values)| values.kind() == kind && StreamMetric::split(name).is_none())
+    }
+
+    /// The values of one trend of streams, by the name of the request.
+    pub fn select_streams(&self, wanted: StreamMetric) -> impl Iterator<Item = (&str, &MetricValues)> {
+        self.0.iter().filter_map(move |(name, values)| {
+            let (metric, request) = StreamMetric::split(name)?;
+            (metric == wanted).then_some((request, values))
+        })
     }
 
     /// The same with the declared metrics that have no value yet.

@@ -38,6 +38,20 @@ impl MetricValues {
         }
     }
 
+    /// A counter of so many events.
+    pub(super) fn from_count(count: u64) -> Self {
+        let one = Fixed::whole(1);
+        Self { count, sum: Fixed::whole(count), min: one, max: one, ..Self::new(MetricKind::Counter) }
+    }
+
+    pub(super) fn from_times(times: &Histogram) -> Self {
+        let (mut values, exact) = (Self::new(MetricKind::Time), times.exact());
+        let [sum, min, max] = [exact.sum_us, exact.min_us, exact.max_us].map(|us| Fixed(us.into()));
+        values.positive.merge(times);
+        values.add(times.count(), sum, (min, max));
+        values
+    }
+
     /// Records a value that is [within range](Fixed::within_range), at an instant of plan time.
     pub fn record(&mut self, value: Fixed, at_us: u64) {
         if self.kind.is_trend() {

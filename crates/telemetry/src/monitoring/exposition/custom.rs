@@ -1,4 +1,4 @@
-//! The custom metrics of the run. Their names are labels, so none collides with a metric of the master.
+//! The custom and built-in metrics of the run. Their names are labels, so none collides with a metric of the master.
 
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics, StreamMetric};
 use prometheus::proto;
@@ -9,17 +9,17 @@ use super::metric_set::MetricSet;
 const PERCENTILES: [u32; 4] = [50_000, 90_000, 95_000, 99_000];
 
 impl MetricSet {
+    pub(super) fn builtins(&mut self, metrics: &Metrics) {
+        let totals =
+            metrics.select(MetricKind::Counter).map(|(name, values)| ([("name", name)], values.sum().to_f64()));
+        self.totals("locust_builtin_total", "Built-in counters of the run.", totals);
+        let times = metrics.select(MetricKind::Time).map(|(name, values)| ([("name", name)], values.times()));
+        self.times("locust_builtin_seconds", "Built-in times of the run.", times);
+    }
+
     pub(super) fn custom(&mut self, metrics: &Metrics) {
-        let all = || metrics.0.iter().map(|(name, values)| (&**name, values));
-        let declared =
-            |kind| all().filter(move |(name, values)| values.kind() == kind && StreamMetric::split(name).is_none());
-        let of_streams = |wanted| {
-            all().filter_map(move |(name, values)| {
-                StreamMetric::split(name)
-                    .filter(|(metric, _)| *metric == wanted)
-                    .map(|(_, name)| ([("name", name)], values))
-            })
-        };
+        let declared = |kind| metrics.select(kind);
+        let of_streams = |wanted| metrics.select_streams(wanted).map(|(name, values)| ([("name", name)], values));
         let totals = declared(MetricKind::Counter).map(|(name, values)| ([("name", name)], values.sum().to_f64()));
         self.totals("locust_custom_counter_total", "Counters that the scenario declares.", totals);
         let results = declared(MetricKind::Rate).flat_map(|(name, values)| {

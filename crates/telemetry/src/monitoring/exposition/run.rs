@@ -34,6 +34,7 @@ impl MetricSet {
         self.gauge("locust_errors_rate", "Failures per request over the last 10 s, from 0 to 1.", errors_rate);
         self.endpoints(&run.endpoints);
         self.custom(&run.metrics);
+        self.builtins(&run.builtins);
         if is_active {
             self.current_latencies(run);
         }
