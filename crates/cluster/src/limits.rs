@@ -132,6 +132,12 @@ pub const UNGATHERED_WORKERS_MAX: usize = 8;
 /// The widths of intervals, from the usual one on. Each divides the window of current rates.
 pub const INTERVAL_WIDTHS_S: [u32; 4] = [1, 2, 5, INTERVAL_WIDTH_MAX_S];
 
+/// Rows of endpoints, in the deltas of all workers, that a leader plans to merge per second: about two thirds of a core.
+pub const ROWS_PER_S_MAX: usize = 300_000;
+
+/// What a delta costs a leader beside its endpoints, in rows.
+pub const DELTA_COST_ROWS: usize = 70;
+
 /// How far ahead in plan time another width takes effect.
 pub const INTERVAL_WIDTH_AHEAD_S: u64 = 2;
 

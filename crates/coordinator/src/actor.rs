@@ -13,6 +13,7 @@ use akrida_transport::Downlink;
 use super::counters;
 use super::host::{Asker, OpenLog, ProcessHost};
 use super::log::LogEvent;
+use super::parallel_sum::add_up_in_parallel;
 use super::published::{Published, Publisher};
 use super::worker_logs::WorkerLogs;
 use crate::limits;
@@ -29,6 +30,7 @@ impl CoordinatorActor {
     #[must_use]
     pub fn new(settings: Settings, seed: u64, open_log: OpenLog) -> (Self, Published) {
         counters::register();
+        let settings = Settings { add_up: add_up_in_parallel, ..settings };
         let (publisher, published) = Publisher::new();
         let (wiring, host) = (Wiring::new(settings, seed), ProcessHost::new(open_log, publisher));
         (Self { wiring, host, worker_logs: WorkerLogs::default() }, published)

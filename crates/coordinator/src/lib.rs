@@ -20,6 +20,7 @@ pub mod log;
 pub mod master_side;
 pub mod messages;
 mod no_log;
+mod parallel_sum;
 mod published;
 mod view_maker;
 mod worker_logs;

@@ -249,6 +249,6 @@ fn some_settings(seed: u64, random: &mut Rng) -> Settings {
         ready_wait: Duration::from_secs(6),
         sync_interval: Duration::from_secs(if is_overloaded { 4 } else { 10 }),
         statistics_bytes_per_s: if is_overloaded { 20 } else { limits::STATISTICS_BYTES_PER_S },
-        buffered_bytes_max: limits::DELTAS_BUFFERED_BYTES_MAX,
+        ..Settings::default()
     }
 }

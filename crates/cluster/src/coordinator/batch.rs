@@ -10,13 +10,15 @@ use akrida_model::stats::resolution::{NameQuota, Resolution};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::Run;
-use akrida_wire::packed_delta::{Endpoints, PackedDelta, add_up};
+use akrida_wire::packed_delta::{PackedDelta, sort_into_rows};
+
+use super::Settings;
 
 /// Merges deltas of a run. Those of each worker are consecutive.
-pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32) -> DeltaBatch {
+pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32, settings: &Settings) -> DeltaBatch {
     let max_names = run.spec().max_names.unwrap_or(ENDPOINTS_DEFAULT as u32);
 
-    let mut intervals = add_up_endpoints(deltas, run, Resolution { max_names, ..Resolution::default() });
+    let mut intervals = add_up_endpoints(deltas, run, Resolution { max_names, ..Resolution::default() }, settings);
     let mut parts: BTreeMap<&WorkerId, DeltaPart> = BTreeMap::new();
     for PackedDelta { delta, endpoints } in deltas {
         // After the endpoints: a failure is listed under its endpoint only if that has a row.
@@ -50,7 +52,7 @@ pub(super) fn round(batch: &mut DeltaBatch) {
 }
 
 /// The endpoints of each second. A name that the run's totals have keeps its row, however many new ones come with it.
-fn add_up_endpoints(deltas: &[&PackedDelta], run: &Run, limit: Resolution) -> MergedIntervals {
+fn add_up_endpoints(deltas: &[&PackedDelta], run: &Run, limit: Resolution, settings: &Settings) -> MergedIntervals {
     let mut seconds: BTreeMap<_, Vec<&PackedDelta>> = BTreeMap::new();
     deltas.iter().for_each(|packed| seconds.entry(packed.delta.interval.key()).or_default().push(packed));
     let (mut intervals, known) = (MergedIntervals::default(), &run.stats().total.endpoints);
@@ -63,8 +65,8 @@ fn add_up_endpoints(deltas: &[&PackedDelta], run: &Run, limit: Resolution) -> Me
         new_rows.entry(key).or_insert_with_key(|key| quota.admit(key)).clone()
     };
     for of_second in seconds.values() {
-        let endpoints: Endpoints = add_up(of_second.iter().map(|packed| &packed.endpoints), &mut row_of);
-        intervals.second_of(&of_second[0].delta.interval).measurements.endpoints = endpoints;
+        let rows = sort_into_rows(of_second.iter().map(|packed| &packed.endpoints), &mut row_of);
+        intervals.second_of(&of_second[0].delta.interval).measurements.endpoints = (settings.add_up)(&rows);
     }
     intervals
 }

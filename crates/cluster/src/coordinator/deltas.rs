@@ -89,7 +89,7 @@ impl Deltas {
             return Receipt::Gap;
         }
         let bytes = packed.endpoints.bytes().len() + packed_size(&delta.interval) as usize + DELTA_OVERHEAD_BYTES;
-        self.overload.count(bytes, delta.interval.measurements.resolution.interval_s);
+        self.overload.count(bytes, packed.endpoints.name_count(), delta.interval.measurements.resolution.interval_s);
         let is_full = self.open_bytes + bytes > settings.buffered_bytes_max && !self.open.is_empty();
         if is_full || delta.seq != last.next() {
             let missing = (delta.seq.0 - last.0).min(limits::DELTAS_IN_FLIGHT_MAX as u64) as usize;
@@ -119,7 +119,7 @@ impl Deltas {
         let version = at.state.cluster_version();
         let mut deltas = self.oldest(settings);
         let (batch, bytes, unrounded_bytes) = loop {
-            let mut batch = batch::merge(&deltas, run, version);
+            let mut batch = batch::merge(&deltas, run, version, settings);
             let (mut bytes, mut unrounded_bytes) = (packed_size(&batch), self.unrounded_bytes);
             unrounded_bytes.propose(bytes, rate, now_us);
             if unrounded_bytes.exceeds(limits::ROUND_BEYOND_S, rate, now_us) {

@@ -42,6 +42,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_state::{Applied, ClusterState};
 use akrida_wire::master_side::{FromHost, ToHost};
+use akrida_wire::packed_delta::{Endpoints, PackedRow, add_up};
 use akrida_wire::{FromWorker, Greeting, ToWorker};
 use duplicates::DuplicateWorker;
 use intent::Intent;
@@ -74,7 +75,7 @@ pub struct Coordinator {
 }
 
 /// What the configuration asks of a leader.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct Settings {
     /// How often workers that came later are taken into a run, at most.
     pub rebalance_every: Duration,
@@ -94,6 +95,8 @@ pub struct Settings {
     pub statistics_bytes_per_s: u64,
     /// Size of the deltas of a run that wait to be proposed.
     pub buffered_bytes_max: usize,
+    /// Computes [`add_up`], on as many threads as the process likes.
+    pub add_up: fn(&[PackedRow<'_>]) -> Endpoints,
 }
 
 impl Default for Settings {
@@ -108,6 +111,7 @@ impl Default for Settings {
             sync_interval: limits::SYNC_INTERVAL,
             statistics_bytes_per_s: limits::STATISTICS_BYTES_PER_S,
             buffered_bytes_max: limits::DELTAS_BUFFERED_BYTES_MAX,
+            add_up,
         }
     }
 }

@@ -1,10 +1,12 @@
-//! Detects a backlog of statistics that does not shrink, and has workers seal wider intervals until it does.
+//! Chooses how often workers report: by their number and their names, and less often while a backlog does not shrink.
 //!
-//! As in CoDel, the measure is the minimum lag over a window: a burst, or the catch-up after an election, does not raise it.
+//! As in CoDel, the measure of a backlog is the minimum lag over a window: a burst, or the catch-up after an election, does not raise it.
 
+use std::mem::take;
 use std::time::Duration;
 
 use akrida_state::run::{Run, RunPhase};
+use akrida_wire::limits::INTERVAL_WIDTH_MAX_S;
 use akrida_wire::{IntervalWidth, ToWorker};
 
 use super::deltas::Deltas;
@@ -30,6 +32,11 @@ pub(super) struct Overload {
     inherited_s: u32,
     sampled_us: u64,
     live_workers: Option<usize>,
+    /// The deltas since `planned_s` was set, and their names.
+    deltas: usize,
+    names: usize,
+    /// The narrowest width that leaves the leader a reserve.
+    planned_s: u32,
     window: Option<Window>,
     /// The minimum lag of the window before.
     previous_lag_us: Option<u64>,
@@ -52,7 +59,8 @@ struct Window {
 
 impl Overload {
     /// Notes a new delta.
-    pub(super) fn count(&mut self, bytes: usize, interval_s: u32) {
+    pub(super) fn count(&mut self, bytes: usize, names: usize, interval_s: u32) {
+        (self.deltas, self.names) = (self.deltas + 1, self.names + names);
         self.window.iter_mut().for_each(|window| window.bytes += bytes as u64);
         self.inherited_s = self.inherited_s.max(interval_s);
     }
@@ -69,6 +77,21 @@ impl Overload {
 
     fn width_s(&self) -> u32 {
         self.order.map_or(self.inherited_s, |order| order.width_s).max(1)
+    }
+
+    /// Plans the width for so many workers, once a tenth have reported. Returns an order if it is above the one in force.
+    fn plan(&mut self, workers: usize, plan_us: u64) -> Option<IntervalWidth> {
+        if self.deltas <= workers / 10 {
+            return None;
+        }
+        let rows = workers * (limits::DELTA_COST_ROWS + take(&mut self.names) / take(&mut self.deltas));
+        let fits = |width_s: &u32| rows <= limits::ROWS_PER_S_MAX * *width_s as usize;
+        self.planned_s = limits::INTERVAL_WIDTHS_S.into_iter().find(fits).unwrap_or(INTERVAL_WIDTH_MAX_S);
+        (self.planned_s > self.width_s()).then(|| self.order(self.planned_s, plan_us))
+    }
+
+    fn order(&mut self, width_s: u32, plan_us: u64) -> IntervalWidth {
+        *self.order.insert(IntervalWidth { width_s, from_s: plan_us / SECOND_US + limits::INTERVAL_WIDTH_AHEAD_S })
     }
 
     /// Takes a sample of the lag. At the end of each window it returns the order that is in force.
@@ -89,7 +112,7 @@ impl Overload {
         let next_s = if backlog_us > LAG_MAX_US && is_heavy && !is_shrinking {
             widths_s.find(|wider_s| *wider_s > width_s)
         } else if self.calm_us >= (limits::NARROW_AFTER.as_micros() as u64) << self.relapses.min(6) {
-            widths_s.rfind(|narrower_s| *narrower_s < width_s)
+            widths_s.rfind(|narrower_s| (self.planned_s..width_s).contains(narrower_s))
         } else {
             None
         };
@@ -100,7 +123,7 @@ impl Overload {
         // Workers that joined since an earlier leader's order need one, too.
         let inherited_s = Some(width_s).filter(|width_s| *width_s > 1 && self.order.is_none());
         if let Some(width_s) = next_s.or(inherited_s) {
-            self.order = Some(IntervalWidth { width_s, from_s: plan_us / SECOND_US + limits::INTERVAL_WIDTH_AHEAD_S });
+            self.order(width_s, plan_us);
         }
         self.order
     }
@@ -133,7 +156,9 @@ impl Coordinator {
         until_s.sort_unstable();
         let Some(median_s) = until_s.get(until_s.len() / 2) else { return Vec::new() };
         let lag_us = plan_us.saturating_sub(median_s.saturating_mul(SECOND_US));
-        let Some(width) = overload.sample(lag_us, plan_us, now_us, self.settings.statistics_bytes_per_s) else {
+        let planned = overload.plan(run.live().count(), plan_us);
+        let Some(width) = overload.sample(lag_us, plan_us, now_us, self.settings.statistics_bytes_per_s).or(planned)
+        else {
             return Vec::new();
         };
         run.live().map(|(_, live)| to(&live.worker, ToWorker::IntervalWidth { run: run.id(), width })).collect()
@@ -156,7 +181,7 @@ mod tests {
         let mut changes = Vec::new();
         for second in 0..seconds {
             let (before_s, now_us) = (overload.width_s(), second * SECOND_US);
-            overload.count(bytes, 0);
+            overload.count(bytes, 0, 0);
             overload.sample((lag_s(second, before_s) * 1e6) as u64, now_us, now_us, RATE);
             changes.extend((overload.width_s() != before_s).then(|| (second, overload.width_s())));
         }
@@ -188,9 +213,26 @@ mod tests {
     }
 
     #[test]
+    fn many_workers_with_many_names_report_less_often_before_any_lag() {
+        let plan = |overload: &mut Overload, workers, names| {
+            (0..workers).for_each(|_| overload.count(1, names, 0));
+            overload.plan(workers, 0).map(|order| order.width_s)
+        };
+        let cells = [(100, 500), (1_000, 100), (1_000, 500), (2_000, 500), (10_000, 500)];
+        let widths_s = cells.map(|(workers, names)| plan(&mut Overload::default(), workers, names));
+        assert_eq!(widths_s, [None, None, Some(2), Some(5), Some(10)]);
+
+        for (workers_left, narrowed) in [(2_000, vec![]), (1_000, vec![(60, 2)])] {
+            let mut overload = Overload::default();
+            assert_eq!([2_000, workers_left].map(|workers| plan(&mut overload, workers, 500)), [Some(5), None]);
+            assert_eq!(changes(&mut overload, 300, 1_000, |_, _| 0.5), narrowed);
+        }
+    }
+
+    #[test]
     fn a_new_leader_takes_over_the_width_that_workers_use() {
         let mut overload = Overload::default();
-        overload.count(1, 5);
+        overload.count(1, 0, 5);
         assert_eq!(changes(&mut overload, 70, 1_000, |_, _| 0.5), [(60, 2)]);
     }
 }

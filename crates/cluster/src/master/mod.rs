@@ -190,7 +190,8 @@ impl<A> Master<A> {
             self.state.note(*index);
             return Ok(None);
         }
-        let Record { proposal, time_ms, request, command } = Record::from_bytes(record)?;
+        let Record { proposal, time_ms, request, command } =
+            self.proposals.take_batch(record).map_or_else(|| Record::from_bytes(record), Ok)?;
         let entry = Entry { index: *index, time_ms, request, command };
         let is_repeated = entry.request.as_ref().is_some_and(|request| self.has_answered(request));
         let applied = self.state.apply(&entry);
@@ -385,9 +386,8 @@ impl<A> Master<A> {
             self.answer(asker, Err(refused));
             return self.step(Input::Dropped { command }, now);
         }
-        let proposal = self.proposals.add(command.clone(), asker, now.mono_us);
-        let record = Record { proposal, time_ms: now.unix_ms, request, command };
-        self.actions.push(Action::Propose(proposal, record.to_bytes().into()));
+        let (proposal, record) = self.proposals.add(command, request, asker, now);
+        self.actions.push(Action::Propose(proposal, record));
     }
 
     fn give_up(&mut self, Waiting { command, asker, .. }: Waiting<A>, why: CommandError, now: Now) {

@@ -4,7 +4,11 @@ use std::collections::BTreeMap;
 
 use akrida_model::ids::ProposalId;
 use akrida_state::command::Command;
+use akrida_state::record::Record;
+use akrida_state::request::RequestKey;
+use bytes::Bytes;
 
+use crate::coordinator::Now;
 use crate::limits;
 
 /// Proposals of this life of a master, oldest first.
@@ -21,6 +25,8 @@ pub(super) struct Waiting<A> {
     /// Who wants to know what becomes of it.
     pub(super) asker: Option<A>,
     since_us: u64,
+    /// A batch of statistics as it was written.
+    batch: Option<(Bytes, Record)>,
 }
 
 impl<A> Proposals<A> {
@@ -29,12 +35,29 @@ impl<A> Proposals<A> {
         Self { next: ProposalId(seed), waiting: BTreeMap::new() }
     }
 
-    /// Takes note of a proposal.
-    pub(super) fn add(&mut self, command: Command, asker: Option<A>, now_us: u64) -> ProposalId {
+    /// Takes note of a proposal, and returns its record.
+    pub(super) fn add(
+        &mut self,
+        command: Command,
+        request: Option<RequestKey>,
+        asker: Option<A>,
+        now: Now,
+    ) -> (ProposalId, Bytes) {
         let id = self.next;
         self.next = ProposalId(id.0.wrapping_add(1));
-        self.waiting.insert(id, Waiting { command, asker, since_us: now_us });
-        id
+        let record = Record { proposal: id, time_ms: now.unix_ms, request, command: command.clone() };
+        let bytes = Bytes::from(record.to_bytes());
+        let batch = matches!(command, Command::MergeDeltas(_)).then(|| (bytes.clone(), record));
+        self.waiting.insert(id, Waiting { command, asker, since_us: now.mono_us, batch });
+        (id, bytes)
+    }
+
+    /// The batch that these bytes were written from, if it is the oldest proposal. It then need not be decoded.
+    pub(super) fn take_batch(&mut self, bytes: &[u8]) -> Option<Record> {
+        let oldest = self.waiting.values_mut().next()?;
+        let (_, record) = oldest.batch.take_if(|(written, _)| **written == *bytes)?;
+        debug_assert_eq!(Record::from_bytes(bytes).ok().as_ref(), Some(&record), "followers apply the same");
+        Some(record)
     }
 
     /// The proposal with this id, if it waits.

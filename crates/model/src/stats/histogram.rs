@@ -259,8 +259,14 @@ impl Histogram {
         }
         let mut previous = 0;
         for &(bucket, count) in self.buckets.iter() {
-            varint::write(&mut bytes, u64::from(bucket - previous));
-            varint::write(&mut bytes, count);
+            let distance = u64::from(bucket - previous);
+            // Nearly all buckets of a merged histogram are such.
+            if (distance | count) < 0x80 {
+                bytes.extend_from_slice(&[distance as u8, count as u8]);
+            } else {
+                varint::write(&mut bytes, distance);
+                varint::write(&mut bytes, count);
+            }
             previous = bucket;
         }
         bytes

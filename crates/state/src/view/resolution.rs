@@ -18,7 +18,7 @@ pub(super) fn notes(total: &Measurements) -> Vec<(Verdict, String)> {
     let widened = (interval_s > 1).then(|| {
         let percent = if total.resolution.interval_digits() == 1 { "6.3" } else { "0.8" };
         format!(
-            "the leader fell behind, so workers reported in intervals of up to {interval_s} s instead of 1 s, and \
+            "to relieve the leader, workers reported in intervals of up to {interval_s} s instead of 1 s, and \
              rounded their latencies up by less than {percent} %"
         )
     });

@@ -66,6 +66,12 @@ impl PackedEndpoints {
         &self.bytes
     }
 
+    /// The number of endpoints.
+    #[must_use]
+    pub fn name_count(&self) -> usize {
+        self.offsets.len() / 2
+    }
+
     /// The length of the longest name or method.
     #[must_use]
     pub fn longest_name_bytes(&self) -> usize {
@@ -85,13 +91,18 @@ impl PackedEndpoints {
     }
 }
 
-/// Adds up the endpoints of many deltas. `row_of` is called once for each name, in the order of first appearance.
-///
-/// It goes endpoint by endpoint, so that one set of counters stays in the cache.
-pub fn add_up<'a>(
+/// What many deltas have of one endpoint.
+#[derive(Debug)]
+pub struct PackedRow<'a> {
+    key: EndpointKey,
+    values: Vec<&'a [u8]>,
+}
+
+/// Sorts the endpoints of many deltas into rows. `row_of` is called once for each name, in the order of first appearance.
+pub fn sort_into_rows<'a>(
     deltas: impl IntoIterator<Item = &'a PackedEndpoints>,
     mut row_of: impl FnMut(EndpointKey) -> EndpointKey,
-) -> Endpoints {
+) -> Vec<PackedRow<'a>> {
     let mut rows: BTreeMap<EndpointKey, Vec<&[u8]>> = BTreeMap::new();
     for (key, mut values) in group_by_key(deltas) {
         let (name, method, kind) = read_key(&mut Cursor(key)).expect("the key was validated");
@@ -99,17 +110,31 @@ pub fn add_up<'a>(
         let row = row_of(EndpointKey { name, method, kind });
         rows.entry(row).or_default().append(&mut values);
     }
+    rows.into_iter().map(|(key, values)| PackedRow { key, values }).collect()
+}
+
+impl PackedRow<'_> {
+    /// The number of values to add up.
+    #[must_use]
+    pub fn value_count(&self) -> usize {
+        self.values.len()
+    }
+}
+
+/// Adds up each row, one after the other, so that one set of counters stays in the cache.
+#[must_use]
+pub fn add_up(rows: &[PackedRow<'_>]) -> Endpoints {
     let mut sum = EndpointSum::default();
-    let add_row = |(row, values): (EndpointKey, Vec<&[u8]>)| {
-        prefetch(&values);
+    let add_row = |PackedRow { key, values }: &PackedRow<'_>| {
+        prefetch(values);
         for value in values {
             let add = |at: usize, histogram: PackedHistogram<'_>| sum.histograms[at].add_packed(&histogram).ok();
             let (content_bytes, untimed) = read_value(&mut Cursor(value), add).expect("the value was validated");
             sum.add_counters(content_bytes, untimed.ok, untimed.failed);
         }
-        (row, sum.take())
+        (key.clone(), sum.take())
     };
-    rows.into_iter().map(add_row).collect()
+    rows.iter().map(add_row).collect()
 }
 
 /// Each value is in another delta's memory. Touching all of them first overlaps their cache misses.

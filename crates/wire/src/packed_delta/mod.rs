@@ -12,7 +12,7 @@ use bytes::Bytes;
 use super::FromWorker;
 use super::body::{BodyError, pack, unpack};
 use cursor::Cursor;
-pub use endpoints::{Endpoints, PackedEndpoints, add_up};
+pub use endpoints::{Endpoints, PackedEndpoints, PackedRow, add_up, sort_into_rows};
 
 const EMPTY_MAP: &[u8] = &[0x80];
 

@@ -51,7 +51,7 @@ proptest! {
             prop_assert_eq!(&FromWorker::from_body(&body)?, &message);
             prop_assert_eq!(message.into_body(), body);
         }
-        prop_assert_eq!(add_up(&all, |key| key), merged.endpoints);
+        prop_assert_eq!(add_up(&sort_into_rows(&all, |key| key)), merged.endpoints);
     }
 
     #[test]
@@ -66,7 +66,7 @@ proptest! {
             let read = FromWorker::from_body(&body.clone().into());
             prop_assert_eq!(read.is_ok(), unpack::<FromWorker>(&body).is_ok());
             if let Ok(FromWorker::PackedDelta(packed)) = read {
-                prop_assert!(!add_up([&packed.endpoints], |key| key).is_empty());
+                prop_assert!(!add_up(&sort_into_rows([&packed.endpoints], |key| key)).is_empty());
             }
             prop_assert!(FromWorker::from_body(&intact.slice(..at.index(intact.len()))).is_err());
         }

@@ -159,7 +159,7 @@ fn widened_intervals_are_noted_and_fail_neither_a_ramp_nor_a_rate() {
         leader.commit_all();
         from_s += width_s;
     }
-    let note = "the leader fell behind, so workers reported in intervals of up to 10 s instead of 1 s, and \
+    let note = "to relieve the leader, workers reported in intervals of up to 10 s instead of 1 s, and \
                 rounded their latencies up by less than 6.3 %";
     assert_eq!(leader.verdict(), (Verdict::Valid, note.to_owned()));
     let results = leader.run().threshold_results();
