@@ -35,7 +35,7 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
         other => kinds::for_file(other.options_mut().map_or(Path::new(""), |options| &options.scenario)),
     };
     let test = kind.create_test();
-    if first.options_mut().is_none_or(|options| options.contested.is_empty()) {
+    if first.options_mut().is_none_or(|options| options.locust.contested.is_empty()) {
         return Ok((first, test));
     }
     // Loading may fail.
@@ -45,8 +45,8 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
     let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
     let Some(options) = first.options_mut() else { return Ok((first, test)) };
     if let Some(unclaimed) = unclaimed.as_mut().and_then(Invocation::options_mut) {
-        options.locust_client = unclaimed.locust_client;
-        options.pinned_addresses.clone_from(&unclaimed.pinned_addresses);
+        options.locust.client = unclaimed.locust.client;
+        options.network.pinned_addresses.clone_from(&unclaimed.network.pinned_addresses);
     }
     let claimed = test.claim_options(options, purpose)?;
     Ok((cli::parse_with_claims(arguments, environment, &claimed)?, test))

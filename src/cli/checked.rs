@@ -8,7 +8,8 @@ use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
 use akrida_kind::option_problem::Problem;
 use akrida_kind::options::{
-    ClientCertificate, Console, ExpectedWorkers, Log, Outputs, ProjectOptions, RunOptions, StartMode, Tls,
+    ClientCertificate, Console, ExpectedWorkers, LocustOptions, Log, NetworkOptions, Outputs, ProjectOptions,
+    RunOptions, StartMode, Tls,
 };
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_model::class_change::ClassChange;
@@ -172,15 +173,20 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
     let load_flags = [("--users", load.users.is_some()), ("--spawn-rate", load.spawn_rate.is_some())];
     RunOptions {
         scenario,
-        python: selection.python.clone(),
+        locust: LocustOptions {
+            python: selection.python.clone(),
+            arguments: Vec::new(),
+            contested: Vec::new(),
+            unknown_keys: Vec::new(),
+            otel,
+            processes: processes(load.processes.unwrap_or(Processes::Count(NonZeroUsize::MIN)), environment),
+            client: connection.locust_client.unwrap_or_default(),
+        },
         project: ProjectOptions {
             directory: selection.project.clone(),
             installs_requirements: cluster.install_requirements,
             ..ProjectOptions::default()
         },
-        of_locustfile: Vec::new(),
-        contested: Vec::new(),
-        unknown_keys: Vec::new(),
         host: load.host.clone(),
         // Beside the web UI, whoever looks at it may end the run.
         params: RunParams {
@@ -192,21 +198,21 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         notices,
         outputs: Outputs { otlp, ..outputs(output) },
         console: Console { only_summary: output.only_summary, print_stats: output.print_stats },
-        otel,
         tags: selection.tags.clone(),
         exclude_tags: selection.exclude_tags.clone(),
         user_classes: selection.user_classes.clone(),
         class_changes,
         equal_weights: selection.equal_weights,
         processes: processes(load.processes.unwrap_or(Processes::Cores), environment),
-        locust_processes: processes(load.processes.unwrap_or(Processes::Count(NonZeroUsize::MIN)), environment),
         workers: ExpectedWorkers { count: cluster.expect_workers, max_wait: cluster.expect_workers_max_wait },
-        tls: tls(connection),
-        dns: connection.dns,
-        allowed_hosts: connection.allow_host.clone(),
-        pinned_addresses: connection.resolve.clone(),
-        unix_socket: connection.unix_socket.clone(),
-        locust_client: connection.locust_client.unwrap_or_default(),
+        network: NetworkOptions {
+            tls: tls(connection),
+            dns: connection.dns,
+            allowed_hosts: connection.allow_host.clone(),
+            pinned_addresses: connection.resolve.clone(),
+            unix_socket: connection.unix_socket.clone(),
+        },
+
         log: log(logging),
         request_log: capture.request_log(),
     }

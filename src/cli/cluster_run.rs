@@ -77,7 +77,10 @@ pub(super) fn parse(
         && akrida_locustfile::is_one(&options.scenario)
     {
         let texts = |words: Vec<OsString>| words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        options.contested.extend(own.extract_if(.., |words| CONTESTED.contains(&&*name_of(&words[0]))).map(texts));
+        options
+            .locust
+            .contested
+            .extend(own.extract_if(.., |words| CONTESTED.contains(&&*name_of(&words[0]))).map(texts));
     }
     match (cluster_run(own.concat(), environment), run) {
         (Ok(cluster), Ok(Invocation::Run(mut options))) => {

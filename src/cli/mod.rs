@@ -38,6 +38,7 @@ use akrida_api::MasterUrl;
 pub use akrida_cluster::exit::Exit;
 use akrida_config::ConfigFile;
 pub use akrida_kind::option_problem::{Origin, Problem};
+use akrida_kind::options::LocustOptions;
 pub use akrida_kind::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 pub use akrida_node::role::{MasterRole, WorkerRole};
 use clap::FromArgMatches;
@@ -246,13 +247,13 @@ fn parse_run(
     claims: Claims,
 ) -> Result<Invocation, CliError> {
     let mut worker = match parse_layers(arguments.clone(), environment, source, claims)? {
-        Invocation::Worker(worker) if !worker.options.contested.is_empty() => worker,
+        Invocation::Worker(worker) if !worker.options.locust.contested.is_empty() => worker,
         other => return Ok(other),
     };
     // A worker has no locustfile to ask before a run: it takes contested options, and offers them to its processes, too.
     match parse_layers(arguments, environment, source, Claims::Known(&[])) {
         Ok(Invocation::Worker(mut taken)) => {
-            taken.options.contested = worker.options.contested;
+            taken.options.locust.contested = worker.options.locust.contested;
             Ok(Invocation::Worker(taken))
         }
         Err(error) if starts_locust(&worker.options, worker.listen.as_deref()) => {
@@ -329,7 +330,7 @@ fn with_those_of_locustfile(options: RunOptions, of_locustfile: OfLocustfile, ro
         notices.extend(of_locustfile.notices_of_worker(starts_locust));
     }
     let OfLocustfile { arguments, contested, unknown_keys } = of_locustfile;
-    RunOptions { of_locustfile: arguments, contested, unknown_keys, notices, ..options }
+    RunOptions { locust: LocustOptions { arguments, contested, unknown_keys, ..options.locust }, notices, ..options }
 }
 
 /// What the process is. Questions about a scenario are answered by any.

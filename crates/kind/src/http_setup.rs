@@ -15,10 +15,10 @@ use akrida_users::steps::program::Program;
 use anyhow::{Context, anyhow, bail, ensure};
 use url::Url;
 
-use crate::options::RunOptions;
+use crate::options::NetworkOptions;
 
 /// Refuses a scenario with requests that cannot be sent, builds the TLS settings and looks up the hosts.
-pub async fn http_options(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<HttpOptions> {
+pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyhow::Result<HttpOptions> {
     let scenario = &*scenario.with_hook_classes();
     let problems = Program::problems(scenario);
     if !problems.is_empty() {
@@ -49,7 +49,7 @@ pub async fn http_options(scenario: &Scenario, options: &RunOptions) -> anyhow::
 
 /// The names to connect to that are known before the run. Where there is a proxy that is its own, for it resolves the
 /// others.
-fn names(scenario: &Scenario, options: &RunOptions) -> BTreeSet<String> {
+fn names(scenario: &Scenario, options: &NetworkOptions) -> BTreeSet<String> {
     let server = |class: &UserClass| match &class.connection.proxy {
         Some(proxy) => Some((proxy.host.to_string(), Some(proxy.port))),
         None => {
@@ -67,7 +67,7 @@ fn names(scenario: &Scenario, options: &RunOptions) -> BTreeSet<String> {
 }
 
 /// Refuses Unix sockets that are missing, and those that a scenario names where hosts are restricted.
-fn check_unix_sockets(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+fn check_unix_sockets(scenario: &Scenario, options: &NetworkOptions) -> anyhow::Result<()> {
     for rules in scenario.classes.iter().map(|class| &class.connection) {
         let Some(path) = options.unix_socket.as_deref().or(rules.unix_socket.as_deref()) else { continue };
         // First, so that a scenario does not learn which files a restricted worker has.

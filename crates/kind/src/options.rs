@@ -28,18 +28,11 @@ pub struct RunOptions {
     /// The scenario file, as it was named, or the name of the program that brings its own users. Empty for masters and
     /// workers that name none.
     pub scenario: PathBuf,
-    /// The Python that runs a locustfile, or its virtual environment, if one is named.
-    pub python: Option<PathBuf>,
+    /// What only locustfiles take.
+    pub locust: LocustOptions,
     /// What is sent with a locustfile, and what a worker does with it.
     pub project: ProjectOptions,
-    /// Options that only the locustfile knows, with their values.
-    pub of_locustfile: Vec<String>,
-    /// Options that Akrida gained after 0.1.0, each with its words: they are the locustfile's if it defines them. Only a
-    /// worker still has any once it runs; it offers them to its Locust processes.
-    pub contested: Vec<Vec<String>>,
 
-    /// What is wrong with the keys of files among its options if the locustfile does not know them either.
-    pub unknown_keys: Vec<Problem>,
     /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own
     /// users.
     pub host: Option<String>,
@@ -55,8 +48,6 @@ pub struct RunOptions {
     pub outputs: Outputs,
     /// What is printed while the run lasts.
     pub console: Console,
-    /// Whether the Locust processes of a locustfile use OpenTelemetry.
-    pub otel: bool,
     /// Run only tasks with one of these tags; all if there are none.
     pub tags: Vec<String>,
     /// Leave out tasks with one of these tags.
@@ -69,22 +60,10 @@ pub struct RunOptions {
     pub equal_weights: bool,
     /// The number of arbiters that run users.
     pub processes: NonZeroUsize,
-    /// The number of Locust processes that run the users of a locustfile.
-    pub locust_processes: NonZeroUsize,
     /// The workers that a run waits for. A master has that in its configuration too.
     pub workers: ExpectedWorkers,
-    /// How certificates are judged and shown.
-    pub tls: Tls,
-    /// When names are resolved, if not as the scenario says.
-    pub dns: Option<DnsPolicy>,
-    /// The hosts that requests may go to; any if there are none.
-    pub allowed_hosts: Vec<AllowedHost>,
-    /// Servers whose addresses are given.
-    pub pinned_addresses: Vec<PinnedAddresses>,
-    /// The Unix socket that every connection goes to, if not as the scenario says.
-    pub unix_socket: Option<Arc<str>>,
-    /// Who sends the requests of a locustfile's `self.client`.
-    pub locust_client: LocustClient,
+    /// How this process connects to targets.
+    pub network: NetworkOptions,
     /// What is logged.
     pub log: Log,
     /// The file to which this process appends a line for each of these requests.
@@ -118,6 +97,41 @@ impl RunOptions {
         });
         Ok(CaptureOptions { no_samples: self.params.no_samples, request_log: request_log.transpose()? })
     }
+}
+
+/// What only locustfiles take.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LocustOptions {
+    /// The Python that runs a locustfile, or its virtual environment, if one is named.
+    pub python: Option<PathBuf>,
+    /// Options that only the locustfile knows, with their values.
+    pub arguments: Vec<String>,
+    /// Options that Akrida gained after 0.1.0, each with its words: they are the locustfile's if it defines them. Only a
+    /// worker still has any once it runs; it offers them to its Locust processes.
+    pub contested: Vec<Vec<String>>,
+    /// What is wrong with the keys of files among its options if the locustfile does not know them either.
+    pub unknown_keys: Vec<Problem>,
+    /// Whether the Locust processes of a locustfile use OpenTelemetry.
+    pub otel: bool,
+    /// The number of Locust processes that run the users of a locustfile.
+    pub processes: NonZeroUsize,
+    /// Who sends the requests of a locustfile's `self.client`.
+    pub client: LocustClient,
+}
+
+/// How this process connects to targets.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct NetworkOptions {
+    /// How certificates are judged and shown.
+    pub tls: Tls,
+    /// When names are resolved, if not as the scenario says.
+    pub dns: Option<DnsPolicy>,
+    /// The hosts that requests may go to; any if there are none.
+    pub allowed_hosts: Vec<AllowedHost>,
+    /// Servers whose addresses are given.
+    pub pinned_addresses: Vec<PinnedAddresses>,
+    /// The Unix socket that every connection goes to, if not as the scenario says.
+    pub unix_socket: Option<Arc<str>>,
 }
 
 /// How the program behaves around the run.

@@ -22,12 +22,12 @@ const ONLY_CLIENT_IS_COVERED: &str = "--allow-host covers only self.client of Ht
 /// How `self.client` sends in the processes that are started with these options.
 #[must_use]
 pub(crate) fn options_of(options: &RunOptions) -> ClientOptions {
-    let allowed = &options.allowed_hosts;
+    let allowed = &options.network.allowed_hosts;
     ClientOptions {
-        is_stock: options.locust_client == LocustClient::Stock,
+        is_stock: options.locust.client == LocustClient::Stock,
         allowed: (!allowed.is_empty()).then(|| allowed.clone().into()),
-        dns: options.dns,
-        pinned: options.pinned_addresses.as_slice().into(),
+        dns: options.network.dns,
+        pinned: options.network.pinned_addresses.as_slice().into(),
     }
 }
 
@@ -37,10 +37,10 @@ pub(crate) fn options_of(options: &RunOptions) -> ClientOptions {
 /// If the host of a user class is not allowed, or requests are meant for a Unix socket.
 pub(crate) fn check_destinations(scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
     ensure!(
-        options.unix_socket.is_none(),
+        options.network.unix_socket.is_none(),
         "--unix-socket is for scenario files and users in Rust, not for locustfiles"
     );
-    check_hosts(scenario, &options.allowed_hosts)
+    check_hosts(scenario, &options.network.allowed_hosts)
 }
 
 fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<()> {
@@ -67,7 +67,7 @@ pub(crate) fn restrict(
     options: &RunOptions,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     check_destinations(scenario, options)?;
-    Ok(if options.allowed_hosts.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
+    Ok(if options.network.allowed_hosts.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
 }
 
 #[derive(Debug)]

@@ -82,7 +82,7 @@ fn bundle(outline: &Outline, options: &RunOptions) -> anyhow::Result<Bundle> {
         files.iter().map(|file| file.contents.len()).sum::<usize>() <= akrida_kind::bundle_file::INLINE_FILES_BYTES_MAX;
     let can_be_sent = fits && files::are_distinct(&files);
     let files = files.into_iter().filter(|_| can_be_sent);
-    let sent = Outline { uses_stock_client: options.locust_client == LocustClient::Stock, ..outline.clone() };
+    let sent = Outline { uses_stock_client: options.locust.client == LocustClient::Stock, ..outline.clone() };
     Ok(Bundle {
         name: options.scenario.display().to_string().into(),
         kind: BundleKind::Locustfile,

@@ -37,21 +37,21 @@ pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Con
     let console = console(options);
     let shares_stdout = purpose == Purpose::Debug || (console.shares_stdout && purpose != Purpose::Inspect);
     let request = LoadRequest {
-        python: SearchPaths::of_process(options.python.clone()).python(),
+        python: SearchPaths::of_process(options.locust.python.clone()).python(),
         file: options.scenario.clone(),
         role: role(options, purpose),
         is_headless: options.mode == StartMode::Headless || purpose == Purpose::Debug,
-        otel: options.otel && purpose == Purpose::RunHere,
+        otel: options.locust.otel && purpose == Purpose::RunHere,
         console: Console { shares_stdout, ..console },
         client: client::options_of(options),
         inits_at_once: inits_at_once(purpose),
         outline: OutlineRequest {
-            arguments: Some(options.of_locustfile.clone()),
-            contested: options.contested.clone(),
+            arguments: Some(options.locust.arguments.clone()),
+            contested: options.locust.contested.clone(),
             ..questions::build_request(&options.params, &options.selection())
         },
     };
-    with_classes(request).map_err(|error| with_places(&error, &options.unknown_keys))
+    with_classes(request).map_err(|error| with_places(&error, &options.locust.unknown_keys))
 }
 
 fn with_classes(request: LoadRequest) -> anyhow::Result<Controller> {
@@ -64,7 +64,7 @@ fn with_classes(request: LoadRequest) -> anyhow::Result<Controller> {
 pub(super) fn role(options: &RunOptions, purpose: Purpose) -> Role {
     match purpose {
         Purpose::Inspect | Purpose::Debug => Role::Local,
-        Purpose::RunHere if options.locust_processes.get() == 1 => Role::Local,
+        Purpose::RunHere if options.locust.processes.get() == 1 => Role::Local,
         Purpose::RunHere | Purpose::Host | Purpose::Standby => Role::Master,
     }
 }

@@ -105,7 +105,7 @@ fn of_params(params: &RunParams) -> BTreeMap<String, Value> {
 
 /// Options that Akrida carries out itself. Code may read them all the same.
 fn of_program(options: &RunOptions) -> BTreeMap<String, Value> {
-    let (outputs, processes) = (&options.outputs, options.locust_processes.get());
+    let (outputs, processes) = (&options.outputs, options.locust.processes.get());
     let path = |path: &Option<std::path::PathBuf>| json!(path.as_deref().map(|path| path.to_string_lossy()));
     let autoquit = match options.mode {
         StartMode::Autostart { autoquit: Some(delay) } => json!(delay.as_secs()),

@@ -23,7 +23,7 @@ use crate::{classes, client, files, is_one, is_sent, loading, outline_in, settin
 
 impl UserSource for Locustfile {
     fn cores_max(&self, options: &RunOptions) -> Option<u32> {
-        Some(options.locust_processes.get() as u32)
+        Some(options.locust.processes.get() as u32)
     }
 
     fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
@@ -49,7 +49,7 @@ impl Locustfile {
         selection: &BundleSelection,
         workspace: Option<&Workspace>,
     ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
-        let python = SearchPaths::of_process(options.python.clone()).python().context("no Python was found")?;
+        let python = SearchPaths::of_process(options.locust.python.clone()).python().context("no Python was found")?;
         let mut arguments = Vec::new();
         for (option, tags) in [("--tags", &selection.tags), ("--exclude-tags", &selection.exclude_tags)] {
             if let Some(tag) = tags.iter().find(|tag| tag.starts_with('-')) {
@@ -61,26 +61,26 @@ impl Locustfile {
             }
         }
         arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
-        arguments.extend(options.otel.then(|| "--otel".into()));
+        arguments.extend(options.locust.otel.then(|| "--otel".into()));
         let mut launch = Launch {
             client: client::options_of(options),
             stock_arguments: arguments,
             arguments: outline.arguments.clone(),
-            own_arguments: options.of_locustfile.clone(),
+            own_arguments: options.locust.arguments.clone(),
             // Only a process that has loaded the file itself is the master of its workers.
             options: if self.is_loaded_here() {
                 settings::of_forked_worker(options, selection)
             } else {
                 Default::default()
             },
-            contested: options.contested.clone(),
+            contested: options.locust.contested.clone(),
             ..Launch::new(python, options.scenario.clone(), loading::console(options))
         };
         launch.client.is_stock |= outline.uses_stock_client;
         if let Some(workspace) = workspace {
             workspace.apply(&mut launch)?;
         }
-        let processes = Processes::Own { launch: Box::new(launch), count: options.locust_processes.get() };
+        let processes = Processes::Own { launch: Box::new(launch), count: options.locust.processes.get() };
         Ok(Arc::new(create_runner(processes, outline, selection)))
     }
 }
@@ -103,8 +103,8 @@ pub async fn open_bridge(address: &str, options: &RunOptions) -> anyhow::Result<
     let bridge = external_runner::listen(address, files).await;
     let bridge = bridge.with_context(|| TransientError::new(format!("{address} cannot be bound")))?;
     let ignored = [
-        ("--allow-host", !options.allowed_hosts.is_empty(), "make their own connections"),
-        ("--resolve", !options.pinned_addresses.is_empty(), "make their own connections"),
+        ("--allow-host", !options.network.allowed_hosts.is_empty(), "make their own connections"),
+        ("--resolve", !options.network.pinned_addresses.is_empty(), "make their own connections"),
         ("--request-log", options.request_log.is_some(), "report no single requests"),
     ];
     for (flag, _, reason) in ignored.iter().filter(|(_, is_given, _)| *is_given) {
@@ -124,7 +124,8 @@ impl UserSource for BridgeWorker {
         let tags = [("tags", &selection.tags), ("exclude_tags", &selection.exclude_tags)];
         let tags = tags.into_iter().filter(|(_, tags)| !tags.is_empty());
         runner.options.extend(tags.map(|(name, tags)| (name.to_owned(), tags.clone().into())));
-        let options = RunOptions { allowed_hosts: Vec::new(), ..run.options.clone() };
+        let mut options = run.options.clone();
+        options.network.allowed_hosts.clear();
         prepare_users(run, &options, Arc::new(runner), self.served.as_ref())
     }
 }

@@ -69,7 +69,7 @@ async fn run_scenario(
     let engine = EngineOptions {
         http: match external_runner {
             Some(_) => HttpOptions::default(),
-            None => http_setup::http_options(scenario, options).await?,
+            None => http_setup::http_options(scenario, &options.network).await?,
         },
         external_runner,
         scenario: Some(Arc::clone(scenario)),

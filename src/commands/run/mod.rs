@@ -237,14 +237,14 @@ pub(super) fn exit_of(error: &ClientError) -> Exit {
 /// Options that are the workers' own.
 fn no_effect(options: &RunOptions, has_runtime: bool) -> Vec<String> {
     let given = [
-        ("--dns", options.dns.is_some() && has_runtime),
-        ("--insecure", options.tls.insecure),
-        ("--cacert", options.tls.ca.is_some()),
-        ("--client-cert", options.tls.client.is_some()),
-        ("--allow-host", !options.allowed_hosts.is_empty()),
-        ("--resolve", !options.pinned_addresses.is_empty()),
-        ("--unix-socket", options.unix_socket.is_some()),
-        ("--otel", options.otel),
+        ("--dns", options.network.dns.is_some() && has_runtime),
+        ("--insecure", options.network.tls.insecure),
+        ("--cacert", options.network.tls.ca.is_some()),
+        ("--client-cert", options.network.tls.client.is_some()),
+        ("--allow-host", !options.network.allowed_hosts.is_empty()),
+        ("--resolve", !options.network.pinned_addresses.is_empty()),
+        ("--unix-socket", options.network.unix_socket.is_some()),
+        ("--otel", options.locust.otel),
         ("--install-requirements", options.project.installs_requirements),
     ];
     let given = given.into_iter().filter(|(_, given)| *given);
@@ -253,5 +253,5 @@ fn no_effect(options: &RunOptions, has_runtime: bool) -> Vec<String> {
     let dns = "--dns has no effect: give the scenario `connection: { dns: ... }`, or each worker this option";
     let project = options.project.directory.as_ref().filter(|_| !has_runtime);
     let project = project.map(|_| "--project has no effect: it is for locustfiles".to_owned());
-    of_workers.chain(options.dns.filter(|_| !has_runtime).map(|_| dns.to_owned())).chain(project).collect()
+    of_workers.chain(options.network.dns.filter(|_| !has_runtime).map(|_| dns.to_owned())).chain(project).collect()
 }

@@ -125,7 +125,7 @@ fn in_file(option: &OptionSpec, key: &str, line: &str) -> Result<Invocation, Cli
 /// A worker also offers its newer options to the locustfile, unless they come from Akrida's own variables.
 fn own_part(mut invocation: Invocation) -> Invocation {
     if let Invocation::Worker(role) = &mut invocation {
-        role.options.contested.clear();
+        role.options.locust.contested.clear();
     }
     invocation
 }

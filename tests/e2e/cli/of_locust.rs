@@ -9,12 +9,14 @@ fn opentelemetry_is_for_locust_processes_that_are_started_here() {
     let on_host = || Surroundings::with_scenario().variable("LOCUST_ENABLE_OPENTELEMETRY", "true");
     let why = "it applies only to Locust processes, and none are started here";
     let of_scenario = on_host().run(&["--headless"]);
-    assert_eq!((of_scenario.otel, of_scenario.notices), (false, vec![format!("--otel has no effect: {why}")]));
+    assert_eq!((of_scenario.locust.otel, of_scenario.notices), (false, vec![format!("--otel has no effect: {why}")]));
     assert_eq!(Surroundings::with_scenario().problems(&["--otel"]), [format!("--otel: {why}")]);
-    assert!(on_host().run(&["-f", "l.py"]).otel && Surroundings::empty().run(&["-f", "l.py", "--otel"]).otel);
-    assert!(on_host().worker(&["--worker", "-f", "-"]).options.otel);
+    assert!(
+        on_host().run(&["-f", "l.py"]).locust.otel && Surroundings::empty().run(&["-f", "l.py", "--otel"]).locust.otel
+    );
+    assert!(on_host().worker(&["--worker", "-f", "-"]).options.locust.otel);
     for elsewhere in [&["--master", "-f", "l.py"][..], &["--master"]] {
-        assert!(!Surroundings::empty().master(&[elsewhere, &["--otel"]].concat()).options.otel, "{elsewhere:?}");
+        assert!(!Surroundings::empty().master(&[elsewhere, &["--otel"]].concat()).options.locust.otel, "{elsewhere:?}");
     }
 }
 

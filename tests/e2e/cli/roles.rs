@@ -245,7 +245,7 @@ fn a_worker_keeps_the_options_of_its_locustfile() {
     let surroundings = Surroundings::empty().file("here/locust.conf", "region = eu\n");
     for file in ["l.py", "-"] {
         let options = surroundings.worker(&["--worker", "-f", file, "--shard", "east", "--processes=1", "-k3"]).options;
-        assert_eq!(options.of_locustfile, ["--region=eu", "--shard", "east", "-k3"]);
+        assert_eq!(options.locust.arguments, ["--region=eu", "--shard", "east", "-k3"]);
         assert_eq!((options.scenario.to_str(), options.notices), (Some(file), Vec::new()));
     }
     let bridge = Surroundings::empty().worker(&["bridge", "-f", "l.py", "--shard", "east"]);

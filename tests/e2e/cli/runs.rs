@@ -8,6 +8,7 @@ use akrida::cli::flags::logging::LogLevel;
 use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, ProjectOptions, Tls};
 use akrida::cli::{ExpectedWorkers, Invocation, RunOptions, StartMode};
 use akrida_api::RunParams;
+use akrida_kind::options::{LocustOptions, NetworkOptions};
 use akrida_state::verdict::evaluate;
 use akrida_state::view::{RunView, validity};
 
@@ -17,11 +18,16 @@ use super::surroundings::Surroundings;
 fn defaults_are_those_of_locust() {
     let expected = RunOptions {
         scenario: PathBuf::from("akrida.yml"),
-        python: None,
+        locust: LocustOptions {
+            python: None,
+            arguments: Vec::new(),
+            contested: Vec::new(),
+            unknown_keys: Vec::new(),
+            otel: false,
+            processes: NonZeroUsize::MIN,
+            client: akrida_kind::options::LocustClient::Native,
+        },
         project: ProjectOptions::default(),
-        of_locustfile: Vec::new(),
-        contested: Vec::new(),
-        unknown_keys: Vec::new(),
         host: None,
         params: RunParams {
             users: 1,
@@ -46,21 +52,21 @@ fn defaults_are_those_of_locust() {
         notices: Vec::new(),
         outputs: Outputs::default(),
         console: Console { only_summary: false, print_stats: false },
-        otel: false,
         tags: Vec::new(),
         exclude_tags: Vec::new(),
         user_classes: Vec::new(),
         class_changes: Vec::new(),
         equal_weights: false,
         processes: NonZeroUsize::new(2).unwrap(),
-        locust_processes: NonZeroUsize::MIN,
         workers: ExpectedWorkers::default(),
-        tls: Tls { insecure: false, ca: None, client: None },
-        dns: None,
-        allowed_hosts: Vec::new(),
-        pinned_addresses: Vec::new(),
-        unix_socket: None,
-        locust_client: akrida_kind::options::LocustClient::Native,
+        network: NetworkOptions {
+            tls: Tls { insecure: false, ca: None, client: None },
+            dns: None,
+            allowed_hosts: Vec::new(),
+            pinned_addresses: Vec::new(),
+            unix_socket: None,
+        },
+
         log: Log::default(),
         request_log: None,
     };
@@ -134,7 +140,7 @@ fn a_whole_command_line() {
     assert_eq!(run.processes.get(), 2);
     assert_eq!(run.log.config.level, LogLevel::Debug);
     let client = ClientCertificate { certificate: "c.pem".into(), key: "k.pem".into() };
-    assert_eq!(run.tls, Tls { insecure: true, ca: None, client: Some(client) });
+    assert_eq!(run.network.tls, Tls { insecure: true, ca: None, client: Some(client) });
     assert_eq!(run.user_classes, ["Visitor", "Buyer"]);
     assert!(run.notices.is_empty());
 }
@@ -206,14 +212,14 @@ fn how_a_run_ends() {
 fn options_that_only_a_locustfile_knows_are_set_aside() {
     let arguments = ["-f", "l.py", "--title", "a", "-u", "5", "--quick", "--depth=2", "--", "Visitor"];
     let run = Surroundings::empty().run(&arguments);
-    assert_eq!(run.of_locustfile, ["--title", "a", "--quick", "--depth=2"]);
+    assert_eq!(run.locust.arguments, ["--title", "a", "--quick", "--depth=2"]);
     assert_eq!((run.params.users, run.user_classes), (5, vec!["Visitor".to_owned()]));
     // Only Locust knows which of these words are values, and which are user classes.
     let run = Surroundings::empty().run(&["-f", "l.py", "--ids", "1", "-2", "3", "-u", "5", "--quick", "Visitor"]);
-    assert_eq!(run.of_locustfile, ["--ids", "1", "-2", "3", "--quick", "Visitor"]);
+    assert_eq!(run.locust.arguments, ["--ids", "1", "-2", "3", "--quick", "Visitor"]);
     assert_eq!((run.params.users, run.user_classes), (5, Vec::new()));
     let run = Surroundings::empty().run(&["-f", "l.py", "--data-dir", "a", "--", "Visitor", "--data-dir", "b"]);
-    assert_eq!(run.of_locustfile, ["--data-dir", "b"]);
+    assert_eq!(run.locust.arguments, ["--data-dir", "b"]);
     assert_eq!(run.user_classes, ["Visitor"]);
 }
 
@@ -221,7 +227,7 @@ fn options_that_only_a_locustfile_knows_are_set_aside() {
 fn short_options_of_a_locustfile_are_set_aside() {
     let run =
         Surroundings::empty().run(&["-m", "small", "-fl.py", "-u5", "-mlarge", "-r", "2", "-i", "-5", "-vv", "-é"]);
-    assert_eq!(run.of_locustfile, ["-m", "small", "-mlarge", "-i", "-5", "-vv", "-é"]);
+    assert_eq!(run.locust.arguments, ["-m", "small", "-mlarge", "-i", "-5", "-vv", "-é"]);
     assert_eq!((run.params.users, run.params.spawn_rate_per_s), (5, 2.0));
     let problems = Surroundings::with_scenario().problems(&["-m", "small"]);
     assert!(matches!(&problems[..], [one] if one.starts_with("unknown option -m")), "{problems:?}");
@@ -232,8 +238,8 @@ fn an_option_that_a_locustfile_claims_is_not_akridas_in_any_layer() {
     let surroundings = Surroundings::empty().file("here/locust.conf", "users = many\nspawn-rate = 4\n");
     let arguments = ["-f", "l.py", "--headless", "--users", "all", "-u", "3"];
     let Ok(Invocation::Run(run)) = surroundings.parse_with_claims(&arguments, &["--users"]) else { panic!("no run") };
-    assert_eq!(run.of_locustfile, ["--users=many", "--users", "all"]);
-    assert_eq!((run.params.users, run.params.spawn_rate_per_s, run.contested.len()), (3, 4.0, 0));
+    assert_eq!(run.locust.arguments, ["--users=many", "--users", "all"]);
+    assert_eq!((run.params.users, run.params.spawn_rate_per_s, run.locust.contested.len()), (3, 4.0, 0));
     let unclaimed = surroundings.parse_with_claims(&arguments, &[]).expect_err("not a number");
     assert!(unclaimed.text().contains("locust.conf:1: users: "), "{unclaimed}");
 }
@@ -241,11 +247,11 @@ fn an_option_that_a_locustfile_claims_is_not_akridas_in_any_layer() {
 #[test]
 fn a_locustfile_gets_its_options_whoever_names_it() {
     let named = Surroundings::empty().variable("LOCUST_LOCUSTFILE", "l.py");
-    assert_eq!(named.run(&["--title", "a"]).of_locustfile, ["--title", "a"]);
+    assert_eq!(named.run(&["--title", "a"]).locust.arguments, ["--title", "a"]);
     assert!(named.problems(&["-f", "a.yml", "--title", "a"])[0].starts_with("unknown option --title"));
     let settings = "locustfile = l.py\nusers = 5\ntitle = a b\nids = [1, 2]\n";
     let run = Surroundings::empty().file("here/locust.conf", settings).run(&["--title=c"]);
-    assert_eq!(run.of_locustfile, ["--title=a b", "--ids", "1", "2", "--title=c"]);
+    assert_eq!(run.locust.arguments, ["--title=a b", "--ids", "1", "2", "--title=c"]);
     assert_eq!(run.params.users, 5);
 }
 
@@ -260,9 +266,9 @@ fn users_of_a_locustfile_take_any_text_for_a_host() {
 fn a_locustfile_runs_in_one_process_unless_more_are_asked_for() {
     let processes = |arguments: &[&str]| {
         let run = Surroundings::empty().run(&[&["-f", "l.py", "--headless"][..], arguments].concat());
-        (run.locust_processes.get(), run.notices.iter().any(|notice| notice.contains("--processes -1")))
+        (run.locust.processes.get(), run.notices.iter().any(|notice| notice.contains("--processes -1")))
     };
     assert_eq!([processes(&[]), processes(&["--processes", "-1"])], [(1, true), (2, false)]);
     let worker = Surroundings::empty().worker(&["--worker", "-f", "-"]);
-    assert_eq!((worker.options.processes.get(), worker.options.locust_processes.get()), (2, 1));
+    assert_eq!((worker.options.processes.get(), worker.options.locust.processes.get()), (2, 1));
 }

@@ -40,7 +40,8 @@ pub(crate) fn receive(options: &RunOptions, bundle: &Bundle, read_large: &ReadLa
     };
     match options.project.data_dir.as_ref().filter(|_| options.project.installs_requirements) {
         Some(data_dir) => {
-            let python = SearchPaths::of_process(options.python.clone()).python().context("no Python was found")?;
+            let python =
+                SearchPaths::of_process(options.locust.python.clone()).python().context("no Python was found")?;
             let (cache, deadline) =
                 (std::path::absolute(data_dir)?.join("environments"), Instant::now() + INSTALL_WAIT);
             let name = requirements.name();

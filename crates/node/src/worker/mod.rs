@@ -173,7 +173,9 @@ fn prepare(
     let Users { scenario, external_runner, warnings } = source.prepare(&run)?;
     let http = match external_runner {
         Some(_) => HttpOptions::default(),
-        None => HttpOptions { kept, ..Handle::current().block_on(http_setup::http_options(&scenario, options))? },
+        None => {
+            HttpOptions { kept, ..Handle::current().block_on(http_setup::http_options(&scenario, &options.network))? }
+        }
     };
     Ok(Prepared { scenario, http, external_runner, warnings })
 }

@@ -48,7 +48,7 @@ fn a_file_claims_only_the_contested_options_that_it_adds_and_is_not_loaded_again
     let mut invocation = cli::parse(arguments, &Environment::of_process()).unwrap();
     let options = invocation.options_mut().unwrap();
     let contested = ["--model=small", "--other a", "-i5", "--host b"];
-    options.contested = contested.map(|option| option.split(' ').map(str::to_owned).collect()).into();
+    options.locust.contested = contested.map(|option| option.split(' ').map(str::to_owned).collect()).into();
     let test = kinds::for_file(&file).create_test();
     let claimed = test.claim_options(options, Purpose::Inspect).unwrap();
     assert_eq!(claimed, ["--model", "-i"]);
