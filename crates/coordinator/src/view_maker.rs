@@ -1,7 +1,7 @@
 //! Makes views of the run, on a thread of its own: with many endpoints that takes longer than anybody should wait for the
 //! coordinator.
 
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Weak};
 use std::thread;
 
@@ -12,10 +12,13 @@ use tokio::sync::watch;
 
 use super::published::{PlacedView, PlacedViewReceiver, ViewReceiver};
 
+/// While a view is made, only a change of phase asks for another. Beyond so many, the coordinator waits for it.
+const REQUESTS_MAX: usize = 64;
+
 /// Has views made, in the order of the log. The thread ends with it, once it has made the last one.
 #[derive(Debug)]
 pub(super) struct ViewMaker {
-    wanted: Sender<ViewRequest>,
+    wanted: SyncSender<ViewRequest>,
     made: PlacedViewReceiver,
     last: LogIndex,
 }
@@ -29,7 +32,7 @@ struct ViewRequest {
 impl ViewMaker {
     /// Starts the thread; the views appear in what this returns.
     pub(super) fn start() -> (Self, ViewReceiver, PlacedViewReceiver) {
-        let (wanted, asked) = channel();
+        let (wanted, asked) = sync_channel(REQUESTS_MAX);
         let (views, views_receiver) = watch::channel(None);
         let (placed_views, made) = watch::channel(PlacedView::default());
         thread::spawn(move || make_all(&asked, &views, &placed_views));
