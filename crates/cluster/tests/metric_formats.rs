@@ -1,7 +1,6 @@
 //! Custom metrics keep their bytes.
 
 use akrida_criteria::threshold::parse::{Options, parse};
-use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 use akrida_wire::body::unpack;
 

@@ -2,4 +2,5 @@
 
 pub mod actor;
 pub mod hook;
+mod task_loop;
 pub mod watched;

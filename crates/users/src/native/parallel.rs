@@ -11,8 +11,8 @@ use super::error::{TaskError, TaskResult};
 use super::http::HttpRequest;
 use super::response::Response;
 use crate::protocols::parallel::Batch;
+use crate::protocols::recording::Answer;
 use crate::runner::Flow;
-use crate::steps::request::Answer;
 
 impl UserContext {
     /// Sends requests at once, with at most `concurrency` (1 to 100) in flight. Each is checked and recorded as by

@@ -2,21 +2,16 @@
 
 use std::borrow::Cow;
 use std::future::poll_fn;
-use std::sync::Arc;
 use std::task::Poll;
 
 use akrida_http::client::Client;
 use akrida_http::request::Outgoing;
 use akrida_model::stats::recorder::EndpointId;
-use akrida_scenario::model::Parallel;
 use futures_util::future::LocalBoxFuture;
-use minijinja::Value;
 
 use super::in_flight::{InFlight, Start};
+use super::recording::Answer;
 use crate::runner::{Flow, Runner};
-use crate::steps::program::Compiler;
-use crate::steps::request::Answer;
-use crate::steps::request_program::RequestProgram;
 
 /// Requests that are known by their indexes. Whatever is recorded in a call takes on the lag of that request.
 pub(crate) trait Batch {
@@ -30,8 +25,8 @@ pub(crate) trait Batch {
 /// A request of a batch that is yet to be recorded.
 #[derive(Clone, Copy)]
 pub(crate) struct Queued {
-    index: usize,
-    lag_us: Option<u64>,
+    pub(crate) index: usize,
+    pub(crate) lag_us: Option<u64>,
 }
 
 /// One of a user's clients.
@@ -124,7 +119,7 @@ impl Runner {
         Lane::Busy(queued, Box::pin(send))
     }
 
-    fn with_lag<T>(&mut self, queued: Queued, record: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn with_lag<T>(&mut self, queued: Queued, record: impl FnOnce(&mut Self) -> T) -> T {
         self.put_lag_back(queued.lag_us);
         let result = record(self);
         self.take_lag_us();
@@ -149,71 +144,4 @@ async fn next_answer(lanes: &mut [Lane]) -> Option<(Queued, Answer<'static>)> {
         none
     })
     .await
-}
-
-/// A compiled `parallel` step.
-#[derive(Debug)]
-pub(crate) struct ParallelProgram {
-    requests: Box<[RequestProgram]>,
-    concurrency: usize,
-}
-
-impl ParallelProgram {
-    pub(crate) fn compile(compiler: &mut Compiler<'_>, parallel: &Parallel) -> Self {
-        let requests = parallel.requests.iter().map(|request| RequestProgram::compile(compiler, request)).collect();
-        Self { requests, concurrency: parallel.concurrency }
-    }
-}
-
-/// A `parallel` step under way.
-struct StepBatch<'a> {
-    requests: &'a [RequestProgram],
-    /// The values that were extracted, with the index of their request.
-    extracted: Vec<(usize, (Arc<str>, Value))>,
-    /// Answers that wait for `on_unauthorized`; `None` once it has run.
-    refused: Option<Vec<(Queued, Answer<'static>)>>,
-    ends_task: bool,
-}
-
-impl Batch for StepBatch<'_> {
-    fn prepare(&mut self, runner: &mut Runner, index: usize) -> Option<(EndpointId, Outgoing)> {
-        let ready = runner.ready(&self.requests[index]).ok();
-        self.ends_task |= ready.is_none();
-        ready.map(|(endpoint, outgoing)| (endpoint, outgoing.into_owned()))
-    }
-
-    fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer<'static>) {
-        let request = &self.requests[index];
-        if let Some(refused) = self.refused.as_mut().filter(|_| runner.is_to_authorize(request, &answer)) {
-            return refused.push((Queued { index, lag_us: runner.lag_us() }, answer));
-        }
-        runner.session.deferred = Some(Vec::new());
-        self.ends_task |= runner.judge(request, &answer) != Flow::Continue;
-        self.extracted.extend(runner.session.deferred.take().into_iter().flatten().map(|value| (index, value)));
-    }
-}
-
-impl Runner {
-    /// Sends the requests of a `parallel` step. Those with status 401 share one run of `on_unauthorized`.
-    pub(crate) async fn parallel_step(&mut self, program: &ParallelProgram) -> Flow {
-        let ParallelProgram { requests, concurrency } = program;
-        let mut batch = StepBatch { requests, extracted: Vec::new(), refused: Some(Vec::new()), ends_task: false };
-        let queue = self.queue(requests.len(), *concurrency);
-        let mut flow = self.send_batch(&queue, *concurrency, &mut batch).await;
-        let mut refused = batch.refused.take().unwrap_or_default();
-        refused.sort_by_key(|(queued, _)| queued.index);
-        if flow == Flow::Continue && !refused.is_empty() {
-            flow = self.authorize().await;
-            if flow == Flow::Continue {
-                let queue: Vec<_> = refused.drain(..).map(|(queued, _)| queued).collect();
-                flow = self.send_batch(&queue, *concurrency, &mut batch).await;
-            }
-        }
-        for (queued, answer) in refused {
-            self.with_lag(queued, |runner| batch.finish(runner, queued.index, answer));
-        }
-        batch.extracted.sort_by_key(|(index, _)| *index);
-        batch.extracted.into_iter().for_each(|(_, (name, value))| self.session.set(&name, value));
-        if flow == Flow::Continue && batch.ends_task { Flow::EndTask } else { flow }
-    }
 }

@@ -1,5 +1,6 @@
 //! Records requests in the statistics, whether a step of a scenario or code of the program made them.
 
+use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
 use akrida_http::client::Outcome;
@@ -17,7 +18,6 @@ use super::timing::Timing;
 use crate::limits;
 use crate::runner::{Flow, Runner};
 use crate::session::stop::Phase;
-use crate::steps::request::Answer;
 
 /// What the statistics say of a group whose steps failed.
 const GROUP_FAILURE: &str = "a step in the group failed";
@@ -38,6 +38,13 @@ pub(crate) struct Begun {
     lag_us: Option<u64>,
     /// The failures of the user until then.
     failures: u64,
+}
+
+/// What came back for a request, and where it is counted.
+pub(crate) struct Answer<'r> {
+    pub(crate) endpoint: EndpointId,
+    pub(crate) request: Cow<'r, Outgoing>,
+    pub(crate) outcome: Outcome,
 }
 
 impl Runner {

@@ -1,19 +1,17 @@
-//! The work of a user whose load counts iterations. An iteration is one task, or one pass of a sequential class.
+//! The iteration of a user whose load counts them. An iteration is one task, or one pass of a sequential class.
 
 use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_model::ids::UserIndex;
 
-use super::tasks::Picks;
-use super::{Flow, Runner};
+use super::Runner;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
 use crate::shared::iterations::SharedIterations;
-use crate::steps::program::{SetProgram, TaskProgram};
 
 /// An iteration that a user has taken. Dropping it accounts for it, in whatever way the user ends.
-pub(super) struct Iteration {
+pub(crate) struct Iteration {
     iterations: Arc<SharedIterations>,
     context: SharedContext,
     stop: Rc<StopSignal>,
@@ -29,7 +27,11 @@ pub(crate) enum Progress {
 }
 
 impl Iteration {
-    fn set_progress(&mut self, progress: Progress) {
+    pub(crate) fn is_last(&self) -> bool {
+        self.iterations.change(|stock| stock.is_done(self.user.0))
+    }
+
+    pub(crate) fn set_progress(&mut self, progress: Progress) {
         self.progress = progress;
         self.stop.set_in_iteration(progress == Progress::Running);
     }
@@ -74,56 +76,5 @@ impl Runner {
         let is_granted = self.reserve_iteration().await;
         self.iteration.iter_mut().for_each(|iteration| iteration.set_progress(progress));
         is_granted
-    }
-
-    /// Runs the reserved iteration and further ones, with a pause between each two.
-    pub(super) async fn iterate(&mut self, set: &SetProgram) {
-        let mut picks = Picks::new(set.order);
-        while self.iteration.is_some() {
-            if set.tasks.is_empty() || self.stop.phase() > Phase::Running || self.permitted().await.is_err() {
-                self.iteration = None;
-                return;
-            }
-            self.iteration.iter_mut().for_each(|iteration| iteration.set_progress(Progress::Running));
-            let flow = self.run_iteration(set, &mut picks).await;
-            let Some(mut iteration) = self.iteration.take() else { return };
-            if flow != Flow::Cut {
-                iteration.set_progress(Progress::Complete);
-            }
-            let is_last = iteration.iterations.change(|stock| stock.is_done(iteration.user.0));
-            drop(iteration);
-            if is_last || matches!(flow, Flow::StopUser | Flow::Cut) || !self.pause_after(flow, set).await {
-                return;
-            }
-            if self.reserve_iteration().await && self.draw_rows().await != Flow::Continue {
-                self.iteration = None;
-            }
-        }
-    }
-
-    /// `Interrupt` means that its last task was a nested set that an `interrupt` step left.
-    async fn run_iteration(&mut self, set: &SetProgram, picks: &mut Picks) -> Flow {
-        let round = picks.rounds();
-        loop {
-            let task = &set.tasks[self.pick(picks, set)];
-            let flow = match self.run_task(task).await {
-                flow @ (Flow::StopUser | Flow::Cut) => return flow,
-                Flow::Interrupt if matches!(task, TaskProgram::Set(_)) => Flow::Interrupt,
-                Flow::Continue | Flow::EndTask | Flow::Interrupt => Flow::Continue,
-            };
-            if picks.rounds() > round {
-                return flow;
-            }
-            if !self.pause_after(flow, set).await || self.is_cut() || self.draw_rows().await != Flow::Continue {
-                return Flow::Cut;
-            }
-        }
-    }
-
-    /// False if the user is to stop. No pause follows an interrupt.
-    async fn pause_after(&mut self, flow: Flow, set: &SetProgram) -> bool {
-        let goes_on = flow == Flow::Interrupt || self.pause_between(&set.wait_time).await != Flow::Cut;
-        self.give_way().await;
-        goes_on
     }
 }

@@ -1,6 +1,7 @@
 //! Runs the steps of a task.
 
 pub mod metrics;
+mod parallel;
 pub mod program;
 pub(crate) mod request;
 pub(crate) mod request_body;

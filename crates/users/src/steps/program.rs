@@ -16,12 +16,12 @@ use akrida_scenario::model::{
 use akrida_scenario::step_kind::SharedByType;
 use akrida_template::{Condition, Template, Templates};
 
+use super::parallel::ParallelProgram;
 use super::request_program::RequestProgram;
 use super::step_kinds::{self, StepProgram};
 use super::stream_step::StreamProgram;
 use super::websocket_program::WebSocketProgram;
 use crate::native::names::NativeNames;
-use crate::protocols::parallel::ParallelProgram;
 use crate::runner::tasks::WeightTable;
 use crate::shared::context::ArbiterContext;
 

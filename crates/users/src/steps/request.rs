@@ -18,17 +18,11 @@ use minijinja::Value;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use crate::protocols::exchanges::add_traceparent;
+use crate::protocols::recording::Answer;
 use crate::runner::{Flow, Runner};
 
 /// The status that asks for credentials.
 const UNAUTHORIZED: u16 = 401;
-
-/// What came back for a request, and where it is counted.
-pub(crate) struct Answer<'r> {
-    pub(crate) endpoint: EndpointId,
-    pub(crate) request: Cow<'r, Outgoing>,
-    pub(crate) outcome: Outcome,
-}
 
 /// What a response amounts to.
 pub(crate) struct Verdict {

@@ -8,8 +8,9 @@ use akrida_scenario::body::ParsedBody;
 use akrida_scenario::stream::{EventMatch, Extracted, StreamRules, StreamedRequest, event_view};
 
 use super::program::Compiler;
-use super::request::{Answer, first_failure};
+use super::request::first_failure;
 use super::request_program::RequestProgram;
+use crate::protocols::recording::Answer;
 use crate::protocols::stream::{Ending, OpenStream};
 use crate::runner::{Flow, Runner};
 
