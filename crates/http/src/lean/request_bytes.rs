@@ -56,6 +56,8 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     close
 }
 
+// Most names are constants, which are then stored without a call.
+#[inline(always)]
 fn write_header(out: &mut Vec<u8>, name: &str, value: &[u8]) {
     out.reserve(name.len() + value.len() + 4);
     out.extend_from_slice(name.as_bytes());

@@ -137,7 +137,8 @@ impl Runner {
 
     pub(crate) fn drawn_pause(&mut self, wait: &WaitTime, now: Instant) -> Duration {
         let unit = self.session.random().f64();
-        wait::pause(wait, unit, now.saturating_duration_since(self.task_due))
+        let is_paced = matches!(wait, WaitTime::Pacing(_));
+        wait::pause(wait, unit, if is_paced { now.saturating_duration_since(self.task_due) } else { Duration::ZERO })
     }
 
     /// Waits, and records how late it woke up. Ends at once when stopping reaches the phase.
