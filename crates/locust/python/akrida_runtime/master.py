@@ -149,11 +149,9 @@ class MasterController(Controller):
         def silent() -> list[dict[str, Any]]:
             return [worker for worker in self.workers if worker["position"] not in self.server.ready_positions]
 
-        wait_until(lambda: not any(worker["exchanges_messages"] for worker in silent()), WORKER_WAIT_S)
+        wait_until(lambda: not silent(), WORKER_WAIT_S)
         for worker in silent():
-            self.warn(
-                f"worker {worker['name']} exchanges no messages with the master-side code; is it an older Akrida?"
-            )
+            self.warn(f"worker {worker['name']} exchanges no messages with the master-side code")
         if not self.runner.clients:
             self.add_placeholder()
 

@@ -15,9 +15,6 @@ use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};
 use super::protocol::{Command, Settings, StopCause, Worker};
 use crate::python::controller::Role;
 
-/// The version of workers that have no stream with master-side code.
-const WITHOUT_STREAMS: &str = "0.1.0";
-
 /// What a run is to its controller.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RunSetup {
@@ -188,11 +185,7 @@ impl HostedRun {
     }
 
     fn follow_workers(&mut self, status: &HostStatus) -> Option<Command> {
-        let worker = |worker: &HostedWorker| Worker {
-            position: worker.position,
-            name: Arc::clone(&worker.name.0),
-            exchanges_messages: *worker.version != *WITHOUT_STREAMS,
-        };
+        let worker = |worker: &HostedWorker| Worker { position: worker.position, name: Arc::clone(&worker.name.0) };
         let workers: Vec<_> = status.workers.iter().map(worker).collect();
         (self.role == Role::Master && workers != self.forwarded.workers).then(|| {
             self.forwarded.workers.clone_from(&workers);

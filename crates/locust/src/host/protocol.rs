@@ -111,6 +111,4 @@ pub struct Settings {
 pub(crate) struct Worker {
     pub(crate) position: usize,
     pub(crate) name: Arc<str>,
-    /// False for a version that has no stream with master-side code.
-    pub(crate) exchanges_messages: bool,
 }
