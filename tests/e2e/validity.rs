@@ -1,6 +1,4 @@
 //! The validity of a run on real masters and workers that fail.
-//!
-//! Not among the `cluster` modules, which also run as upgrades: workers of 0.1.0 do not report their load.
 
 use serde_json::Value;
 

@@ -36,7 +36,7 @@ pub fn unknown_names(thresholds: &[Threshold], scenario: &Scenario) -> Vec<Unkno
         known.steps(&class.on_stop);
         known.steps(&class.on_unauthorized);
     }
-    let unknown = thresholds.iter().filter(|threshold| !threshold.is_builtin()).filter_map(|threshold| {
+    let unknown = thresholds.iter().filter(|threshold| threshold.builtin().is_none()).filter_map(|threshold| {
         let target =
             threshold.target.clone().filter(|target| !known.has(target) && !scenario.metrics.contains_key(target))?;
         let meant = closest(&target, known.names.iter().map(|(_, name)| name.source())).map(str::to_owned);

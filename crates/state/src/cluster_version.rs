@@ -85,7 +85,8 @@ impl RunSpec {
     fn find_unsupported(&self, version: u32) -> Option<&str> {
         // First by the names that a user knows.
         let strict = self.gate.as_ref().filter(|gate| gate.is_strict).map(|_| "strict");
-        let builtins = self.thresholds.iter().filter(|one| one.is_builtin()).filter_map(|one| one.target.as_deref());
+        let builtins =
+            self.thresholds.iter().filter(|one| one.builtin().is_some()).filter_map(|one| one.target.as_deref());
         let mut options = strict.into_iter().chain(builtins).chain(self.settings.names());
         options
             .next()

@@ -5,7 +5,7 @@
 
 use akrida_model::document::closest;
 use akrida_model::document::problem::shown;
-use akrida_model::stats::metrics::builtin::{self, Builtin};
+use akrida_model::stats::metrics::builtin::{Builtin, PREFIX};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricKinds, MetricValues, StreamMetric, is_metric_name};
 
 use super::measure::Fraction;
@@ -19,8 +19,7 @@ const NAMED: [(&str, Metric); 4] =
 
 /// The metric of this name, if the target may be a custom metric.
 pub(super) fn metric(word: &str, target: &str) -> Option<Metric> {
-    let may_be_custom =
-        is_metric_name(target) || StreamMetric::split(target).is_some() || target.starts_with(builtin::PREFIX);
+    let may_be_custom = is_metric_name(target) || StreamMetric::split(target).is_some() || target.starts_with(PREFIX);
     NAMED.into_iter().find(|(name, _)| may_be_custom && *name == word).map(|(_, metric)| metric)
 }
 
@@ -58,27 +57,19 @@ impl Threshold {
         self.metric == Metric::Rate || matches!(self.limit.unit, Unit::Decimal { .. })
     }
 
-    /// Whether it names a built-in metric.
-    #[must_use]
-    pub fn is_builtin(&self) -> bool {
-        self.target.as_deref().and_then(Builtin::find).is_some()
-    }
-
     /// Checks it against the metrics that a scenario declares.
     ///
     /// # Errors
     /// If it needs a metric that is not declared, or asks for what its metric does not have.
     pub fn check_metric(&self, declared: &MetricKinds) -> Result<(), String> {
         let Some(name) = self.target.as_deref() else { return Ok(()) };
+        self.check_builtin(name)?;
         let known = declared.get(name).copied().or_else(|| Builtin::find(name).map(Builtin::kind));
         let kind = match (StreamMetric::split(name), known) {
             (None, Some(kind)) => kind,
             _ if !self.is_custom() => return Ok(()),
             (Some((metric, _)), _) => metric.kind(),
-            (None, None) if name.starts_with(builtin::PREFIX) => {
-                let names: Vec<_> = Builtin::list_kinds().into_keys().collect();
-                return Err(format!("unknown built-in metric `{}` (allowed: {})", shown(name), names.join(", ")));
-            }
+
             (None, None) => {
                 let of_requests = match self.metric {
                     Metric::Count => "; requests are counted by `requests`",
@@ -140,6 +131,7 @@ impl Threshold {
 pub fn undeclared(name: &str, declared: &MetricKinds) -> String {
     let names: Vec<&str> = declared.keys().map(|name| &**name).filter(|name| is_metric_name(name)).collect();
     let hint = match closest(name, names.iter().copied()) {
+        _ if Builtin::short_names().any(|short| short == name) => format!("the built-in one is `{PREFIX}{name}`"),
         Some(meant) => format!("did you mean `{meant}`?"),
         None if names.is_empty() => "declare it under `metrics`".to_owned(),
         None => format!("declared under `metrics`: {}", names.join(", ")),

@@ -175,12 +175,15 @@ impl ThresholdState {
         let stats = figures.stats;
         let ended_before = stats.until_us < stats.since_us.saturating_add(u64::from(threshold.after_s) * 1_000_000);
         match threshold.total(figures) {
+            _ if threshold.builtin().is_some_and(|metric| !metric.is_measured(&stats.total)) => {
+                result(Verdict::NoData, None, None, Some("this run has not measured it"))
+            }
             Found::NoSuchName
                 if stats.since_us > 0 && threshold.target.as_deref().and_then(StreamMetric::split).is_some() =>
             {
                 result(Verdict::Failed, None, None, Some("no such event since the warm-up or the last reset"))
             }
-            Found::NoSuchName if threshold.is_builtin() => {
+            Found::NoSuchName if threshold.builtin().is_some() => {
                 result(Verdict::NoData, None, None, Some("no values were recorded"))
             }
             Found::NoSuchName => result(Verdict::Failed, None, None, Some("no requests of that name")),

@@ -4,6 +4,7 @@
 //! once a second behind the watermark and finally at the end of the run ([`evaluate`]), so that every master comes to
 //! the same verdict. Limits are whole numbers of small units and comparisons are exact: nothing here is a float.
 
+mod builtin;
 pub mod coverage;
 pub mod custom;
 pub mod evaluate;

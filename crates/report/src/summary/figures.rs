@@ -175,7 +175,7 @@ pub(super) struct Metric {
     unit: MetricUnit,
     /// Values that were recorded.
     count: u64,
-    /// A counter's total per second.
+    /// A custom counter's total per second.
     per_s: Option<f64>,
     /// A counter's total, a rate's share, or a gauge's last value.
     value: Option<Number>,
@@ -205,7 +205,8 @@ impl Metric {
                 _ => MetricUnit::Number,
             },
             count: values.count(),
-            per_s: (kind == MetricKind::Counter).then(|| finite(values.sum().to_f64() / span_s)),
+            per_s: (kind == MetricKind::Counter && !view.builtins.0.contains_key(name))
+                .then(|| finite(values.sum().to_f64() / span_s)),
             value: number(figures.value),
             sum: number(figures.sum),
             min: number(figures.min),

@@ -1,10 +1,10 @@
 //! The table of built-in metrics. Thresholds, reports and exporters iterate over it, so a new one is a row here.
 
 use self::Source::{Count, Recorded, Times};
-use super::{Fixed, MetricKind, MetricKinds, MetricValues, Metrics};
+use super::{Fixed, MetricKind, MetricValues, Metrics};
 use crate::stats::client_paths::ClientPath;
 use crate::stats::histogram::Histogram;
-use crate::stats::measurements::Measurements;
+use crate::stats::measurements::{Arrivals, Measurements};
 
 /// Begins each name. No declared metric can have it.
 pub const PREFIX: &str = "akrida.";
@@ -17,24 +17,34 @@ const ALL: &[Builtin] = &[
     Builtin::new("akrida.http_exchanges", Count(|all| all.http_exchanges)),
     Builtin::new("akrida.interrupted", Count(|all| all.interrupted)),
     Builtin::new("akrida.schedule_lag", Times(|all| all.schedule_lag.as_ref())),
-    Builtin::new("akrida.arrivals_started", Count(|all| all.arrivals.started)),
-    Builtin::new("akrida.arrivals_late", Count(|all| all.arrivals.late)),
-    Builtin::new("akrida.arrivals_dropped", Count(|all| all.arrivals.dropped)),
+    Builtin::new("akrida.arrivals_started", Count(|all| all.arrivals.started)).only_if(has_arrivals),
+    Builtin::new("akrida.arrivals_late", Count(|all| all.arrivals.late)).only_if(has_arrivals),
+    Builtin::new("akrida.arrivals_dropped", Count(|all| all.arrivals.dropped)).only_if(has_arrivals),
     Builtin::new(
         "akrida.generator_errors",
         Count(|all| all.generator_errors.values().copied().fold(0, u64::saturating_add)),
     ),
     Builtin::new("akrida.rounded_latencies", Count(|all| all.rounded_latencies)),
-    Builtin::new("akrida.client_fast", Count(|all| all.client_paths.requests(ClientPath::Fast))),
-    Builtin::new("akrida.client_transport", Count(|all| all.client_paths.requests(ClientPath::Transport))),
-    Builtin::new("akrida.client_stock", Count(|all| all.client_paths.requests(ClientPath::Stock))),
+    Builtin::new("akrida.client_fast", Count(|all| all.client_paths.requests(ClientPath::Fast))).only_if(has_paths),
+    Builtin::new("akrida.client_transport", Count(|all| all.client_paths.requests(ClientPath::Transport)))
+        .only_if(has_paths),
+    Builtin::new("akrida.client_stock", Count(|all| all.client_paths.requests(ClientPath::Stock))).only_if(has_paths),
 ];
+
+fn has_arrivals(all: &Measurements) -> bool {
+    all.arrivals != Arrivals::default()
+}
+
+fn has_paths(all: &Measurements) -> bool {
+    !all.client_paths.is_empty()
+}
 
 /// A counter or a time that any run may have. Neither its name nor its kind changes once it is released.
 #[derive(Debug)]
 pub struct Builtin {
     name: &'static str,
     source: Source,
+    is_measured: fn(&Measurements) -> bool,
 }
 
 /// Where its values are. Those of 0.2.0 have fields of their own, which are part of its formats.
@@ -47,7 +57,17 @@ enum Source {
 
 impl Builtin {
     const fn new(name: &'static str, source: Source) -> Self {
-        Self { name, source }
+        Self { name, source, is_measured: |_| true }
+    }
+
+    const fn only_if(self, is_measured: fn(&Measurements) -> bool) -> Self {
+        Self { is_measured, ..self }
+    }
+
+    /// Whether a run with these totals measures it at all. If not, a count of 0 would mean nothing.
+    #[must_use]
+    pub fn is_measured(&self, total: &Measurements) -> bool {
+        (self.is_measured)(total)
     }
 
     /// The one of this name.
@@ -56,10 +76,9 @@ impl Builtin {
         ALL.iter().find(|builtin| builtin.name == name)
     }
 
-    /// The kinds of all, by name.
-    #[must_use]
-    pub fn list_kinds() -> MetricKinds {
-        ALL.iter().map(|builtin| (builtin.name.into(), builtin.kind())).collect()
+    /// The names of all, without the prefix.
+    pub fn short_names() -> impl Iterator<Item = &'static str> + Clone {
+        ALL.iter().map(|builtin| &builtin.name[PREFIX.len()..])
     }
 
     /// How its values are aggregated.
