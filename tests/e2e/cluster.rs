@@ -179,7 +179,10 @@ fn every_arrival_is_served_once_or_known_to_be_lost_when_a_leader_is_killed_and_
     let ended = run.end(&cluster);
     assert_exact(&ended, &cluster, &target);
     let [due, started, dropped, missed] = ["due", "started", "dropped", "missed"].map(|figure| ended.arrivals(figure));
-    assert_eq!((due, started), (200 * 12, target.received()), "{}", ended.text());
+    // In an upgrade all nodes here are of 0.2.0, which leaves out what was due before a late launch.
+    let is_earlier = std::env::var_os("AKRIDA_EARLIER_BUILD").is_some();
+    assert!(due == 200 * 12 || (is_earlier && due < 200 * 12), "{}", ended.text());
+    assert_eq!(started, target.received(), "{}", ended.text());
     assert_eq!(started + dropped + missed, due, "{}", ended.text());
 }
 

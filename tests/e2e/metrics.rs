@@ -64,7 +64,8 @@ fn a_warm_up_resets_metrics() {
     let akrida = Akrida::with_scenario(&format!("load: {{ warm_up: 1s }}{SCENARIO}"));
     let ended = akrida.run(&["-H", target.url(), "-t", "2s", "-s", "30s"]);
     assert!((1..target.received()).contains(&ended.total("requests")), "{}", ended.stderr);
-    assert_figures(&ended.summary, ended.total("requests"));
+    // A request that spans the end of the warm-up is left out, and the step after it is not.
+    assert_figures(&ended.summary, ended.total("requests") + ended.total("sent_before_reset"));
 }
 
 #[test]
