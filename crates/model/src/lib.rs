@@ -14,7 +14,7 @@
 //! - [`http`]: what scenarios and the HTTP client share
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
 //! - [`settings`]: the named settings of a run, and the capabilities of workers
-//! - [`positional`]: how types are written that later versions extend
+//! - [`mod@layout`]: how types are written that later versions extend
 //! - [`hooks`], [`masking`]: setup and teardown, and their secret values
 //! - [`receiver`]: URLs and secrets of OTLP collectors and webhooks
 //! - [`rows`]: leases of the rows of data files
