@@ -53,10 +53,11 @@ class Result(NamedTuple):
     elections: int
     detail: str
 
-    def meets(self, p99_max_ms: int, cores_max: float) -> bool:
-        """Whether it is within a goal, steadily and without an election."""
+    def meets(self, p99_max_ms: int, cores_max: float, may_widen: bool) -> bool:
+        """Whether it is within a goal, steadily, without an election and with the intervals that it may have."""
         is_within = self.p99_ms <= p99_max_ms and self.leader_cores <= cores_max
-        return is_within and self.growth_ms <= STEADY_MS and self.elections == 0
+        has_detail = may_widen or "wider" not in self.detail
+        return is_within and has_detail and self.growth_ms <= STEADY_MS and self.elections == 0
 
     def columns(self) -> list[str]:
         """Its part of a row."""
@@ -93,8 +94,9 @@ def run(options: argparse.Namespace) -> int:
             rows.append([name, build, *result.columns()])
             if build == "this" and cell in GOALS:
                 p99_ms, cores = GOALS[cell]
+                is_met = result.meets(p99_ms, cores, may_widen=cell == LONG_CELL)
                 goals.append(script.Goal(name, f"{result.p99_ms} ms, {result.leader_cores:.2f} cores",
-                                         f"{p99_ms} ms, {cores} cores, steady, no election", result.meets(p99_ms, cores)))
+                                         f"{p99_ms} ms, {cores} cores, steady, no election", is_met))
     print(markdown_table(HEAD, rows), end="\n\n")
     return script.show_goals("Many workers", goals) if goals else 0
 
