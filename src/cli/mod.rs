@@ -170,7 +170,7 @@ impl Invocation {
 /// Reads `arguments`, of which the first is the program's name, with the variables and files of `environment`.
 ///
 /// A first argument that is the name of a subcommand is that subcommand, and neither variables nor files matter to
-/// it. Everything else asks for a run. If its [`RunOptions::contested`] are not empty, [`parse_with_claims`] has the last
+/// it. Everything else asks for a run. If its `locust.contested` options are not empty, [`parse_with_claims`] has the last
 /// word.
 ///
 /// # Errors
