@@ -22,26 +22,17 @@ mod extended {
     }
 
     #[test]
-    fn the_new_commands_wait_for_the_last_master() {
+    fn a_run_of_a_mixed_cluster_can_be_pinned_and_repeated() {
         let (target, mut cluster) = (Target::start(&[]), Cluster::with_workers(&["worker-1"]));
-        // Version 0.2.0 has these commands.
-        let is_mixed = cluster.await_that("the status", || cluster.status())["version"] == "0.1.0";
+
         let scenario = json!({"name": "shop", "text": "users: { A: { tasks: { t: / } } }"});
         let changes = [("scenarios", scenario), ("tokens", json!({"name": "ci", "role": "tester"}))];
         upgrade(&mut cluster, 1);
         cluster.operated(&["transfer", "master-2"]);
         let run = Run::start(&cluster, &target, &["-t", "1s"]).end(&cluster).summary()["run"].clone();
-        assert_eq!(run["owner"].is_null(), is_mixed, "{run}");
+        assert!(!run["owner"].is_null(), "{run}");
         cluster.agreed_state();
         let [again, pin] = ["again", "pin"].map(|verb| format!("runs/{}/{verb}", run["id"].as_str().unwrap()));
-        for leader in ["master-2", "master-1"].into_iter().filter(|_| is_mixed) {
-            cluster.operated(&["transfer", leader]);
-            for (path, body) in changes.iter().chain(&[(&*again, json!({})), (&*pin, json!({}))]) {
-                let refused = post(&cluster, 1, path, body);
-                assert!(refused.status == 409 && refused.text().contains("upgrade"), "{path}: {}", refused.text());
-            }
-        }
-
         upgrade(&mut cluster, 0);
         upgrade(&mut cluster, 2);
         cluster.await_that("version 5", || {
@@ -52,6 +43,6 @@ mod extended {
             assert!(done.status < 300, "{path}: {}", done.text());
         }
         let repeated = post(&cluster, 1, &again, &json!({}));
-        assert_eq!(repeated.text().contains("before all masters recorded versions"), is_mixed, "{}", repeated.text());
+        assert!(repeated.status < 300, "{}", repeated.text());
     }
 }

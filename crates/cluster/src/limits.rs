@@ -132,7 +132,7 @@ pub const UNGATHERED_WORKERS_MAX: usize = 8;
 /// The widths of intervals, from the usual one on. Each divides the window of current rates.
 pub const INTERVAL_WIDTHS_S: [u32; 4] = [1, 2, 5, INTERVAL_WIDTH_MAX_S];
 
-/// Rows of endpoints, in the deltas of all workers, that a leader plans to merge per second: about two thirds of a core.
+/// Rows of endpoints, in the deltas of all workers, that a leader plans to merge per second: most of a core.
 pub const ROWS_PER_S_MAX: usize = 300_000;
 
 /// What a delta costs a leader beside its endpoints, in rows.

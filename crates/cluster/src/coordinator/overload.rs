@@ -139,7 +139,8 @@ impl Coordinator {
         if now_us.saturating_sub(overload.sampled_us) < SECOND_US {
             return Vec::new();
         }
-        (overload.sampled_us, overload.live_workers) = (now_us, Some(run.live().count()));
+        let live = run.live().count();
+        (overload.sampled_us, overload.live_workers) = (now_us, Some(live));
         // A search needs every second.
         let may_widen = run.phase() == RunPhase::Active && run.search().is_none();
         let Some(plan_us) = plan_us.filter(|_| may_widen) else {
@@ -156,7 +157,7 @@ impl Coordinator {
         until_s.sort_unstable();
         let Some(median_s) = until_s.get(until_s.len() / 2) else { return Vec::new() };
         let lag_us = plan_us.saturating_sub(median_s.saturating_mul(SECOND_US));
-        let planned = overload.plan(run.live().count(), plan_us);
+        let planned = overload.plan(live, plan_us);
         let Some(width) = overload.sample(lag_us, plan_us, now_us, self.settings.statistics_bytes_per_s).or(planned)
         else {
             return Vec::new();
