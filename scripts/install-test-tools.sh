@@ -186,6 +186,9 @@ if "$is_full"; then
   install_cargo_deb
   install_schemathesis
   install_newman
+  # Unpinned on purpose: it shows what the next release of Locust and its libraries does to the native client.
+  install_python locust-latest locust
+  "$TOOLS/locust-latest/bin/pip" install --quiet --disable-pip-version-check --upgrade --upgrade-strategy eager locust
   install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"

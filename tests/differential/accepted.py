@@ -106,7 +106,7 @@ ACCEPTED = [
     ),
     Accepted(r"listener_raises\.request-workers-.*", r"master: event quit", "the same exit code", [[2]]),
     Accepted(
-        r"(http|fast)\.(stream_\w+|session_(stream|send)|request_sent_again|redirect_of_file|expect_continue|debug_log_\w+"
+        r"(http|fast)\.(early_\w+|session_send|request_sent_again|redirect_of_file|expect_continue|debug_log_\w+"
         r"|data_(buffers|pairs|number|bytes_io|file|generator\w*))-.*",
         CONNECTION,
         "requests on the stock path have connections of their own, beside the native ones of the same session",
@@ -133,9 +133,14 @@ ACCEPTED = [
         "the oldest FastHttpUser cuts response times to milliseconds; Akrida's statistics keep the fraction",
     ),
     Accepted(
-        r"fast\.(catch_\w+|redirect_caught)-\w+-newest",
-        r".*/result/cookies(/raises)?",
+        r"fast\.(catch_\w+|redirect_caught|everyday_(500_caught|own_failure))-\w+-(newest|latest)",
+        r".*/(result|seen/\d)/cookies(/raises)?",
         "`cookies` of a caught response works; Locust's copy of the response lacks the request, and raises",
+    ),
+    Accepted(
+        r"fast\.first_use_(deepcopy|pickle)-.*",
+        r".*/result/raises",
+        "neither can be pickled; the text names another part",
     ),
     Accepted(r"http\.many_servers-.*", CONNECTION, "urllib3 keeps the connections of ten hosts; Akrida keeps all"),
 ]

@@ -24,6 +24,7 @@ VIRTUAL_ENVIRONMENTS = {
     "newest": TOOLS / "locust",
     "oldest": TOOLS / "locust-oldest",
     "plugins": TOOLS / "locust-plugins",
+    "latest": TOOLS / "locust-latest",
 }
 
 # Below the ephemeral range, so that no outgoing connection takes a port between the check and its use.

@@ -25,13 +25,16 @@ CAUGHT = re.compile(r"""^CatchResponseError\((['"])(.*)\1\)$""")
 MAX_SHOWN_DIFFERENCES = 12
 # A case has about two names in the statistics, and Akrida reports 1000.
 MAX_CASES_PER_RUN = 195
-# The names of the default tier's cases, by variant: as many as fit into four runs and one.
+# The names of the default tier's cases, by variant: as many as fit into five runs and one.
 QUICK = {
     "listener": re.compile(
-        r"(?!first_use_|patched_|host_|catch_(close|truncated)|time_includes|redirect_30[138]"
+        r"(?!first_use_|streamed_\w+_(lines|come)$|patched_|host_|catch_(close|truncated)|time_includes|redirect_30[138]"
         r"|reply_(status_(line_|[2359])|length_|text_|json_|reason_|coding_|interim_10[23]|chunks_(close|in)_))"
     ),
-    "silent": re.compile(r"catch_(?!close|truncated)|first_use_|method_(get|post)|listener_|user_|stats_|re(name|st)"),
+    "silent": re.compile(
+        r"catch_(?!close|truncated)|first_use_|method_(get|post)|listener_|user_|stats_|re(name|st)"
+        r"|everyday_(500|own|re)"
+    ),
 }
 
 
@@ -39,14 +42,16 @@ class ClientCase:
     def __init__(self, case, variant, version):
         self.name, self.run = case.id, (variant, version)
         self.id = f"{case.id}-{variant}-{version}"
-        self.is_quick = version == "newest" and QUICK[variant].match(case.name) and not case.is_slow
+        self.is_common = QUICK[variant].match(case.name) and not case.is_slow
+        self.is_quick = version == "newest" and self.is_common
 
 
 def parameters():
-    for version in ("newest", "oldest"):
+    for version in ("newest", "oldest", "latest"):
         for variant in ("listener", "silent"):
             for case in (ClientCase(case, variant, version) for case in CASES.values()):
-                yield pytest.param(case, id=case.id, marks=[] if case.is_quick else [pytest.mark.extended])
+                if version != "latest" or case.is_common:
+                    yield pytest.param(case, id=case.id, marks=[] if case.is_quick else [pytest.mark.extended])
 
 
 def observe(run, names, akrida, directory, certificates, wait_s):

@@ -2,9 +2,10 @@
 
 import json
 import os
+import shutil
 
 import pytest
-from execution import Execution
+from execution import LOCUSTFILES, VIRTUAL_ENVIRONMENTS, Execution
 from locustfiles.client_cases import CASES
 
 from scenarios import Scenario
@@ -142,19 +143,47 @@ def test_a_patched_lookup_decides_on_the_address(run):
     assert done.fallbacks("getaddrinfo is patched", "stock") == 10
 
 
-@extended
-@pytest.mark.parametrize(("number", "path"), [("2.999.0", "transport"), ("3.0.0", "stock")])
-def test_an_unknown_locust_gets_no_fast_path(run, number, path):
-    done = run("native_client.unknown_version", CLIENT_LIBRARY="locust", CLIENT_VERSION=number)
-    assert done.results == [FIVE_OK] * 2
-    assert done.fallbacks(number, path) == done.totals["requests"] == 10
+@pytest.mark.parametrize("version", ["newest", pytest.param("latest", marks=extended)])
+def test_everyday_requests_leave_the_fast_path_only_until_it_has_learned_them(run, version):
+    done = run("native_client.everyday", version=version)
+    assert done.results == [["ok"]] * 2
+    assert [done.totals["requests"], done.totals["failures"], done.paths["stock"]] == [340, 80, 0]
+    learning = ("the first request of its form", "no connection", "a network error")
+    assert sum(map(done.fallbacks, learning)) == done.paths["transport"] < 20, done.paths
+    assert "costs CPU" not in done.log
 
 
-@extended
-def test_an_unknown_geventhttpclient_gets_no_fast_path(run):
-    done = run("native_client.unknown_version", CLIENT_LIBRARY="geventhttpclient", CLIENT_VERSION="2.999.0")
-    assert done.results == [FIVE_OK] * 2
-    assert done.fallbacks("geventhttpclient 2.999.0 is not tested", "transport") == 5
+def test_a_stream_that_is_read_until_its_user_stops_is_not_unanswered(run):
+    done = run("native_client.endless_stream")
+    assert [done.totals["requests"], done.totals["interrupted"], done.paths["fast"]] == [12, 0, 10]
+
+
+# What is changed in a copy of Locust, the warning, and the requests that keep the fast path.
+OTHER_LOCUSTS = {
+    "version": ("__init__.py", "import version as __version__", "import version\n__version__ = '3.9.0'", None, 76),
+    "names": ("clients.py", '"name": name,', '"name": name.replace("named", "other"),', "fast path's recording", 76),
+    "clock": ("clients.py", "time.perf_counter()", "time.monotonic()", "HttpUser uses Locust's own client", 38),
+    "statistics": ("stats.py", "length += content_length", "length += content_length + 1", "one by one", 76),
+}
+
+
+@pytest.mark.parametrize("change", OTHER_LOCUSTS)
+def test_another_locust_loses_only_what_it_does_differently(run, tmp_path, change):
+    file, old, new, warning, fast = OTHER_LOCUSTS[change]
+    (installed,) = VIRTUAL_ENVIRONMENTS["newest"].glob("lib/*/site-packages/locust")
+    path = shutil.copytree(installed, tmp_path / "locust") / file
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+    done = run("native_client.plain", PYTHONPATH=f"{tmp_path}:{LOCUSTFILES}")
+    assert [warning in line for line in done.log.splitlines() if "costs CPU" in line] == [True] * bool(warning)
+    assert [done.paths["fast"], done.totals["requests"], done.received] == [fast, 82, 82]
+
+
+@pytest.mark.parametrize(("occupation", "is_invalid"), [("computing", True), ("blocking", False)])
+def test_a_time_that_python_takes_is_invalid_if_it_has_waited_for_computing(run, occupation, is_invalid):
+    validity = run("native_client.own_client", OCCUPATION=occupation).summary["validity"]
+    assert (validity["verdict"] == "INVALID") == is_invalid, validity
+    assert not is_invalid or "--processes" in validity["reasons"][0]["reason"]
 
 
 @extended

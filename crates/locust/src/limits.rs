@@ -90,8 +90,11 @@ pub const RELOADS_MAX: u32 = 3;
 /// Requests for routes of a locustfile that wait for their response.
 pub const ROUTE_REQUESTS_MAX: usize = 256;
 
-/// Longest part of a request in one frame of the client socket. `client_link.py` has the same.
-pub const CLIENT_PAYLOAD_BYTES_MAX: usize = 1_024 * 1_024;
+/// Longest part of a request in one frame of the client socket. `client/link.py` has the same.
+pub const CLIENT_PAYLOAD_BYTES_MAX: usize = 8 * 1_024 * 1_024;
+
+/// Large request bodies that are cached for one process. `client/link.py` has the same.
+pub const CLIENT_BODIES_MAX: usize = 4;
 
 /// Combinations of roots and client certificates that stay loaded for one process.
 pub const CLIENT_TLS_SETTINGS_MAX: usize = 256;

@@ -3,7 +3,7 @@
 It runs with a user of each class, and its result is noted under `http` and `fast`.
 """
 
-import importlib
+import io
 import os
 import socket
 import time
@@ -12,7 +12,9 @@ from unittest import mock
 import gevent
 import locust
 import probe
-from client_cases.server import Server, redirect, reply
+import requests
+import urllib3
+from client_cases.server import CLOSE, HOLD, Server, head, redirect, reply
 from gevent.event import Event
 from gevent.monkey import get_original
 
@@ -30,7 +32,7 @@ def statuses(client, times=5, path="/page", **arguments):
 
 def unusual_arguments(base):
     """They change nothing, but the fast path does not know them."""
-    return {"hooks": {"response": lambda *_, **__: None}} if base is locust.HttpUser else {"max_retries": 0}
+    return {"timeout": urllib3.Timeout(60)} if base is locust.HttpUser else {"max_retries": 0}
 
 
 def plain(base):
@@ -54,12 +56,11 @@ def by_name(base):
 
 def pinned(base):
     client = create_user(base, probe.TARGET.replace("127.0.0.1", "pinned.invalid")).client
-    return statuses(client) + statuses(client, times=1, stream=True)
+    return statuses(client) + statuses(client, times=1, data=io.BytesIO(b"a"))
 
 
 def patched_library(base):
     import geventhttpclient
-    import requests
 
     client, calls = create_user(base).client, []
     statuses(client)
@@ -77,8 +78,47 @@ def patched_lookup(base):
         return statuses(create_user(base, probe.TARGET.replace("127.0.0.1", "patched.invalid")).client)
 
 
-def unknown_version(base):
-    return statuses(create_user(base).client)
+def everyday(base):
+    """Each call 20 times."""
+    server, closed = Server(routes, log), socket.socket()
+    closed.bind(("127.0.0.1", 0))
+    routes.update({"/1": [redirect("/2")], "/2": [redirect("/3")], "/500": [reply(status="500 Oops")]})
+    routes["/old"] = [(head(version="1.0"), CLOSE)]
+    client = create_user(base, server.url).client
+    for path in ("/1", "/500", "/old", f"http://127.0.0.1:{closed.getsockname()[1]}/"):
+        statuses(client, 20, path)
+    calls = [{"files": {"a": b"b"}}, {"data": b"x" * 1_100_000}, {"stream": True}]
+    if base is locust.HttpUser:
+        client.headers, client.trust_env = {"A": "1"}, True
+        client.mount("http://", requests.adapters.HTTPAdapter(pool_maxsize=2, max_retries=2))
+        calls += [{"cookies": {"a": "1"}}, {"auth": lambda request: request}, {"hooks": {"response": lambda r, **_: r}}]
+    return sorted({client.post("/page", **arguments).text for arguments in calls for _ in range(20)})
+
+
+def endless_stream(base):
+    server, is_reading = Server(routes, log), Event()
+    routes["/events"] = [(head("Transfer-Encoding: chunked") + b"1\r\na\r\n", HOLD)]
+    client = create_user(base, server.url).client
+    statuses(client)
+    greenlet = gevent.spawn(lambda: [is_reading.set() for _ in client.get("/events", stream=True).iter_content(1)])
+    is_reading.wait()
+    greenlet.kill()
+
+
+def own_client(base):
+    """Times a wait itself, while another greenlet computes or, as a blocking driver would, sleeps."""
+
+    def occupy():
+        until = time.thread_time() + 0.15
+        while os.environ["OCCUPATION"] == "computing" and time.thread_time() < until:
+            pass
+        get_original("time", "sleep")(0.15)
+
+    for _ in range(5):
+        began = time.perf_counter()
+        gevent.spawn(occupy).join()
+        took_ms = (time.perf_counter() - began) * 1000
+        locust.events.request.fire(request_type="RPC", name="call", response_time=took_ms, response_length=0)
 
 
 def native_thread(base):
@@ -186,7 +226,7 @@ def allowed_hosts(base):
 
     log.clear()
     results = {}
-    for path, arguments in {"fast": {}, "transport": unusual_arguments(base), "stock": {"stream": True}}.items():
+    for path, arguments in {"fast": {}, "transport": unusual_arguments(base), "stock": {"data": io.BytesIO()}}.items():
         results[f"allowed {path}"] = errors(client, "/allowed", **arguments)
         results[f"forbidden {path}"] = errors(client, f"{forbidden}/forbidden", **arguments)
         results[f"forbidden redirect {path}"] = errors(client, "/away", **arguments)
@@ -195,10 +235,6 @@ def allowed_hosts(base):
     results["forbidden through a proxy"] = errors(through("localhost"), f"{forbidden}/forbidden")
     results["forbidden proxy"] = errors(through("127.0.0.1"), "/forbidden")
     return {"errors": results, "received": sorted({e["head"].split()[1].decode().rpartition("/")[2] for e in log})}
-
-
-if probe.VARIANT == "unknown_version":
-    importlib.import_module(os.environ["CLIENT_LIBRARY"]).__version__ = os.environ["CLIENT_VERSION"]
 
 
 class Driver(locust.User):

@@ -22,20 +22,21 @@ pub(super) enum Progress {
     Unknown,
 }
 
-/// A complete HTTP/1.1 response in the strict syntax, with nothing before or after it.
+/// A complete response in the strict syntax, with nothing before or after it. Of a stream, only the head is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Regular {
     /// Its status code.
     pub status: u16,
     /// The length of its head, with the empty line.
     pub head_bytes: usize,
-    /// Whether its body came in chunks, which have been joined.
+    /// Whether its body came in chunks. They have been joined, except those of a stream.
     pub was_chunked: bool,
     /// Whether it has a `Content-Encoding`.
     pub is_encoded: bool,
     /// Whether it has a `Set-Cookie`.
     pub sets_cookies: bool,
-    pub(super) keep_alive: bool,
+    /// Whether the connection can serve another request.
+    pub keep_alive: bool,
 }
 
 #[derive(Debug)]
@@ -63,7 +64,7 @@ impl Framer {
         Self { answers_head, state: State::Head, offset: 0, head: None }
     }
 
-    /// Takes all bytes of the current piece, of which the last `added` are new.
+    /// Takes all bytes of the current piece, of which the last `added` are new: none if the server has closed.
     pub(super) fn advance(&mut self, piece: &[u8], added: usize) -> Progress {
         loop {
             let mut rest = &piece[self.offset..];
@@ -94,7 +95,10 @@ impl Framer {
                         }
                     }
                 },
-                State::UntilClose => return Progress::Partial,
+                State::UntilClose => {
+                    rest = &[];
+                    added == 0
+                }
                 State::Unknown => return Progress::Unknown,
             };
             self.offset = piece.len() - rest.len();
@@ -122,18 +126,28 @@ impl Framer {
         }
     }
 
+    /// Whether the final head has come.
+    pub(super) fn has_head(&self) -> bool {
+        !matches!(self.state, State::Head)
+    }
+
     /// Describes a complete response if it is regular, and then joins its chunks.
     pub(super) fn regular(&self, piece: &mut Vec<u8>) -> Option<Regular> {
-        let head = self.head.filter(|_| self.offset == piece.len())?;
-        let was_chunked = head.framing == Framing::Chunked;
-        if !is_regular(&piece[..head.bytes], was_chunked) || (head.status == 204 && !head.keep_alive) {
-            return None;
+        let regular = self.regular_head(piece).filter(|_| self.offset == piece.len())?;
+        if regular.was_chunked {
+            *piece = join_chunks(piece, regular.head_bytes)?;
         }
-        if was_chunked {
-            *piece = join_chunks(piece, head.bytes)?;
-        }
-        let Head { status, bytes: head_bytes, is_encoded, sets_cookies, keep_alive, .. } = head;
-        Some(Regular { status, head_bytes, was_chunked, is_encoded, sets_cookies, keep_alive })
+        Some(regular)
+    }
+
+    /// Describes the head that the piece begins with, if it is regular.
+    pub(super) fn regular_head(&self, piece: &[u8]) -> Option<Regular> {
+        let Head { status, bytes: head_bytes, framing, is_encoded, sets_cookies, keep_alive, .. } = self.head?;
+        let was_chunked = framing == Framing::Chunked;
+        // Parsers differ in when version 1.0 keeps a connection, and it has no chunks.
+        let is_disputed = piece.starts_with(b"HTTP/1.0") && (keep_alive || was_chunked);
+        (is_regular(&piece[..head_bytes], was_chunked) && !is_disputed && (status != 204 || keep_alive))
+            .then_some(Regular { status, head_bytes, was_chunked, is_encoded, sets_cookies, keep_alive })
     }
 }
 
@@ -147,7 +161,7 @@ fn is_regular(head: &[u8], is_chunked: bool) -> bool {
             return false;
         }
         if number == 0 {
-            if !line.starts_with(b"HTTP/1.1 ") || !matches!(line[9..], [b'2'..=b'5', _, _, b' ', ..]) {
+            if !matches!(line.strip_prefix(b"HTTP/1."), Some([b'0' | b'1', b' ', b'2'..=b'5', _, _, b' ', ..])) {
                 return false;
             }
         } else if !line.is_empty() {
@@ -219,6 +233,7 @@ mod tests {
             ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX-Empty:\r\n\r\nhi", "hi"),
             ("HTTP/1.1 404 \r\nTransfer-Encoding: chunked\r\n\r\n1\r\nh\r\n1\r\ni\r\n0\r\n\r\n", "hi"),
             ("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", ""),
+            ("HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nhi", "hi"),
             ("HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n", ""),
         ] {
             for read_bytes in [1, 7, 1_000] {
@@ -231,7 +246,7 @@ mod tests {
     fn responses_that_parsers_may_read_differently_are_complete_but_not_regular() {
         let many = format!("HTTP/1.1 200 OK\r\n{}Content-Length: 0\r\n\r\n", "A: b\r\n".repeat(HEADERS_MAX));
         for text in [
-            "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n",
+            "HTTP/1.0 200 OK\r\nConnection: keep-alive\r\nContent-Length: 0\r\n\r\n",
             "HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n",
             "HTTP/1.1 200 OK\nContent-Length: 0\n\n",
             "HTTP/1.1 200 OK\r\nA: ä\r\nContent-Length: 0\r\n\r\n",
@@ -256,6 +271,17 @@ mod tests {
             assert_eq!(follow(text.as_bytes(), 1_000).0, Progress::Unknown, "{text:?}");
         }
         assert_eq!(follow(b"HTTP/1.1 200 OK\r\n\r\nuntil the end", 5).0, Progress::Partial);
+    }
+
+    #[test]
+    fn a_close_completes_only_a_body_without_a_length() {
+        for (header, progress) in [("A: b", Progress::Complete), ("Content-Length: 3", Progress::Partial)] {
+            let (mut framer, piece) =
+                (Framer::new(false), format!("HTTP/1.0 200 OK\r\n{header}\r\n\r\nhi").into_bytes());
+            assert_eq!(framer.advance(&piece, piece.len()), Progress::Partial);
+            assert_eq!(framer.regular_head(&piece).map(|head| head.status), Some(200));
+            assert_eq!(framer.advance(&piece, 0), progress);
+        }
     }
 
     #[test]

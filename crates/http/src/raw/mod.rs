@@ -22,6 +22,7 @@ use akrida_model::http::dns::DnsPolicy;
 use bytes::Bytes;
 pub use framer::Regular;
 use framer::{Framer, Progress};
+use futures_util::FutureExt as _;
 use rustls::ClientConfig;
 use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
 
@@ -35,6 +36,9 @@ use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
 
 const READ_BYTES: usize = 64 * 1024;
+
+/// About as much of a stream is held for a caller that does not read it.
+const STREAM_PIECE_BYTES_MAX: usize = 4 * READ_BYTES;
 
 /// What the connections of one thread share.
 #[derive(Debug)]
@@ -68,13 +72,22 @@ pub enum Security {
 /// What a connection is asked to do. `Send` and `Exchange` connect first if they begin a request and have to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Connects, unless it is connected and the server has not closed it. Its bytes are the own address, a space and
-    /// the server's.
+    /// Connects, unless it is connected and the server has not closed it.
     Connect,
+    /// Its bytes are the own address, a space and the server's, if it is connected.
+    Describe,
     /// Writes a part of a request.
     Send(Bytes),
     /// Writes a request or its last part, and reads the response.
-    Exchange(Bytes),
+    Exchange {
+        /// What is written.
+        bytes: Bytes,
+        /// What is written after that. A large body is apart, so that it need not be copied.
+        body: Bytes,
+        /// Whether this ends with the head of the response, and each `Read` with the first bytes that come. The caller then
+        /// drops a connection that the server does not keep.
+        is_stream: bool,
+    },
     /// Reads more of the response.
     Read,
 }
@@ -110,7 +123,7 @@ pub enum Fault {
 pub struct Outcome {
     /// What was read.
     pub bytes: Vec<u8>,
-    /// Set if that is a whole regular response.
+    /// Set if that is a whole regular response, or the start of a stream with a regular head.
     pub regular: Option<Regular>,
     /// What came after those bytes.
     pub fault: Option<Fault>,
@@ -139,6 +152,7 @@ pub struct RawConnection {
     framer: Framer,
     is_mid_request: bool,
     is_counted: bool,
+    is_stream: bool,
 }
 
 struct Open {
@@ -159,13 +173,23 @@ impl RawConnection {
     #[must_use]
     pub fn new(host: Box<str>, port: u16, security: Security, number: u64) -> Self {
         let framer = Framer::new(false);
-        Self { host, port, security, number, open: None, framer, is_mid_request: false, is_counted: false }
+        Self {
+            host,
+            port,
+            security,
+            number,
+            open: None,
+            framer,
+            is_mid_request: false,
+            is_counted: false,
+            is_stream: false,
+        }
     }
 
     /// Does an operation. If this is dropped before its end, the connection must be dropped, too.
     pub async fn perform(&mut self, network: &RawNetwork, operation: Operation, timeouts: Timeouts, out: &mut Outcome) {
         out.fault = self.try_perform(network, operation, timeouts, out).await.err();
-        if out.has_ended || out.regular.is_some_and(|regular| !regular.keep_alive) {
+        if out.has_ended || out.regular.is_some_and(|regular| !regular.keep_alive && !self.is_stream) {
             self.open = None;
         }
         if let Some(open) = &mut self.open {
@@ -181,15 +205,18 @@ impl RawConnection {
         timeouts: Timeouts,
         out: &mut Outcome,
     ) -> Result<(), Fault> {
-        let begins_request = operation != Operation::Read && !self.is_mid_request;
+        let begins_request = !matches!(operation, Operation::Read | Operation::Describe) && !self.is_mid_request;
         if begins_request && !self.open.as_mut().is_some_and(Open::is_usable) {
             (self.open, out.is_unconnected) = (None, true);
             // Boxed: lookup and handshake need several times the room of everything else.
             self.open = Some(Box::pin(self.connect(network, timeouts.connect, out)).await?);
             out.is_unconnected = false;
         }
-        if let (true, Operation::Send(bytes) | Operation::Exchange(bytes)) = (begins_request, &operation) {
+        if let (true, Operation::Send(bytes) | Operation::Exchange { bytes, .. }) = (begins_request, &operation) {
             (self.framer, self.is_counted) = (Framer::new(bytes.starts_with(b"HEAD ")), false);
+        }
+        if let Operation::Exchange { is_stream, .. } = operation {
+            self.is_stream = is_stream;
         }
         self.is_mid_request = matches!(operation, Operation::Send(_));
         let Some(open) = &mut self.open else {
@@ -198,14 +225,15 @@ impl RawConnection {
         };
         open.counted.set_idle(false);
         match operation {
-            Operation::Connect => {
+            Operation::Connect => return Ok(()),
+            Operation::Describe => {
                 if let (Ok(own), Ok(peer)) = (open.stream.tcp().local_addr(), open.stream.tcp().peer_addr()) {
                     out.bytes = format!("{own} {peer}").into_bytes();
                 }
                 return Ok(());
             }
-            Operation::Send(bytes) => return open.write(&bytes, timeouts.transfer).await,
-            Operation::Exchange(bytes) => match open.write(&bytes, timeouts.transfer).await {
+            Operation::Send(bytes) => return open.write(&bytes, &[], timeouts.transfer).await,
+            Operation::Exchange { bytes, body, .. } => match open.write(&bytes, &body, timeouts.transfer).await {
                 Ok(()) => (self.is_counted, out.is_exchange) = (true, true),
                 // The server may have answered before it refused the rest.
                 Err(Fault::Os(number)) if is_hang_up(number) => {}
@@ -266,18 +294,25 @@ impl RawConnection {
                 Err(Fault::Tls) if !open.has_answered => return Err(Fault::Handshake),
                 read => read?,
             };
-            if added == 0 {
-                out.has_ended = true;
+            out.has_ended = added == 0;
+            if added > 0 {
+                open.has_answered = true;
+                out.first_byte.get_or_insert_with(Instant::now);
+                out.is_exchange |= !std::mem::replace(&mut self.is_counted, true);
+            }
+            let progress = self.framer.advance(&out.bytes, added);
+            if self.is_stream && self.framer.has_head() {
+                // A full buffer is a sign that more has come.
+                if added == READ_BYTES {
+                    open.read_ready(network, &mut out.bytes)?;
+                }
+                out.regular = self.framer.regular_head(&out.bytes);
                 break;
             }
-            open.has_answered = true;
-            out.first_byte.get_or_insert_with(Instant::now);
-            out.is_exchange |= !std::mem::replace(&mut self.is_counted, true);
-            let progress = self.framer.advance(&out.bytes, added);
             if progress == Progress::Complete {
                 out.regular = self.framer.regular(&mut out.bytes);
             }
-            if progress != Progress::Partial {
+            if progress != Progress::Partial || out.has_ended {
                 break;
             }
         }
@@ -293,12 +328,23 @@ impl Open {
         !has_ended
     }
 
-    async fn write(&mut self, bytes: &[u8], limit: Option<Duration>) -> Result<(), Fault> {
+    async fn write(&mut self, bytes: &[u8], body: &[u8], limit: Option<Duration>) -> Result<(), Fault> {
         let written = async {
             self.stream.write_all(bytes).await?;
+            self.stream.write_all(body).await?;
             self.stream.flush().await
         };
         within(limit, written).await
+    }
+
+    /// Appends what has come, without waiting.
+    fn read_ready(&mut self, network: &RawNetwork, bytes: &mut Vec<u8>) -> Result<(), Fault> {
+        while bytes.len() < STREAM_PIECE_BYTES_MAX {
+            if within(None, self.read(network, bytes)).now_or_never().transpose()? != Some(READ_BYTES) {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Appends what one read gives, and returns its length.

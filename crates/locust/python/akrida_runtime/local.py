@@ -15,6 +15,7 @@ from .arrivals import ArrivalPool
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
 from .patching import wrap
+from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .users import let_requests_finish
 
@@ -32,6 +33,8 @@ class LocalController(Controller):
         self.reporter: Any = None
         # The users of an open model.
         self.pool: ArrivalPool | None = None
+        self.deadline: Any = None
+        exempt_startup(self.runner)
         let_requests_finish()
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
@@ -46,6 +49,7 @@ class LocalController(Controller):
 
     def command_start(self, _: None) -> None:
         if not self.is_open:
+            self.deadline = hold_tasks_after_run_time(self.environment)
             self.command_launched(None)
         super().command_start(None)
 
@@ -81,7 +85,9 @@ class LocalController(Controller):
                 self.stock_stop()
         finally:
             # The runner's stop does nothing while the test_start of a second test is still firing.
-            gevent.killall([one for one in (self.runner.shape_greenlet, self.runner.spawning_greenlet) if one])
+            gevent.killall(
+                [one for one in (self.runner.shape_greenlet, self.runner.spawning_greenlet, self.deadline) if one]
+            )
             if self.reporter:
                 self.reporter.kill()
                 self.report()

@@ -3,81 +3,46 @@
 from __future__ import annotations
 
 import functools
+import logging
 import math
 import operator
 import time
-from collections import Counter
 from typing import Any, Callable
 
-from gevent import getcurrent
+from gevent import get_hub, getcurrent
 from locust import stats
 
+from . import deferred_stats
+from .client import features
 from .client.link import link
 from .client.tally import tally
+from .deferred_stats import Batch, Failures, batches, has_logged_in
+from .loop_lag import LoopLag
 from .patching import module_of
+from .report_parts import (
+    Samples,
+    as_floats,
+    count_rounded,
+    entry_of,
+    phases_of,
+    take_tally,
+)
 from .samples import Sampler
 
 NO_ATTRIBUTES: dict[str, Any] = {}
-STATS_MODULE = vars(stats)
+NUMBERS = (float, int)
 
 
-def three_digits(milliseconds: float) -> float:
-    """The precision of Akrida's histograms. Locust rounds to two digits, and to whole milliseconds."""
-    return round(milliseconds, 2 - math.floor(math.log10(milliseconds))) if milliseconds > 0 else 0
-
-
-def count_rounded(times: list[float]) -> dict[float, int]:
-    counts: Counter[float] = Counter()
-    for milliseconds, count in Counter(times).items():
-        counts[three_digits(milliseconds)] += count
-    return dict(counts)
-
-
-def count_rounded_us(times_us: list[int]) -> dict[int, int]:
-    counts: Counter[int] = Counter()
-    for microseconds, count in Counter(times_us).items():
-        counts[max(microseconds, 0) if microseconds < 1000 else round(microseconds, 3 - len(str(microseconds)))] += (
-            count
-        )
-    return dict(counts)
-
-
-def as_floats(times: list[Any]) -> list[float]:
-    """Clients report numbers of any type, and None for no time."""
-    return [float(one) for one in times if one is not None]
-
-
-class Samples:
-    """The unreported requests of one name."""
-
-    __slots__ = (
-        "connect_us",
-        "content_length",
-        "corrected_us",
-        "failed_times",
-        "failures",
-        "first_byte_us",
-        "floor_ms",
-        "may_fail",
-        "times",
-        "tls_us",
-    )
-
-    def __init__(self) -> None:
-        self.times: list[Any] = []
-        self.failed_times: list[Any] = []
-        # Of requests on native connections. A tuple for each would keep the garbage collector busy.
-        self.connect_us: list[int] = []
-        self.tls_us: list[int] = []
-        self.first_byte_us: list[int] = []
-        # In the open model: from when each request was due.
-        self.corrected_us: list[int] = []
-        self.failures = 0
-        self.content_length: Any = 0
-        # Locust logs a failure right after its request.
-        self.may_fail = False
-        # A success of the fast path is offered to the sampler above this time.
-        self.floor_ms = -1.0
+read_methods = operator.attrgetter(
+    *(
+        f"StatsEntry.{name}"
+        for name in ("log", "log_error", "_log_response_time", "_log_time_of_request")
+        if hasattr(stats.StatsEntry, name)
+    ),
+    "RequestStats.log_request",
+    "RequestStats.log_error",
+    "StatsError.occurred",
+)
 
 
 class Recorder:
@@ -91,8 +56,17 @@ class Recorder:
         self.reported_at = time.monotonic()
         self.is_open_model = False
         self.stock_log = stats.StatsEntry.log
+        self.may_defer = all(module_of(one) == "locust.stats" for one in read_methods(stats))
+        if self.may_defer and not deferred_stats.matches_locust():
+            self.may_defer = False
+            features.warnings.append(f"requests are logged one by one, which costs CPU: {features.DIFFERS}")
+        for text in features.warnings:
+            logging.getLogger("akrida").warning(text)
+        # The batch of replies in which patches were last looked for.
+        self.checked_batch = -1
         self.hook_entries()
         self.hook_statistics()
+        self.methods = read_methods(stats)
         self.hook_request_event()
 
     def begin_arrival(self, late_s: float, delay_s: float) -> None:
@@ -102,7 +76,8 @@ class Recorder:
         `delay_s` for the interpreter.
         """
         self.is_open_model, getcurrent().akrida_lag_us = True, max(round((late_s + delay_s) * 1e6), 0)
-        tally.lags_us.append(int(delay_s * 1e6))
+        if time.perf_counter() > tally.startup_ends:
+            tally.lags_us.append(int(delay_s * 1e6))
 
     def hook_entries(self) -> None:
         """These run for each request, so they avoid generic wrappers."""
@@ -132,46 +107,84 @@ class Recorder:
         for name, function in (("log", record), ("log_error", record_failure)):
             setattr(stats.StatsEntry, name, function)
 
+    def is_unpatched(self) -> bool:
+        own = self.environment.stats.__dict__
+        return read_methods(stats) == self.methods and "log_request" not in own and "log_error" not in own
+
+    def open_batch(self, method: Any, name: Any, now_s: float) -> Batch | None:
+        statistics = self.environment.stats
+        if (name, method) in batches:
+            deferred_stats.flush()
+        entries = (statistics.entries.get((name, method)), statistics.total)
+        pending = self.samples.get(entries[0])
+        if pending is None or self.is_open_model or not self.may_defer or type(statistics) is not stats.RequestStats:
+            return None
+        if not (has_logged_in(entries[0], now_s) and has_logged_in(entries[1], now_s) and self.is_unpatched()):
+            return None
+        batch = batches[name, method] = Batch(entries, pending, now_s)
+        return batch
+
+    def open_failures(self, batch: Batch, method: Any, name: Any, error: Any, text: str) -> Failures | None:
+        key = stats.StatsError.create_key(method, name, error)
+        live, reported = self.environment.stats.errors.get(key), self.errors.get((str(method), str(name), text))
+        if type(live) is not stats.StatsError or reported is None or text in batch.failures:
+            return None
+        failures = batch.failures[text] = Failures(key, live, reported)
+        return failures
+
+    def log(self, method: Any, name: Any, milliseconds: float, length: int, failure: tuple[Any, str] | None) -> Any:
+        """Does what Locust's listener does. `failure` is an error and its text. Returns the name's `Samples`."""
+        now_s, batch = time.time(), batches.get((name, method))
+        if batch is None or not batch.last_s <= now_s < batch.ends_s:
+            batch = self.open_batch(method, name, now_s)
+        if failure is not None and batch is not None:
+            failures = batch.failures.get(failure[1])
+            if failures is None or failures.key not in self.environment.stats.errors:
+                failures = self.open_failures(batch, method, name, *failure)
+            if failures is None:
+                batch = None
+            else:
+                failures.count += 1
+                failures.last_s = now_s
+                batch.pending.failed_times.append(milliseconds)
+        if batch is None:
+            statistics = self.environment.stats
+            statistics.log_request(method, name, milliseconds, length)
+            if failure is not None:
+                statistics.log_error(method, name, failure[0])
+            return self.samples.get(statistics.entries.get((name, method)))
+        pending = batch.pending
+        pending.times.append(milliseconds)
+        pending.may_fail = failure is None
+        batch.length += length
+        batch.last_s = now_s
+        return pending
+
+    def record(self, method: Any, name: Any, length: int, exchange: Any, failure: tuple[Any, str] | None) -> None:
+        """Takes a request of the fast path, for which no event is fired."""
+        if self.checked_batch != link.batch:
+            self.checked_batch = link.batch
+            if not self.is_unpatched():
+                deferred_stats.flush()
+        total = exchange.total
+        milliseconds = total.took_us / 1000
+        pending = self.log(method, name, milliseconds, length, failure)
+        if pending is not None:
+            pending.add_phases(total.connect_us, total.tls_us, total.first_byte_us)
+            if milliseconds > pending.floor_ms:
+                pending.floor_ms = self.sampler.offer(
+                    method, name, milliseconds, length, failure and failure[0], exchange, None
+                )
+            elif failure is not None:
+                self.sampler.offer_failure(method, name, failure, length, exchange)
+
     def hook_request_event(self) -> None:
         """Replaces the runner's listener by one that does the same in fewer calls, and keeps the phases."""
-        environment, samples, handlers = self.environment, self.samples, self.environment.events.request._handlers
+        handlers = self.environment.events.request._handlers
         position = next((at for at, handler in enumerate(handlers) if module_of(handler) == "locust.runners"), None)
         if position is None:
             return
-        stock, entry_type, offer = handlers[position], stats.StatsEntry, self.sampler.offer
-        methods_of = operator.attrgetter("log", "_log_response_time", "_log_time_of_request")
-        methods, log_request = methods_of(entry_type), stats.RequestStats.log_request
-        # What the file has patched by now runs for each request.
-        is_stock = all(module_of(one) == "locust.stats" for one in (self.stock_log, *methods[1:], log_request))
-
-        def record(method: Any, name: Any, response_time: Any, length: Any, phases: Any, exchange: Any = None) -> None:
-            statistics = environment.stats
-            entry = statistics.entries.get((name, method))
-            pending = samples.get(entry)
-            if (
-                pending is not None
-                and is_stock
-                and methods_of(entry_type) == methods
-                and getattr(statistics.log_request, "__func__", None) is log_request
-                and not self.is_open_model
-                and log_within_second(entry, statistics.total, response_time, length)
-            ):
-                pending.times.append(response_time)
-                pending.content_length += length
-                pending.may_fail = True
-            else:
-                statistics.log_request(method, name, response_time, length)
-                pending = samples.get(statistics.entries.get((name, method)))
-            if pending is not None:
-                connect_us, tls_us, first_byte_us = phases
-                if first_byte_us:
-                    pending.first_byte_us.append(first_byte_us)
-                if connect_us:
-                    pending.connect_us.append(connect_us)
-                if tls_us:
-                    pending.tls_us.append(tls_us)
-                if exchange is not None and response_time > pending.floor_ms:
-                    pending.floor_ms = offer(method, name, response_time, length, None, exchange, None)
+        stock, offer, loop_lag = handlers[position], self.sampler.offer, LoopLag()
 
         @functools.wraps(stock)
         def on_request(
@@ -185,18 +198,32 @@ class Recorder:
             **_: Any,
         ) -> None:
             attributes = getattr(response, "__dict__", NO_ATTRIBUTES)
-            if "akrida_phases" not in attributes:
-                stock(request_type, name, response_time, response_length, exception)
+            phases = attributes.get("akrida_phases")
+            if phases is None:
+                if isinstance(response_time, NUMBERS):
+                    loop_lag.record(response_time)
+            elif type(response_time) is int:
+                response_time = untruncated(response_time, attributes)
+            # Locust raises for other values, which must happen here and not where a batch is added.
+            is_plain = type(response_time) in NUMBERS and 0 <= response_time < math.inf and type(response_length) is int
+            if (
+                is_plain
+                and get_hub() is loop_lag.hub
+                and self.is_unpatched()
+                and (text := text_of(exception)) is not None
+            ):
+                pending = self.log(
+                    request_type, name, response_time, response_length, (exception, text) if exception else None
+                )
             else:
-                if type(response_time) is int:
-                    response_time = untruncated(response_time, attributes)
-                record(request_type, name, response_time, response_length, attributes["akrida_phases"])
-                if exception:
-                    environment.stats.log_error(request_type, name, exception)
+                stock(request_type, name, response_time, response_length, exception)
+                pending = self.samples.get(self.environment.stats.entries.get((name, request_type)))
+            if phases is not None and pending is not None:
+                pending.add_phases(*phases)
             offer(request_type, name, response_time, response_length, exception, response, url)
 
         handlers[position] = on_request
-        tally.listeners, tally.record = [on_request], record
+        tally.listeners, tally.record = [on_request], self.record
 
     def hook_statistics(self) -> None:
         log_error = stats.RequestStats.log_error
@@ -234,6 +261,7 @@ class Recorder:
     def take_report(self) -> dict[str, Any]:
         """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""
         link.await_cancellations()
+        deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
         entries, failed, phases = [], [], []
         for live, pending in self.samples.items():
@@ -264,69 +292,15 @@ class Recorder:
         }
 
 
-def log_within_second(entry: Any, total: Any, response_time: Any, content_length: Any) -> bool:
-    """Does what `StatsEntry.log` does to both, unless this is the first request of a second, which needs more."""
-    now = time.time()
-    second = int(now)
-    if type(response_time) is not float or second not in entry.num_reqs_per_sec or second not in total.num_reqs_per_sec:
-        return False
-    bucket = STATS_MODULE.get("bucket_response_time")
-    if entry.min_response_time is None or (bucket is None and response_time >= 100):
-        return False
-    rounded = (bucket or round)(response_time)
-    for one in (total, entry):
-        one.num_requests += 1
-        one.num_reqs_per_sec[second] += 1
-        one.last_request_timestamp = now
-        one.total_response_time += response_time
-        one.total_content_length += content_length
-        if one.min_response_time is None or response_time < one.min_response_time:
-            one.min_response_time = response_time
-        if response_time > one.max_response_time:
-            one.max_response_time = response_time
-        counts = one.response_times
-        counts[rounded] = counts.get(rounded, 0) + 1
-    return True
+def text_of(error: Any) -> str | None:
+    """None if its `repr` raises, as in some versions of geventhttpclient."""
+    try:
+        return str(stats.StatsError.parse_error(error)) if error else ""
+    except Exception:
+        return None
 
 
 def untruncated(milliseconds: int, attributes: dict[str, Any]) -> float:
     """Older versions of `FastHttpUser` cut the fraction off."""
     took_us: int = attributes.get("akrida_took_us") or attributes["akrida_exchange"].total.took_us
     return took_us / 1000 if took_us // 1000 == milliseconds else milliseconds
-
-
-def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
-    names = ("connect", "tls", "first_byte", "corrected")
-    columns = (pending.connect_us, pending.tls_us, pending.first_byte_us, pending.corrected_us)
-    return {name: count_rounded_us(column) for name, column in zip(names, columns) if column}
-
-
-def take_tally() -> dict[str, Any]:
-    paths = [[path, reason, count] for (path, reason), count in tally.paths.items()]
-    taken = {
-        "akrida_client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
-        "akrida_schedule_lag": count_rounded_us(tally.lags_us),
-        "akrida_interrupted": tally.interrupted,
-        "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
-        "akrida_generator_errors": dict(tally.generator_errors),
-        # Of other clients, each request counts as one.
-        **({"akrida_http_exchanges": tally.exchanges} if tally.is_used else {}),
-    }
-    tally.clear()
-    return taken
-
-
-def entry_of(scratch: Any, live: Any, pending: Samples) -> Any:
-    entry: Any = stats.StatsEntry(scratch, str(live.name), str(live.method), use_response_times_cache=False)
-    times = as_floats(pending.times)
-    entry.start_time, entry.last_request_timestamp = live.start_time, live.last_request_timestamp
-    entry.num_requests, entry.num_failures = len(pending.times), pending.failures
-    entry.num_none_requests = len(pending.times) - len(times)
-    entry.total_response_time = sum(times)
-    entry.min_response_time, entry.max_response_time = min(times, default=None), max(times, default=0)
-    entry.response_times = count_rounded(times)
-    entry.total_content_length = int(pending.content_length)
-    second = int(live.last_request_timestamp or time.time())
-    entry.num_reqs_per_sec = {second: entry.num_requests}
-    entry.num_fail_per_sec = {second: entry.num_failures} if entry.num_failures else {}
-    return entry

@@ -72,6 +72,8 @@ class Sampler:
         self.failures: dict[object, int] = {}
         self.latest: dict[object, Candidate] = {}
         self.first: list[Candidate] = []
+        # The same for failures of the fast path, which become candidates only if they are still the latest at a flush.
+        self.repeated: dict[Any, tuple[Any, ...]] = {}
 
     def offer(self, method: Any, name: Any, time_ms: Any, length: Any, error: Any, source: Any, url: Any) -> float:
         """Logs a request and holds it, as far as either is wanted. Returns the floor of its name."""
@@ -86,6 +88,14 @@ class Sampler:
             self.dropped_lines += bool(self.log_share or (error and self.logs_failures))
             return -1.0
         return floor_ms
+
+    def offer_failure(self, method: Any, name: Any, failure: tuple[Any, str], length: int, exchange: Any) -> None:
+        """Takes a failure of the fast path that is below the floor of its name."""
+        kind = ((name, method), failure[1])
+        if kind in self.latest and not self.logs_failures:
+            self.repeated[kind] = (time.time(), length, current_user(), exchange)
+        else:
+            self.offer(method, name, exchange.total.took_us / 1000, length, failure[0], exchange, None)
 
     def observe(self, key: Any, time_ms: float | None, length: Any, error: Any, source: Any, url: Any) -> float:
         is_logged = (error and self.logs_failures) or (self.log_share and self.random.random() < self.log_share)
@@ -118,6 +128,7 @@ class Sampler:
             self.first.append(candidate)
         else:
             self.latest[kind] = candidate
+            self.repeated.pop(kind, None)
 
     def log(self, candidate: Candidate) -> None:
         request, snapshot = candidate
@@ -128,6 +139,13 @@ class Sampler:
 
     def flush(self, send: Callable[[str, dict[str, Any]], None]) -> None:
         """Sends everything since the last call. Users may run during `send`, so all of it is taken first."""
+        while self.repeated:
+            kind, (ended_s, length, user, exchange) = self.repeated.popitem()
+            known = self.latest[kind].request
+            request = Request(
+                known.method, known.name, ended_s, exchange.total.took_us / 1000, length, known.error, *user
+            )
+            self.latest[kind] = Candidate(request, take_snapshot(exchange, None, length))
         slow: list[Candidate] = []
         for key in self.unsent_names:
             slow.extend(candidate for _, candidate in self.slowest[key] if candidate)

@@ -54,8 +54,13 @@ def take_snapshot(source: Any, url: Any, length: int) -> Snapshot | None:
     exchange = source if type(source) is Exchange else attributes.get("akrida_exchange")
     if exchange is not None:
         sent = (exchange.form.method, exchange.url, exchange.sent_head, start_of(exchange.body))
+        content = (b"", length) if exchange.content is None else start_of(exchange.content)
         return Snapshot(
-            *sent, exchange.reply.status, exchange.reply.head, start_of(exchange.content), exchange.phases()
+            *sent,
+            exchange.reply.status,
+            exchange.reply.head,
+            content,
+            attributes.get("akrida_phases") or exchange.phases(),
         )
     if not isinstance(source, (Response, FastResponse, ErrorResponse)):
         return Snapshot("", url, None, NO_BODY, 0, None, NO_BODY, NO_PHASES) if isinstance(url, str) else None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+from types import SimpleNamespace
 from typing import Any, Callable
 
 import gevent
@@ -10,12 +11,14 @@ from gevent.event import AsyncResult
 from locust import User
 from locust.event import EventHook
 from locust.runners import Runner
+from locust.user import users
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
 from .patching import frames, module_of, wrap
 
 # How long a task may go on where Locust would kill it at once. `STOP_GRACE` in Rust is the same.
 STOP_GRACE_S = 1.0
+PYTEST_USER: Any = getattr(users, "PytestUser", ())
 
 
 def let_requests_finish() -> None:
@@ -32,6 +35,9 @@ def let_requests_finish() -> None:
         if not force or task is gevent.getcurrent() or user._state not in (LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING):
             return original(user, force=force)
         user._state = LOCUST_STATE_STOPPING
+        if isinstance(user, PYTEST_USER):
+            # Its loop does not look at the state, and would start tests for the whole grace period.
+            user.functions = [SimpleNamespace(obj=exit_user)] * len(user.functions)
         task.join(timeout=STOP_GRACE_S)
         if any(frame.f_code.co_name == "on_stop" for frame in frames(task.gr_frame)):
             task.join()
@@ -46,6 +52,10 @@ def let_requests_finish() -> None:
 
     wrap(User, "stop", stop)
     wrap(Runner, "stop_users", stop_users)
+
+
+def exit_user(_: object) -> None:
+    raise gevent.GreenletExit
 
 
 def kill_in_wait(user: Any) -> bool:

@@ -22,6 +22,7 @@ from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .patching import module_of, wrap
 from .recorder import Recorder
+from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
 from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
@@ -55,6 +56,7 @@ class Worker:
         self.configuration = configuration
         self.runner: Any = None
         self.stopper: Any = None
+        self.deadline: Any = None
         self.link_options = json.loads(os.environ.pop(LINK_VARIABLE, "null"))
         # The users of an open model.
         self.pool: ArrivalPool | None = None
@@ -97,6 +99,7 @@ class Worker:
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
+        exempt_startup(runner)
         if self.link_options:
             self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
         wrap(runner, "start_worker", self.start_unless_stopping)
@@ -190,6 +193,8 @@ class Worker:
     def start_unless_stopping(self, start: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
         """Users that start during the stop would be killed in mid-request."""
         if self.stopper is None and self.pool is None:
+            if self.deadline is None:
+                self.deadline = hold_tasks_after_run_time(self.runner.environment)
             start(*arguments, **keywords)
         elif self.stopper is None and self.pool is not None:
             # The order is one for no users, and would stop those that arrivals have started.

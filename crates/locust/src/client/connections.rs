@@ -15,7 +15,7 @@ use tokio::net::UnixStream;
 use tokio::net::unix::{ReadHalf, WriteHalf};
 use tokio::sync::{Notify, oneshot};
 
-use super::protocol::{self, Command, Server, Tls};
+use super::protocol::{self, Bodies, Command, Server, Tls};
 use crate::limits;
 
 const READ_BYTES: usize = 64 * 1_024;
@@ -54,12 +54,13 @@ pub(super) async fn serve(mut socket: UnixStream, network: RawNetwork) -> io::Re
 
 impl Connections {
     async fn read_commands(self: &Rc<Self>, mut socket: ReadHalf<'_>) -> io::Result<()> {
-        let mut unread = BytesMut::new();
+        let (mut unread, mut bodies) = (BytesMut::new(), Bodies::default());
         loop {
-            while let Some((number, command)) = protocol::take_command(&mut unread)? {
-                self.carry_out(number, command)?;
+            while let Some((number, command)) = protocol::take_command(&mut unread, &bodies)? {
+                self.carry_out(number, command, &mut bodies)?;
             }
-            if unread.capacity() - unread.len() < READ_BYTES / 4 {
+            // A large frame has its room already, and more would copy it.
+            if unread.len() < READ_BYTES && unread.capacity() - unread.len() < READ_BYTES / 4 {
                 unread.reserve(READ_BYTES);
             }
             if socket.read_buf(&mut unread).await? == 0 {
@@ -81,7 +82,7 @@ impl Connections {
         }
     }
 
-    fn carry_out(self: &Rc<Self>, number: u64, command: Command) -> io::Result<()> {
+    fn carry_out(self: &Rc<Self>, number: u64, command: Command, bodies: &mut Bodies) -> io::Result<()> {
         let mut slots = self.slots.borrow_mut();
         match command {
             Command::Define(Server { host, port, tls }) => {
@@ -96,6 +97,7 @@ impl Connections {
                 actix::spawn(Rc::clone(self).perform(number, connection, operation, timeouts, cancelled));
             }
             Command::Close => drop(slots.remove(&number)),
+            Command::Cache(cached, body) => bodies[cached] = body,
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! The frames on the client socket, in little-endian. `client_link.py` is the other end.
+//! The frames on the client socket, in little-endian. `client/link.py` is the other end.
 //!
 //! Python numbers its connections and never uses a number twice. Each operation gets exactly one reply, and a connection
 //! has at most one operation at a time.
@@ -8,13 +8,16 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use akrida_http::raw::{Fault, Operation, Outcome, Regular, Timeouts};
-use bytes::{Buf, BufMut, BytesMut};
+use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::Deserialize;
 
 use crate::limits;
 
-/// Length of the payload, connection, kind, and the two timeouts in seconds.
-const COMMAND_HEADER_BYTES: usize = 4 + 8 + 1 + 8 + 8;
+/// Length of the payload, connection, kind, number of a cached body, and the two timeouts in seconds.
+const COMMAND_HEADER_BYTES: usize = 4 + 8 + 1 + 1 + 8 + 8;
+
+/// Large request bodies by their number, so that one that is sent again need not cross the socket. Number 0 is empty.
+pub(super) type Bodies = [Bytes; limits::CLIENT_BODIES_MAX + 1];
 
 /// What Python wants of a connection.
 #[derive(Debug, PartialEq)]
@@ -24,6 +27,8 @@ pub(super) enum Command {
     Perform(Operation, Timeouts),
     /// Ends it. An operation under way gets its reply at once.
     Close,
+    /// Caches a body under a number. No reply, and no connection.
+    Cache(usize, Bytes),
 }
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
@@ -43,9 +48,11 @@ pub(super) struct Tls {
 }
 
 /// Removes the first command and returns it with its connection, if it is complete.
-pub(super) fn take_command(buffer: &mut BytesMut) -> io::Result<Option<(u64, Command)>> {
+pub(super) fn take_command(buffer: &mut BytesMut, bodies: &Bodies) -> io::Result<Option<(u64, Command)>> {
     let Some(mut header) = buffer.get(..COMMAND_HEADER_BYTES) else { return Ok(None) };
     let (length, connection, kind) = (header.get_u32_le() as usize, header.get_u64_le(), header.get_u8());
+    let cached = usize::from(header.get_u8());
+    let body = bodies.get(cached).ok_or_else(|| io::Error::other(format!("a frame has the unknown body {cached}")))?;
     // A negative number stands for none.
     let mut timeout = || Duration::try_from_secs_f64(header.get_f64_le()).ok();
     let timeouts = Timeouts { connect: timeout(), transfer: timeout() };
@@ -53,6 +60,7 @@ pub(super) fn take_command(buffer: &mut BytesMut) -> io::Result<Option<(u64, Com
         return Err(io::Error::other(format!("a frame has {length} bytes")));
     }
     if buffer.len() < COMMAND_HEADER_BYTES + length {
+        buffer.reserve(COMMAND_HEADER_BYTES + length - buffer.len());
         return Ok(None);
     }
     buffer.advance(COMMAND_HEADER_BYTES);
@@ -61,9 +69,13 @@ pub(super) fn take_command(buffer: &mut BytesMut) -> io::Result<Option<(u64, Com
         0 => Command::Define(serde_json::from_slice(&payload)?),
         1 => Command::Perform(Operation::Connect, timeouts),
         2 => Command::Perform(Operation::Send(payload), timeouts),
-        3 => Command::Perform(Operation::Exchange(payload), timeouts),
+        3 | 6 => {
+            Command::Perform(Operation::Exchange { bytes: payload, body: body.clone(), is_stream: kind == 6 }, timeouts)
+        }
         4 => Command::Perform(Operation::Read, timeouts),
         5 => Command::Close,
+        7 if cached > 0 => Command::Cache(cached, payload),
+        8 => Command::Perform(Operation::Describe, timeouts),
         _ => return Err(io::Error::other(format!("a frame has the unknown kind {kind}"))),
     };
     Ok(Some((connection, command)))
@@ -81,6 +93,7 @@ pub(super) fn put_reply(buffer: &mut BytesMut, connection: u64, outcome: &Outcom
         is(|regular| regular.was_chunked),
         is(|regular| regular.is_encoded),
         is(|regular| regular.sets_cookies),
+        is(|regular| regular.keep_alive),
     ];
     let head_bytes = outcome.regular.map_or(0, |regular| regular.head_bytes);
     buffer.put_u64_le(connection);
@@ -115,6 +128,7 @@ mod tests {
         frame.put_u32_le(length as u32);
         frame.put_u64_le(7);
         frame.put_u8(kind);
+        frame.put_u8(1);
         frame.put_f64_le(-1.0);
         frame.put_f64_le(0.5);
         frame.put_slice(payload);
@@ -123,18 +137,22 @@ mod tests {
 
     #[test]
     fn a_command_is_taken_when_it_is_complete() {
-        let mut buffer = frame(3, 3, b"GE");
-        assert_eq!(take_command(&mut buffer).ok(), Some(None));
+        let (mut buffer, mut bodies) = (frame(3, 3, b"GE"), Bodies::default());
+        bodies[1] = "cached".into();
+        assert_eq!(take_command(&mut buffer, &bodies).ok(), Some(None));
         buffer.put_slice(b"T!");
         let timeouts = Timeouts { connect: None, transfer: Some(Duration::from_millis(500)) };
-        let expected = Command::Perform(Operation::Exchange("GET".into()), timeouts);
-        assert_eq!((take_command(&mut buffer).ok(), &*buffer), (Some(Some((7, expected))), &b"!"[..]));
+        let expected = Command::Perform(
+            Operation::Exchange { bytes: "GET".into(), body: "cached".into(), is_stream: false },
+            timeouts,
+        );
+        assert_eq!((take_command(&mut buffer, &bodies).ok(), &*buffer), (Some(Some((7, expected))), &b"!"[..]));
     }
 
     #[test]
     fn an_oversized_or_unknown_frame_is_refused() {
         for mut buffer in [frame(limits::CLIENT_PAYLOAD_BYTES_MAX + 1, 3, b""), frame(0, 9, b""), frame(1, 0, b"{")] {
-            assert!(take_command(&mut buffer).is_err());
+            assert!(take_command(&mut buffer, &Bodies::default()).is_err());
         }
     }
 }

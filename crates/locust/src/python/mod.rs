@@ -16,5 +16,6 @@ pub mod load_shape;
 pub mod outline;
 mod output;
 pub mod process;
+mod sources;
 pub(crate) mod traceback;
 pub mod worker;

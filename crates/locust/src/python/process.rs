@@ -12,8 +12,8 @@ use std::time::Duration;
 use bytes::BytesMut;
 use serde_json::{Value, json};
 
-use super::frames;
 use super::output::Output;
+use super::{frames, sources};
 use crate::client::{ClientOptions, ClientThread};
 use crate::limits;
 
@@ -24,13 +24,6 @@ const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
 
 /// The package `akrida`, which locustfiles may import.
 const PUBLIC: &str = include_str!("../../python/akrida/__init__.py");
-
-/// The modules of the package `akrida_runtime`, by path.
-macro_rules! sources {
-    ($($module:literal),*) => {
-        serde_json::Value::from_iter([$(($module, include_str!(concat!("../../python/akrida_runtime/", $module, ".py")))),*])
-    };
-}
 
 /// Variables that tell Locust what Akrida has read already, and that a worker would take for its own. Those of the load are
 /// left to the code of the locustfile, and `arguments.py` keeps them from Locust.
@@ -125,58 +118,12 @@ impl Process {
             let _ = closed.recv_timeout(limits::LAST_LINES_WAIT);
             on_exit(Exited { status, last_lines: last.last_lines() });
         })?;
-        let sources = sources!(
-            "arguments",
-            "arrivals",
-            "channel",
-            "client/__init__",
-            "client/caches",
-            "client/call",
-            "client/cookies",
-            "client/fast",
-            "client/fasthttp_fast",
-            "client/fasthttp_transport",
-            "client/hosts",
-            "client/json_body",
-            "client/lazy",
-            "client/link",
-            "client/patches",
-            "client/pools",
-            "client/redirects",
-            "client/pinned",
-            "client/requests_fast",
-            "client/requests_transport",
-            "client/shortcut",
-            "client/sockets",
-            "client/tally",
-            "client/unanswered",
-            "controller",
-            "debug",
-            "debug_exchanges",
-            "listeners",
-            "loading",
-            "local",
-            "local_modules",
-            "main",
-            "master",
-            "messages",
-            "outline",
-            "patching",
-            "recorder",
-            "routes",
-            "rows",
-            "run_link",
-            "samples",
-            "server",
-            "settings",
-            "shapes",
-            "snapshots",
-            "trace_context",
-            "users",
-            "worker"
-        );
+
         let mut first = BytesMut::new();
-        frames::put_control(&mut first, &json!({"sources": sources, "public": PUBLIC, "configuration": configuration}));
+        frames::put_control(
+            &mut first,
+            &json!({"sources": sources::runtime(), "public": PUBLIC, "configuration": configuration}),
+        );
         // This fails only if the process has exited, which is reported with its last lines.
         let _ = socket.write_all(&first);
         Ok(Self { socket, output, _kill: kill, _client })

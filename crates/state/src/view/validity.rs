@@ -173,7 +173,10 @@ fn lag(stats: &RunStats, limits: ValidityLimits) -> Option<(Verdict, String)> {
     let (p99_ms, limit_ms) = (p99_us as f64 / 1e3, limit_us as f64 / 1e3);
     Some((
         verdict,
-        format!("the generator started planned work late: schedule lag p99 {p99_ms:.1} ms, limit {limit_ms} ms"),
+        format!(
+            "the generator started planned work late: schedule lag p99 {p99_ms:.1} ms, limit {limit_ms} ms; \
+             use more workers or --processes"
+        ),
     ))
 }
 

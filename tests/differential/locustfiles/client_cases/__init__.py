@@ -1,12 +1,13 @@
 """Cases for `self.client` of HttpUser and FastHttpUser. pytest imports them, so no module imports Locust at its top."""
 
-from . import arguments, cookies, libraries, redirects, replies, responses, sessions, statistics, transports
+from . import arguments, cookies, everyday, libraries, redirects, replies, responses, sessions, statistics, transports
 from .case import CASES
 
 __all__ = [
     "CASES",
     "arguments",
     "cookies",
+    "everyday",
     "libraries",
     "redirects",
     "replies",

@@ -6,19 +6,21 @@ A request takes the fast path (`fast`), the transport path (stock code over `soc
 
 from __future__ import annotations
 
-import logging
 from typing import Any
 
 from . import (
     fasthttp_fast,
     fasthttp_transport,
+    features,
     hosts,
     link,
     pinned,
     requests_fast,
     requests_transport,
+    self_check,
     shortcut,
     unanswered,
+    waits,
 )
 
 
@@ -29,7 +31,6 @@ def install(configuration: dict[str, Any]) -> None:
     if descriptor is None and allowed is None:
         unanswered.watch_stock_clients()
         return
-    hosts.allow_only(allowed)
     link.link.open(descriptor)
     for transport_path, fast_path in ((requests_transport, requests_fast), (fasthttp_transport, fasthttp_fast)):
         try:
@@ -38,5 +39,10 @@ def install(configuration: dict[str, Any]) -> None:
         except AttributeError as error:
             if allowed is not None:
                 raise
-            logging.warning("the native client does not fit the installed Locust, whose own client is used: %s", error)
+            features.warnings.append(f"the native client does not fit the installed Locust, whose own is used: {error}")
     shortcut.watch_locust()
+    waits.install()
+    for switches in (features.of_requests, features.of_fasthttp):
+        if link.link.hub is not None and switches.templates:
+            self_check.run(switches)
+    hosts.allow_only(allowed)

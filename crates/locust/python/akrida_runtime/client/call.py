@@ -2,21 +2,15 @@
 
 from __future__ import annotations
 
-import functools
-import re
 import time
 import types
 from typing import Any, Callable, NamedTuple
 
-import locust
 from gevent import getcurrent
 
 from .link import Connection, Reply, link
 from .pools import Pool, Route
 from .tally import tally
-
-# The versions whose requests and responses the fast path is known to reproduce.
-OLDEST_TESTED, NEWEST_TESTED = (2, 15), (2, 48)
 
 
 class UseStock(BaseException):
@@ -37,11 +31,16 @@ class Replay(NamedTuple):
 
 
 class Call:
+    # Whether stock code has to do all of it, because the fast path learns from the outcome.
+    is_reference = False
+    is_stream = False
+    # Where stock code has last connected, and how often it has waited for the parent.
+    route: Route | None = None
+    operations = 0
+
     def __init__(self, reason: str, stock_reason: str | None = None) -> None:
-        # Why it is not on the fast path, and why it uses Python's own connections.
+        # Why it is not on the fast path (empty while it is), and why it uses Python's own connections.
         self.reason, self.stock_reason = reason, stock_reason or link.unusable_reason()
-        if numbers_of(locust.__version__)[:1] != NEWEST_TESTED[:1]:
-            self.stock_reason = untested_reason()
         self.began = time.perf_counter()
         # The object that has the session's connections in stock code, and the host and port of the current hop.
         self.owner: Any = None
@@ -73,6 +72,9 @@ class Call:
             replay.connection.close()
             replay.pool.release(replay.connection)
 
+    def learn(self, observed: Call, error: BaseException | None) -> None:
+        """Called when stock code has carried it out, as `observed`."""
+
     def run(self, send: Callable[[], Any]) -> Any:
         """Calls stock code, whose hooks find this call by `current_call`."""
         clock = clock_of_greenlet()
@@ -85,24 +87,27 @@ class Call:
             clock.call = outer
             self.drop_replays()
         clock.reading, clock.unread = reading, self
+        self.learn(self, getattr(response, "__dict__", {}).get("error"))
         if self.is_native():
-            tally.paths["transport", self.reason] += 1
+            tally.paths["transport" if self.reason else "fast", self.reason] += 1
             response.akrida_took_us = self.waited_us
             response.akrida_phases = (self.connect_us or None, self.tls_us or None, self.first_byte_us or None)
         else:
-            tally.paths["stock", self.stock_reason or self.reason] += 1
+            tally.paths["stock", self.stock_reason or self.reason or "nothing was sent"] += 1
         return response
 
 
 class Clock:
     """Locust reads it before and after a call. Between the two it advances by the time on the network alone."""
 
-    __slots__ = ("call", "reading", "unread", "upcoming")
+    __slots__ = ("call", "is_stream", "reading", "unread", "upcoming")
 
     def __init__(self) -> None:
         self.call: Call | None = None
         # The call that Locust's `request` is to carry out, if that is known before.
         self.upcoming: Call | None = None
+        # Whether the next call is a stream, which `FastHttpSession.request` does not pass on.
+        self.is_stream = False
         self.reading = 0.0
         # The call that has ended since the last reading, or its seconds. Locust may still be reading its body.
         self.unread: Call | float | None = None
@@ -155,16 +160,6 @@ def time_module() -> Any:
     module = types.ModuleType("time")
     vars(module).update(vars(time), perf_counter=read_clock)
     return module
-
-
-@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
-def numbers_of(version: str) -> tuple[int, ...]:
-    return tuple(int(number) for number in re.findall(r"\d+", version)[:2])
-
-
-def untested_reason() -> str | None:
-    version = locust.__version__
-    return None if OLDEST_TESTED <= numbers_of(version) <= NEWEST_TESTED else f"Locust {version} is not tested"
 
 
 def count_stock_exchange() -> None:

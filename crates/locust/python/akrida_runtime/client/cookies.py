@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import operator
 import re
 import time
@@ -9,15 +10,16 @@ import types
 from http.cookiejar import Cookie, CookieJar, DefaultCookiePolicy
 from typing import Any, Callable, NamedTuple
 
-from requests.cookies import RequestsCookieJar
+from requests.cookies import RequestsCookieJar, create_cookie
 
-from .caches import remember
+from .caches import ENTRIES_MAX, remember
 
 JARS = (CookieJar, RequestsCookieJar)
 SET_COOKIE = re.compile(r"\r\nset-cookie: *([^=;\r]*)(=?[^;\r]*)([^\r]*)", re.IGNORECASE)
 PLAIN_VALUE = re.compile(r"=[\w.~+/=%:|-]*")
 MAX_AGE = re.compile(r"; *max-age=([1-9]\d*)(?:;|$)", re.IGNORECASE)
 
+cookie_of = functools.lru_cache(maxsize=ENTRIES_MAX)(create_cookie)
 rules_of = operator.attrgetter("__class__", *vars(DefaultCookiePolicy()))
 DEFAULT_RULES = rules_of(DefaultCookiePolicy())
 scope_of = operator.attrgetter("domain", "path", "name", "secure", "version", "port", "domain_specified")
@@ -53,6 +55,14 @@ def copy_of(jar: Any) -> Any:
     copy = object.__new__(type(jar))
     domains = {domain: {path: dict(names) for path, names in paths.items()} for domain, paths in jar._cookies.items()}
     copy.__dict__ = {**jar.__dict__, "_cookies": domains}
+    return copy
+
+
+def merged(jar: Any, own: Any) -> Any:
+    """A copy with the argument `cookies` of a request."""
+    copy = copy_of(jar)
+    for cookie in own if type(own) in JARS else [cookie_of(name, own[name]) for name in own]:
+        copy._cookies.setdefault(cookie.domain, {}).setdefault(cookie.path, {})[cookie.name] = cookie
     return copy
 
 

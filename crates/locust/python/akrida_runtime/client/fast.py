@@ -1,113 +1,47 @@
-"""What the fast paths of the two clients share: a request from a template, and a response that is parsed on demand.
-
-A template is used only after stock code has written the same bytes for a request of its form.
-"""
+"""What the fast paths of the two clients share: one exchange from a template, and who handles its outcome."""
 
 from __future__ import annotations
 
 import importlib.util
 import re
 import zlib
-from collections.abc import Container, Iterable
+from collections.abc import Container
 from time import perf_counter
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
 
 from gevent import GreenletExit, get_hub
 
 from . import cookies, sockets
 from .caches import remember
-from .call import Call, Replay, untested_reason
-from .cookies import Site
-from .link import EXCHANGE, IS_ENCODED, PAYLOAD_BYTES_MAX, SETS_COOKIES, Reply, aborted_since, link
-from .pools import Route, pool_of
-from .tally import tally
+from .call import Call, Replay
+from .forms import Form, NotFast, verify
+from .link import (
+    CONNECT,
+    EXCHANGE,
+    HAS_ENDED,
+    IS_ENCODED,
+    IS_UNCONNECTED,
+    PAYLOAD_BYTES_MAX,
+    SETS_COOKIES,
+    STREAM,
+    Reply,
+    aborted_since,
+    link,
+)
+from .pools import pool_of
+from .sockets import NativeSocket
 
-REDIRECTS = (301, 302, 303, 307, 308)
-# Characters that no library quotes or unquotes. Of escapes, those of unreserved characters are unquoted.
-TEXT = r"(?:[\w.~!$&'()*+,=:@/%s-]+|%%(?!2[DE]|3\d|[46][1-9A-F]|[57][\dA]|5F|7E)[\dA-F]{2})"
-ORIGIN = re.compile(r"https?://(?:[a-z\d][a-z\d_.-]*(?<!\.)|\[[\da-f:]+\])(?::[1-9]\d{0,4})?(?=/|\?|$)", re.ASCII)
-# Each lookahead makes its group atomic: a text that does not match is refused in linear time.
-TARGET = re.compile(rf"/(?!/)(?=({TEXT % ''}*))\1(?:\?(?=({TEXT % ';?'}+))\2)?", re.ASCII)
-DOT_SEGMENT = re.compile(r"/\.\.?(?:[/?]|$)")
-HEADER_NAME = re.compile(r"[\w.-]+", re.ASCII)
-HEADER_VALUE = re.compile(r"(?!@@@)[!-~](?:[ -~]*[!-~])?")
-FRAMING_HEADERS = ("content-length", "expect", "transfer-encoding")
+REDIRECTS = frozenset((301, 302, 303, 307, 308))
+# Among the statuses that a caller handles, this stands for errors of the network.
+NETWORK_ERROR = -1
+HEAD_CHARS_MAX = 1024 * 1024
 CONTENT_ENCODING = re.compile(rb"\r\ncontent-encoding: *([^\r]*)", re.IGNORECASE)
-# Stand for these in the lines of a form.
-COOKIE_LINE, LENGTH = "\0", "\1"
 NO_COOKIES: list[Any] = []
 
 
 new_tuple = tuple.__new__
 brotli: Any = importlib.import_module("brotli") if importlib.util.find_spec("brotli") else None
 DECODING_ERRORS = (zlib.error, brotli.error if brotli else zlib.error)
-
-
-class NotFast(Exception):
-    """Stock code has to make this request."""
-
-
-class Form:
-    """Requests that differ only in their target, their cookies and the content of their body."""
-
-    __slots__ = (
-        "hidden",
-        "is_length_first",
-        "lines",
-        "method",
-        "parts",
-        "redirected",
-        "routes",
-        "shape",
-        "site",
-        "uses_jar",
-    )
-
-    def __init__(self, method: str, site: Site, lines: list[str], hidden: set[str], shape: tuple[object, ...]) -> None:
-        """`hidden` are the headers that the client's request object lacks. `shape` is what decides on the route."""
-        self.method, self.site, self.lines, self.hidden, self.shape = method, site, lines, hidden, shape
-        # By status: the form of the request after a redirect.
-        self.redirected: dict[int, Form] = {}
-        self.uses_jar = COOKIE_LINE in lines
-        text = "".join([" HTTP/1.1\r\n", *([] if self.uses_jar else [COOKIE_LINE]), *lines, "\r\n"])
-        self.is_length_first = -1 < text.find(LENGTH) < text.find(COOKIE_LINE)
-        before, *middle, end = text.replace(LENGTH, COOKIE_LINE).split(COOKIE_LINE)
-        # The head around the target, the cookies and the length.
-        self.parts = (f"{method} ", before, "".join(middle), end)
-        key = (method, site, *shape, *(line.partition(":")[0] for line in lines))
-        # Without and with cookies: where stock code sent the same bytes. Shared by forms with other header values.
-        self.routes: list[Route | None] = verified.get(key) or remember(verified, key, [None, None])
-
-
-verified: dict[tuple[object, ...], list[Route | None]] = {}
-split_urls: dict[str, tuple[str, str]] = {}
-
-
-def split_url(url: str) -> tuple[str, str]:
-    """The origin and the target of a URL that every library sends as it is."""
-    origin = ORIGIN.match(url) if type(url) is str else None
-    target = url[origin.end() :] if origin else ""
-    if not origin or not TARGET.fullmatch(target) or ("/." in target and DOT_SEGMENT.search(target)):
-        raise NotFast("a URL that needs quoting or normalizing")
-    parts: tuple[str, str] = remember(split_urls, url, (origin[0], target))
-    return parts
-
-
-def merge_headers(*layers: Iterable[tuple[Any, Any]], drops_none: bool) -> dict[str, tuple[str, str]]:
-    """By lower-case name. A later layer replaces a header in its place."""
-    merged = {str(name).lower(): (name, value) for layer in layers for name, value in layer}
-    merged = {key: header for key, header in merged.items() if not drops_none or header[1] is not None}
-    for key, (name, value) in merged.items():
-        is_text = type(name) is str and type(value) is str
-        if not is_text or not HEADER_NAME.fullmatch(name) or not HEADER_VALUE.fullmatch(value):
-            raise NotFast("a header that is not plain text")
-        if key in FRAMING_HEADERS:
-            raise NotFast(f"the header {name}")
-    return merged
-
-
-def header_line(name: str, value: str) -> str:
-    return f"{name}: {value}\r\n"
 
 
 class Exchange(NamedTuple):
@@ -120,13 +54,22 @@ class Exchange(NamedTuple):
     body: bytes
     cookies: list[Any]
     reply: Reply
-    content: bytes
+    # None for a stream, an error, and a redirect that is followed.
+    content: bytes | None
     # What the client makes its request object of besides.
     arguments: Any
+    # The connection, until the body is read.
+    rest: NativeSocket | None
+    # What stock code has raised for an earlier request that ended in the same way.
+    error: Any
     # `reply`, with the times of the whole call.
     total: Reply
     # The redirect that led to it.
     previous: Exchange | None
+
+    def hops(self) -> list[Exchange]:
+        """The redirects that led to it, and itself."""
+        return [*self.previous.hops(), self] if self.previous else [self]
 
     def phases(self) -> tuple[int, int, int]:
         """Connect, TLS and first byte in microseconds; 0 where there was no such phase."""
@@ -140,6 +83,18 @@ class Redirect(Call):
     def __init__(self, exchange: Exchange) -> None:
         super().__init__("a redirect")
         self.exchange = exchange
+
+
+class NetworkError(Call):
+    """Has stock code raise its error for an outcome, and keeps that unless it has retried."""
+
+    def __init__(self, errors: dict[object, BaseException], outcome: object) -> None:
+        super().__init__("a network error")
+        self.errors, self.outcome = errors, outcome
+
+    def learn(self, observed: Call, error: BaseException | None) -> None:
+        if isinstance(error, OSError) and observed.is_native() and not observed.operations:
+            remember(self.errors, self.outcome, error)
 
 
 def cookie_line(form: Form, target: str, jar: Any) -> tuple[str, list[Any]]:
@@ -164,33 +119,42 @@ def send(
     statuses: Container[int],
     url: str,
     arguments: object,
+    kind: int = EXCHANGE,
+    head: str = "",
 ) -> Exchange | Call:
-    """Returns a call for stock code if that has to send the request, or to read its reply."""
+    """Returns a call for stock code if that has to send the request, or to read its reply.
+
+    A caller that has written the `head` itself has no `jar`, and gets the connection, too: its hooks may look at that.
+    """
     line, in_jar = "", NO_COOKIES
-    if type(jar) not in cookies.JARS:
-        return Call("a custom cookie jar")
-    if jar._cookies and form.uses_jar:
-        try:
-            line, in_jar = cookie_line(form, target, jar)
-        except NotFast as unfit:
-            return Call(str(unfit))
-    start, lines, middle, end = form.parts
-    if form.is_length_first:
-        head = f"{start}{target}{lines}{len(body)}{middle}{line}{end}"
-    else:
-        head = f"{start}{target}{lines}{line}{middle}{len(body) if middle else ''}{end}"
-    request, route = head.encode() + body, form.routes[line != ""]
-    if len(request) > PAYLOAD_BYTES_MAX:
-        return Call("a request above 1 MiB")
-    if route is None or get_hub() is not link.hub:
-        return Verification(form, line != "", request)
+    if not head:
+        if type(jar) not in cookies.JARS:
+            return Call("a custom cookie jar")
+        if jar._cookies and form.uses_jar:
+            try:
+                line, in_jar = cookie_line(form, target, jar)
+            except NotFast as unfit:
+                return Call(str(unfit))
+        start, lines, middle, end = form.parts
+        if form.is_length_first:
+            head = f"{start}{target}{lines}{len(body)}{middle}{line}{end}"
+        else:
+            head = f"{start}{target}{lines}{line}{middle}{len(body) if middle else ''}{end}"
+    if len(head) > HEAD_CHARS_MAX or len(body) > PAYLOAD_BYTES_MAX or get_hub() is not link.hub:
+        return Call("a very large request")
+    route = form.evidence.routes[line != ""]
+    if route is None:
+        # Nothing can be verified while the target is down, and nothing need be.
+        route, kind = form.evidence.unreachable, CONNECT
+        if route is None:
+            return verify(form.evidence, line != "", head.encode(), body)
     pool = pool_of(owner, route)
     if not pool.idle and (sockets.patches.reason() or route.server in sockets.failed_handshakes):
         return Call("")
     connection, (connect_s, transfer_s) = pool.acquire(), timeouts_s or route.timeouts_s
     began = perf_counter()
     try:
-        reply = link.perform(connection, EXCHANGE, request, connect_s, transfer_s)
+        reply = link.perform(connection, kind, head.encode(), body, connect_s, transfer_s)
     except GreenletExit:
         pool.release(connection)
         raise
@@ -199,41 +163,48 @@ def send(
         call = Call("an exception in the waiting greenlet")
         call.replays.append(Replay(pool, connection, aborted_since(began), error))
         return call
-    flags = reply.flags
-    content = None if reply.status not in statuses else decode(reply) if flags & IS_ENCODED else reply.body
-    if content is None:
-        if reply.status in REDIRECTS:
-            call = Redirect(Exchange(form, url, target, head, body, in_jar, reply, reply.body, arguments, reply, None))
-        else:
-            call = Call(replay_reason(reply, statuses))
-        call.replays.append(Replay(pool, connection, reply, None))
+    flags, content, rest = reply.flags, None, None
+    if reply.status in statuses:
+        if kind != STREAM:
+            content = decode(reply) if flags & IS_ENCODED else reply.body
+        if kind == STREAM or (jar is None and content is not None):
+            rest = NativeSocket.after_head(pool, connection, reply, transfer_s)
+    exchange = new_tuple(
+        Exchange, (form, url, target, head, body, in_jar, reply, content, arguments, rest, None, reply, None)
+    )
+    if content is not None and rest is None:
+        pool.release(connection)
+    elif kind == CONNECT and not reply.fault:
+        pool.release(connection)
+        call = verify(form.evidence, line != "", head.encode(), body)
+        call.add(reply)
         return call
-    pool.release(connection)
-    if flags & SETS_COOKIES:
+    elif rest is None:
+        return handle_other(exchange, new_tuple(Replay, (pool, connection, reply, None)), statuses, kind)
+    if flags & SETS_COOKIES and jar is not None:
         cookies.store(jar, form.site, target, reply.head)
-    tally.fast += 1
-    return new_tuple(Exchange, (form, url, target, head, body, in_jar, reply, content, arguments, reply, None))
+    return exchange
 
 
-class Verification(Call):
-    """Has stock code send a request, and compares its bytes with those of the template."""
-
-    def __init__(self, form: Form, has_cookies: bool, expected: bytes) -> None:
-        super().__init__(untested_reason() or "the first request of its form")
-        self.form, self.has_cookies, self.expected = form, has_cookies, expected
-
-    def run(self, send: Callable[[], Any]) -> Any:
-        def send_and_compare() -> Any:
-            response = send()
-            if self.first is None:
-                self.reason = "no connection"
-            elif self.first[1] != self.expected:
-                self.reason = "the installed libraries write this request differently"
-            elif self.is_native() and not untested_reason():
-                self.form.routes[self.has_cookies] = self.first[0]
-            return response
-
-        return super().run(send_and_compare)
+def handle_other(exchange: Exchange, replay: Replay, statuses: Container[int], kind: int) -> Exchange | Call:
+    """Any outcome but a response that the caller takes as it is."""
+    reply, errors = exchange.reply, exchange.form.evidence.errors
+    is_plain_error = not (reply.status or reply.body or reply.fault < 0 or reply.fault in sockets.GENERATOR_ERRORS)
+    call: Call
+    if is_plain_error and NETWORK_ERROR in statuses:
+        outcome = (reply.fault, reply.flags)
+        if outcome in errors:
+            if not reply.flags & (IS_UNCONNECTED | HAS_ENDED):
+                replay.connection.close()
+            replay.pool.release(replay.connection)
+            return new_tuple(Exchange, (*exchange[:-3], errors[outcome], reply, None))
+        call = NetworkError(errors, outcome)
+    elif reply.status in REDIRECTS and kind != STREAM:
+        call = Redirect(exchange)
+    else:
+        call = Call(replay_reason(reply, statuses))
+    call.replays.append(replay)
+    return call
 
 
 def decode(reply: Reply) -> bytes | None:

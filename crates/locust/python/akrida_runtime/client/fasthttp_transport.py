@@ -16,7 +16,7 @@ from . import hosts
 from .call import Call, UseStock, count_stock_exchange, current_call, time_module
 from .link import Server, Tls
 from .pools import Route, close_pools, route_to, seconds
-from .sockets import HandshakeTimeout, NativeSocket, check_native
+from .sockets import HandshakeTimeout, NativeSocket, Restart, check_body, check_native
 
 STOCK_POOLS = (connectionpool.ConnectionPool, connectionpool.SSLConnectionPool)
 STOCK_CONTEXTS = (getattr(fasthttp, "insecure_ssl_context_factory", None), gevent.ssl.create_default_context)
@@ -51,7 +51,10 @@ def request(
         pool = NativePool(call, route)
         native = object.__new__(type(http_client))
         vars(native).update(vars(http_client), _connection_pool=pool)
-        answer = stock(native, method, request_uri, body, headers)
+        try:
+            answer = stock(native, method, request_uri, body, headers)
+        except Restart:
+            answer = stock(native, method, request_uri, body, headers)
     except UseStock as fallback:
         call.stock_reason = fallback.reason
     else:
@@ -64,8 +67,7 @@ def route_of(call: Call, http_client: Any, body: object, headers: Any) -> Route:
     pool, options = http_client._connection_pool, call.owner.client_args
     if http_client.use_proxy:
         raise UseStock("a proxy")
-    if body and not isinstance(body, (bytes, str)):
-        raise UseStock("a body from a file or an iterator")
+    check_body(body or None)
     if any(str(name).lower() == "expect" for name in (*(headers or ()), *http_client.default_headers)):
         raise UseStock("an Expect header")
     if type(pool) not in STOCK_POOLS or pool.disable_ipv6 or pool._closed:
@@ -105,9 +107,9 @@ class NativePool:
         self.socket: NativeSocket | None = None
 
     def get_socket(self) -> NativeSocket:
-        self.socket = NativeSocket(self.call, self.route, self.route.timeouts_s[0])
+        is_first, self.socket = self.socket is None, NativeSocket(self.call, self.route, self.route.timeouts_s[0])
         try:
-            self.socket.connect()
+            self.socket.connect(may_restart=is_first)
         except HandshakeTimeout as timeout:
             raise self.connect_timeout(timeout.as_python_has_it()) from None
         except TimeoutError as timeout:

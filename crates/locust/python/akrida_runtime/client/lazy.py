@@ -15,6 +15,13 @@ from .caches import remember
 from .link import Reply
 
 CONTENT_TYPE = re.compile(rb"\r\n(?i:content-type): *([^\r]*)")
+CONTENT_LENGTH = re.compile(rb"\r\n(?i:content-length): *(\d+)")
+
+
+@functools.lru_cache(maxsize=256)
+def content_length(head: bytes) -> int | None:
+    found = CONTENT_LENGTH.search(head)
+    return int(found[1]) if found else None
 
 
 def headers_in(head: str, hidden: Container[str] = ()) -> list[tuple[str, str]]:

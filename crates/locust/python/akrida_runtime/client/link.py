@@ -17,18 +17,22 @@ from gevent.event import Event
 
 from .tally import tally
 
-DEFINE, CONNECT, SEND, EXCHANGE, READ, CLOSE = range(6)
-IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES = (1 << bit for bit in range(6))
+DEFINE, CONNECT, SEND, EXCHANGE, READ, CLOSE, STREAM, CACHE, DESCRIBE = range(9)
+IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES, KEEPS_ALIVE = (
+    1 << bit for bit in range(7)
+)
 # Positive faults are error numbers.
 TIMEOUT, HANDSHAKE_TIMEOUT, LOOKUP_FAILED, HANDSHAKE_FAILED, TLS_FAILED = range(-1, -6, -1)
 NO_TIMEOUT = -1.0
 
-COMMAND = struct.Struct("<IQBdd")
+COMMAND = struct.Struct("<IQBBdd")
 REPLY = struct.Struct("<QIIHHiQQQQ")
-PAYLOAD_BYTES_MAX = 1024 * 1024
-READ_BYTES = 64 * 1024
+PAYLOAD_BYTES_MAX = 8 * 1024 * 1024
+# Bodies from this size on are not copied into their frame, and the parent caches the last few.
+LARGE_BYTES, BODIES_MAX = 32 * 1024, 4
+READ_BYTES = 256 * 1024
 # A busy process writes once in this time, which saves most system calls. An idle one writes at once.
-HOLD_S = 0.0005
+HOLD_S = 0.002
 # The parent answers a cancellation at once.
 CANCEL_WAIT_S = 1.0
 
@@ -37,7 +41,7 @@ class Reply(NamedTuple):
     connection: int
     head_bytes: int
     body_bytes: int
-    # 0 unless the response is whole and regular. Then `head` is empty, and `body` has all bytes as they came.
+    # 0 unless the response is regular and whole, or a stream. With 0, `body` has all bytes as they came.
     status: int
     flags: int
     fault: int
@@ -80,11 +84,13 @@ class Server(NamedTuple):
 class Connection:
     """The parent connects when it has to. Numbers are never reused, so a late reply cannot reach another request."""
 
-    __slots__ = ("is_closed", "number")
+    __slots__ = ("is_closed", "number", "was_kept")
     numbers = itertools.count()
 
     def __init__(self, server: Server) -> None:
         self.number, self.is_closed = next(self.numbers), False
+        # Whether the server has kept it after its last response on the transport path.
+        self.was_kept = False
         link.queue(self.number, DEFINE, json.dumps(server._asdict()).encode())
 
     def close(self) -> None:
@@ -119,6 +125,9 @@ class Link:
         self.is_flush_due = False
         # Counts the batches of replies.
         self.batch = 0
+        self.buffer = memoryview(bytearray(READ_BYTES))
+        self.cached_bodies: list[bytes | None] = [None] * BODIES_MAX
+        self.body_positions = itertools.cycle(range(BODIES_MAX))
 
     def open(self, descriptor: int | None) -> None:
         if descriptor is None:
@@ -130,6 +139,7 @@ class Link:
             self.closed_reason = "the Python program has closed the client's socket"
             return
         self.socket.setblocking(True)
+        self.socket.setsockopt(_socket.SOL_SOCKET, _socket.SO_SNDBUF, 1024 * 1024)
         os.set_inheritable(descriptor, False)
         self.hub = get_hub()
         self.watcher = self.hub.loop.io(descriptor, 1)
@@ -141,13 +151,26 @@ class Link:
             return self.closed_reason
         return None if get_hub() is self.hub else "a native thread"
 
-    def perform(self, connection: Connection, kind: int, payload: bytes, connect_s: float, transfer_s: float) -> Reply:
+    def perform(
+        self,
+        connection: Connection,
+        kind: int,
+        payload: bytes,
+        body: bytes,
+        connect_s: float,
+        transfer_s: float,
+        counts_lag: bool = True,
+    ) -> Reply:
         """Waits for the reply. If the greenlet is killed or timed out meanwhile, the connection is closed."""
         number, hub, began = connection.number, self.hub, perf_counter()
         if hub is None:
             return aborted(number)
+        if len(body) < LARGE_BYTES:
+            payload, cached = payload + body, 0
+        else:
+            cached = self.cache(body)
         self.waiting[number] = getcurrent()
-        self.unsent.append(COMMAND.pack(len(payload), number, kind, connect_s, transfer_s) + payload)
+        self.unsent.append(COMMAND.pack(len(payload), number, kind, cached, connect_s, transfer_s) + payload)
         try:
             if began - self.flushed_at > HOLD_S:
                 self.flush()
@@ -156,12 +179,28 @@ class Link:
                 hub.loop.run_callback(self.flush_due)
             reply: Reply = hub.switch()
         except BaseException as error:
-            if isinstance(error, GreenletExit):
+            # A stream that is being read has been answered.
+            if isinstance(error, GreenletExit) and kind != READ:
                 tally.count_interrupted(error)
             self.cancel(connection)
             raise
-        tally.lags_us.append(int((perf_counter() - began) * 1e6) - reply.took_us)
+        ended = perf_counter()
+        if counts_lag and ended > tally.startup_ends:
+            tally.lags_us.append(int((ended - began) * 1e6) - reply.took_us)
         return reply
+
+    def cache(self, body: bytes) -> int:
+        """Returns the number under which the parent has this very object."""
+        for position, cached in enumerate(self.cached_bodies):
+            if cached is body:
+                return position + 1
+        position = next(self.body_positions)
+        self.cached_bodies[position] = body
+        self.unsent.append(COMMAND.pack(len(body), 0, CACHE, position + 1, NO_TIMEOUT, NO_TIMEOUT))
+        self.flush()
+        with contextlib.suppress(OSError):
+            self.socket.sendall(body)
+        return position + 1
 
     def cancel(self, connection: Connection) -> None:
         if connection.number in self.waiting:
@@ -175,7 +214,7 @@ class Link:
         self.has_no_cancellations.wait(CANCEL_WAIT_S)
 
     def queue(self, number: int, kind: int, payload: bytes = b"") -> None:
-        self.unsent.append(COMMAND.pack(len(payload), number, kind, NO_TIMEOUT, NO_TIMEOUT) + payload)
+        self.unsent.append(COMMAND.pack(len(payload), number, kind, 0, NO_TIMEOUT, NO_TIMEOUT) + payload)
 
     def close(self, number: int) -> None:
         """The garbage collector calls this, in any thread."""
@@ -217,19 +256,31 @@ class Link:
                     self.has_no_cancellations.set()
 
     def receive(self) -> list[Reply]:
-        data, start, replies = self.socket.recv(READ_BYTES) or self.receive_exactly(1), 0, []
+        data = self.buffer[: self.socket.recv_into(self.buffer)]
+        start, end, replies = 0, len(data), []
         size, unpack, new = REPLY.size, REPLY.unpack_from, tuple.__new__
-        while start < len(data):
-            head_start = start + size
-            if head_start > len(data):
-                data += self.receive_exactly(head_start - len(data))
+        while start + size <= end:
             fields = unpack(data, start)
-            body_start = head_start + fields[1]
-            start = body_start + fields[2]
-            if start > len(data):
-                data += self.receive_exactly(start - len(data))
-            replies.append(new(Reply, (*fields, data[head_start:body_start], data[body_start:start])))
+            body_start = start + size + fields[1]
+            body_end = body_start + fields[2]
+            if body_end > end:
+                break
+            replies.append(
+                new(Reply, (*fields, data[start + size : body_start].tobytes(), data[body_start:body_end].tobytes()))
+            )
+            start = body_end
+        if start < end or not end:
+            replies.append(self.complete_reply(data[start:]))
         return replies
+
+    def complete_reply(self, begun: memoryview) -> Reply:
+        def take(length: int) -> bytes:
+            nonlocal begun
+            part, begun = begun[:length], begun[length:]
+            return b"".join((part, self.receive_exactly(length - len(part))))
+
+        fields = REPLY.unpack(take(REPLY.size))
+        return tuple.__new__(Reply, (*fields, take(fields[1]), take(fields[2])))
 
     def receive_exactly(self, length: int) -> bytes:
         data = b""

@@ -6,7 +6,7 @@ import importlib
 import inspect
 import operator
 import types
-from typing import Any
+from typing import Any, Callable
 
 from .link import link
 
@@ -15,16 +15,18 @@ class Watch:
     """Remembers attributes, and all attributes of classes and modules, as they are now.
 
     They are named from a module on; a name that ends in `.*` stands for all attributes. Those that a version lacks are
-    left out.
+    left out. `also` gives a further reason to leave the fast path.
     """
 
-    def __init__(self, *names: str) -> None:
+    def __init__(self, *names: str, also: Callable[[], str | None] = lambda: None) -> None:
+        self.also = also
         roots = {name.partition(".")[0] for name in names}
         self.modules = types.SimpleNamespace(**{root: importlib.import_module(root) for root in roots})
         self.names = [name for name in names if self.exists(name.rstrip(".*"))]
         self.read = operator.attrgetter(*(name.replace("*", "__dict__") for name in self.names))
         self.remember()
-        self.unchanged_in_batch = -1
+        self.batch = -1
+        self.found: str | None = None
 
     def exists(self, name: str) -> bool:
         try:
@@ -43,6 +45,12 @@ class Watch:
             if isinstance(attributes, dict):
                 attributes.update({key: wrapper for key, value in attributes.items() if value is stock})
 
+    def reason_in_batch(self) -> str | None:
+        """Looking costs as much as the rest of a request, so it is done once for each batch of replies."""
+        if self.batch != link.batch:
+            self.batch, self.found = link.batch, self.reason() or self.also()
+        return self.found
+
     def reason(self) -> str | None:
         found = self.read(self.modules)
         if found != self.expected:
@@ -51,7 +59,6 @@ class Watch:
                 if changed:
                     return f"{changed} is patched"
             self.remember()
-        self.unchanged_in_batch = link.batch
         return None
 
     def replaced(self, name: str, now: Any, before: Any) -> str | None:

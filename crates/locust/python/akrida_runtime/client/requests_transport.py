@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import datetime
+import functools
 import http.client
 import logging
+import math
 import os
 import ssl
 import types
@@ -21,10 +23,12 @@ from urllib3.util.ssl_ import resolve_cert_reqs
 
 from ..patching import wrap
 from . import hosts
+from .caches import ENTRIES_MAX
 from .call import Call, UseStock, clock_of_greenlet, count_stock_exchange, current_call, time_module
+from .forms import ORIGIN
 from .link import Server, Tls
 from .pools import Route, close_pools, route_to
-from .sockets import HandshakeTimeout, NativeSocket, check_native
+from .sockets import HandshakeTimeout, NativeSocket, Restart, check_body, check_native
 from .tally import tally
 
 CUSTOM_TLS = (
@@ -52,7 +56,11 @@ def install() -> None:
 
 
 def send(session: Any, request: Any, **options: Any) -> Any:
-    """Each hop of a call comes through here, on every path but the fast one."""
+    """Each hop of a call comes through here, unless the fast path takes all of it."""
+    return run_hop(super(clients.HttpSession, session).send, session, request, options)
+
+
+def run_hop(send_hop: Callable[..., Any], session: Any, request: Any, options: dict[str, Any]) -> Any:
     clock = clock_of_greenlet()
     outer = clock.call
     # Without one, the file has called this itself, and Locust records nothing.
@@ -61,7 +69,7 @@ def send(session: Any, request: Any, **options: Any) -> Any:
     try:
         if isinstance(request, requests.PreparedRequest):
             begin_hop(call, session, request, options)
-        response = super(clients.HttpSession, session).send(request, **options)
+        response = send_hop(request, **options)
     finally:
         clock.call, (call.owner, call.address) = outer, before
     for hop in (*response.history, response):
@@ -72,7 +80,26 @@ def send(session: Any, request: Any, **options: Any) -> Any:
 
 
 def begin_hop(call: Call, session: Any, request: Any, options: dict[str, Any]) -> None:
-    adapter, url = session.get_adapter(request.url), urlparse(request.url)
+    adapter, origin = session.get_adapter(request.url), ORIGIN.match(request.url)
+    try:
+        address = address_of(origin[0] if origin else request.url)
+    except ValueError:
+        # The adapter refuses it.
+        return
+    if hosts.allowed is not None:
+        check_hosts(call, session, request, options)
+    call.owner, call.address = getattr(adapter, "poolmanager", None), address
+    call.is_stream = bool(options.get("stream", session.stream))
+
+
+@functools.lru_cache(maxsize=ENTRIES_MAX)
+def address_of(url: str) -> tuple[str, int]:
+    parts = urlparse(url)
+    return parts.hostname or "", parts.port or DEFAULT_PORTS.get(parts.scheme, 0)
+
+
+def check_hosts(call: Call, session: Any, request: Any, options: dict[str, Any]) -> None:
+    url = urlparse(request.url)
     try:
         # Versions of requests differ in the parser by which they connect.
         other = parse_url(request.url)
@@ -89,10 +116,6 @@ def begin_hop(call: Call, session: Any, request: Any, options: dict[str, Any]) -
         if refusal:
             call.stock_reason = "the host is not allowed"
             raise HostNotAllowed(refusal, request=request)
-    call.owner = getattr(adapter, "poolmanager", None)
-    call.address = (url.hostname or "", url.port or DEFAULT_PORTS.get(url.scheme, 0))
-    if options.get("stream", session.stream):
-        call.stock_reason = "stream=True"
 
 
 def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: Any) -> Any:
@@ -106,7 +129,10 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
         route = None if call.replays else route_of(call, pool, body)
         native: Any = object.__new__(NATIVE_POOLS[type(pool)])
         vars(native).update(vars(pool), call=call, route=route, socket=None)
-        response = stock(native, *arguments, **options)
+        try:
+            response = stock(native, *arguments, **options)
+        except Restart:
+            response = stock(native, *arguments, **options)
     except UseStock as fallback:
         call.stock_reason = fallback.reason
     else:
@@ -120,10 +146,9 @@ def route_of(call: Call, pool: Any, body: object) -> Route:
     reason = "a proxy" if pool.proxy else logging_reason()
     if reason:
         raise UseStock(reason)
-    if not isinstance(body, (bytes, str, type(None))):
-        raise UseStock("a body from a file or an iterator")
+    check_body(body)
     is_stock_pool = type(pool) in NATIVE_POOLS and pool.ConnectionCls is NATIVE_POOLS[type(pool)].stock_connection
-    if not is_stock_pool or pool.block or pool.pool is None or call.owner is None:
+    if not is_stock_pool or pool.pool is None or call.owner is None:
         raise UseStock("a custom connection pool")
     if not {"blocksize", "ssl_context"}.issuperset(pool.conn_kw):
         raise UseStock("custom socket options")
@@ -139,7 +164,9 @@ def route_of(call: Call, pool: Any, body: object) -> Route:
         tls = Tls(
             path_of(is_verified and roots), True, path_of(pool.cert_file), path_of(pool.key_file or pool.cert_file)
         )
-    route = route_to(Server(pool.host, pool.port, tls), pool.pool.maxsize)
+    route = route_to(
+        Server(pool.host, pool.port, tls), pool.pool.maxsize, pool.pool.maxsize if pool.block else math.inf
+    )
     check_native(call, route)
     return route
 
@@ -193,8 +220,8 @@ class NativeConnection:
 
     def connect(self) -> None:
         def create_connection(_: object, timeout: object, **__: object) -> NativeSocket:
-            pool.socket = NativeSocket(pool.call, pool.route, timeout)
-            pool.socket.connect()
+            is_first, pool.socket = pool.socket is None, NativeSocket(pool.call, pool.route, timeout)
+            pool.socket.connect(may_restart=is_first)
             return pool.socket
 
         # urllib3's own function turns errors into its own, with our socket in place of Python's.

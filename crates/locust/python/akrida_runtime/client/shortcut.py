@@ -1,4 +1,4 @@
-"""Records a success of the fast path without Locust's `request` and its event, where the file would not see them.
+"""Records a request of the fast path without Locust's `request` and its event, where the file would not see them.
 
 They cost more than the rest of a request.
 """
@@ -6,16 +6,18 @@ They cost more than the rest of a request.
 from __future__ import annotations
 
 import functools
+from collections.abc import Container
 from typing import Any
 
 from locust import User
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
 from locust.event import EventHook
+from locust.stats import StatsError
 
 from . import lazy
+from .caches import remember
 from .fast import Exchange
-from .link import link
 from .patches import Watch
 from .tally import tally
 
@@ -23,6 +25,8 @@ SESSION_TYPES = (HttpSession, FastHttpSession)
 STOCK_CONTEXT = User.context
 
 patches: Any = None
+# What Locust has made of an outcome, and its text: by the type of response, the name, and the status line or error.
+failures: dict[tuple[object, ...], tuple[BaseException, str]] = {}
 
 
 def watch_locust() -> None:
@@ -51,15 +55,44 @@ def is_open(session: Any) -> bool:
         and type(session) in SESSION_TYPES
         and "_send_request_safe_mode" not in attributes
         and "_build_url" not in attributes
-        and (patches.unchanged_in_batch == link.batch or not patches.reason())
+        and not patches.reason_in_batch()
     )
 
 
-def record(method: Any, name: Any, exchange: Exchange) -> None:
-    tally.record(method, name, exchange.total.took_us / 1000, len(exchange.content), exchange.phases(), exchange)
+def record(response: Any, call: tuple[Any, ...], exchange: Exchange, is_success: bool, verdict: Any = None) -> bool:
+    """False if Locust has to: for a listener that was added meanwhile, and for the first failure of its kind."""
+    method, name, _, _, event = call
+    if event._handlers != tally.listeners:
+        return False
+    failure = None
+    if not is_success:
+        failure = (
+            (verdict, StatsError.parse_error(verdict)) if verdict else failures.get(kind_of(response, name, exchange))
+        )
+        if failure is None:
+            return False
+        response.akrida_failure = failure[0]
+    content = exchange.content
+    tally.record(method, name, length_of(exchange) if content is None else len(content), exchange, failure)
+    return True
 
 
-def extend(context_manager: Any) -> None:
+def kind_of(response: Any, name: Any, exchange: Exchange) -> tuple[object, ...]:
+    return type(response), name, exchange.error or exchange.reply.head.partition(b"\r")[0]
+
+
+def learn(response: Any, meta: dict[str, Any]) -> None:
+    """Call it when Locust has judged a response that the file has not changed."""
+    error, exchange = meta["exception"], response.akrida_exchange
+    if error and exchange.url not in (text := StatsError.parse_error(error)):
+        remember(failures, kind_of(response, meta["name"], exchange), (error, text))
+
+
+def length_of(exchange: Exchange) -> int:
+    return (lazy.content_length(exchange.reply.head) or 0) if exchange.content is None else len(exchange.content)
+
+
+def extend(context_manager: Any, successes: Container[int]) -> None:
     """Lets Locust's class finish responses that have `akrida_call`: method, name, URL, start and `request` event."""
     stock_exit = context_manager.__exit__
 
@@ -70,13 +103,20 @@ def extend(context_manager: Any) -> None:
         if call is None:
             return stock_exit(response, kind, error, traceback)
         exchange, verdict = attributes["akrida_exchange"], response._manual_result
-        is_success = verdict is True or (verdict is None and response.status_code < 400 and "error" not in attributes)
-        method, name, _, _, event = call
-        if kind is None and is_success and "request_meta" not in attributes and event._handlers == tally.listeners:
-            record(method, name, exchange)
+        status = exchange.reply.status
+        is_plain = kind is None and "request_meta" not in attributes
+        is_unjudged = (
+            verdict is None and attributes.get("status_code", status) == status and attributes.get("error") is None
+        )
+        is_success = verdict is True or (is_unjudged and status in successes)
+        if is_plain and (verdict or is_unjudged) and record(response, call, exchange, is_success, verdict):
             return True
+        is_typical = is_plain and is_unjudged and "reason" not in attributes
         response.akrida_phases = exchange.phases()
-        return stock_exit(response, kind, error, traceback)
+        result = stock_exit(response, kind, error, traceback)
+        if is_typical:
+            learn(response, response.request_meta)
+        return result
 
     context_manager.__exit__ = exit_block
     lazy.add_attributes(
@@ -95,8 +135,8 @@ def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
         "name": name,
         "context": {},
         "response": response,
-        "exception": None,
+        "exception": response.__dict__.get("akrida_failure"),
         "start_time": start_time,
         "url": url,
-        "response_length": len(exchange.content),
+        "response_length": length_of(exchange),
     }

@@ -11,12 +11,13 @@ import time
 from typing import Any
 
 from . import link as wire
-from .call import Call, UseStock
-from .link import Reply, Server, link
+from .call import Call, Replay, UseStock
+from .link import Connection, Reply, Server, link
 from .patches import watch_sockets
 from .pools import Pool, Route, pool_of, seconds
 from .tally import tally
 
+PART_BYTES = 1024 * 1024
 HANDSHAKE_REASON = "the TLS handshake failed on the native connection"
 # This machine is at its limit. The texts are those of `GeneratorFault` in Rust.
 GENERATOR_ERRORS = {
@@ -25,6 +26,8 @@ GENERATOR_ERRORS = {
     errno.ENOBUFS: "no network buffers left",
 }
 
+# The body of a stream is no part of its response time.
+UNTIMED = Call("")
 patches = watch_sockets()
 # Python's TLS library talks to some servers that ours does not, and has its own texts for the others.
 failed_handshakes: set[Server] = set()
@@ -37,20 +40,27 @@ def check_native(call: Call, route: Route) -> None:
         raise UseStock(reason)
 
 
+def check_body(body: object) -> None:
+    """Python's own socket sends these without a copy."""
+    if body is not None and not isinstance(body, (bytes, str)):
+        raise UseStock("a body from a file or an iterator")
+    if body and len(body) > wire.PAYLOAD_BYTES_MAX:
+        raise UseStock("a body above 8 MiB")
+
+
 class NativeSocket:
     """Serves one request. What is written is held back until the response is read, and both are one operation."""
 
+    unsent = received = b""
+    is_unchecked = is_written = has_ended = is_closed = is_released = False
+    offset = sent_bytes = fault = readers = 0
+    replay: Reply | None = None
+    interruption: BaseException | None = None
+
     def __init__(self, call: Call, route: Route | None, timeout: object) -> None:
         """`route` is None for the call's next replay."""
-        self.call, self.timeout_s = call, seconds(timeout)
-        self.connect_s = self.timeout_s
-        self.unsent, self.received, self.offset = bytearray(), b"", 0
-        self.is_written = self.has_ended = self.is_closed = self.is_released = False
-        self.fault = self.readers = 0
-        self.began_us = call.waited_us
-        self.replay: Reply | None = None
-        self.interruption: BaseException | None = None
-        self.addresses = b""
+        self.call, self.began_us, self.is_stream = call, call.waited_us, call.is_stream
+        self.connect_s = self.timeout_s = seconds(timeout)
         self.pool: Pool
         if call.replays:
             self.pool, self.connection, self.replay, self.interruption = call.replays.pop(0)
@@ -59,12 +69,27 @@ class NativeSocket:
             self.pool = pool_of(call.owner, route)
             self.connection = self.pool.acquire()
 
-    def connect(self) -> None:
+        call.route = self.pool.route
+
+    @classmethod
+    def after_head(cls, pool: Pool, connection: Connection, reply: Reply, timeout_s: float) -> NativeSocket:
+        """Holds the connection of a response on the fast path until its body is read."""
+        made = object.__new__(cls)
+        made.call, made.pool, made.connection, made.received = UNTIMED, pool, connection, reply.body
+        made.connect_s = made.timeout_s = timeout_s
+        made.is_stream = made.is_written = True
+        made.has_ended = bool(reply.flags & wire.HAS_ENDED)
+        return made
+
+    def connect(self, may_restart: bool) -> None:
+        """If the caller handles `Restart`, a connection that was open is not checked before its request."""
+        self.is_unchecked = may_restart and self.replay is None and self.connection.was_kept
+        if self.is_unchecked:
+            return
         try:
             reply = self.replay or self.perform(wire.CONNECT, b"")
             if self.replay is None or reply.flags & wire.IS_UNCONNECTED:
                 self.call.add(reply)
-                self.addresses = reply.body
                 if reply.fault:
                     raise self.error_of(reply.fault, is_connecting=True)
         except BaseException:
@@ -75,11 +100,20 @@ class NativeSocket:
         if self.connection.is_closed or self.is_released:
             raise OSError(errno.EBADF, os.strerror(errno.EBADF))
         began = time.perf_counter()
+        self.call.operations += 1
         try:
-            return link.perform(self.connection, kind, payload, self.connect_s, self.timeout_s)
+            reply = link.perform(
+                self.connection, kind, payload, b"", self.connect_s, self.timeout_s, not self.call.is_reference
+            )
         except BaseException:
             self.call.add(wire.aborted_since(began))
             raise
+        self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
+        if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:
+            self.is_released = True
+            self.call.replays.append(Replay(self.pool, self.connection, reply, None))
+            raise Restart
+        return reply
 
     def error_of(self, fault: int, is_connecting: bool = False) -> BaseException:
         server = self.pool.route.server
@@ -105,9 +139,10 @@ class NativeSocket:
         return self.address(1)
 
     def address(self, position: int) -> tuple[str, int]:
-        if not self.addresses:
+        addresses = link.perform(self.connection, wire.DESCRIBE, b"", b"", 0, 0).body if not self.is_released else b""
+        if not addresses:
             raise OSError(errno.ENOTCONN, os.strerror(errno.ENOTCONN))
-        host, _, port = self.addresses.decode().split()[position].rpartition(":")
+        host, _, port = addresses.decode().split()[position].rpartition(":")
         return host.strip("[]"), int(port)
 
     def settimeout(self, timeout: object) -> None:
@@ -115,14 +150,18 @@ class NativeSocket:
 
     def sendall(self, data: bytes) -> None:
         if self.replay is not None:
+            if self.replay.fault == wire.TIMEOUT and not self.replay.flags & wire.IS_EXCHANGE:
+                self.call.add(self.replay)
+                raise self.error_of(wire.TIMEOUT, is_connecting=True)
             return
         self.unsent += data
-        while len(self.unsent) > wire.PAYLOAD_BYTES_MAX:
-            reply = self.perform(wire.SEND, bytes(self.unsent[: wire.PAYLOAD_BYTES_MAX]))
-            del self.unsent[: wire.PAYLOAD_BYTES_MAX]
+        # A large request may time out while it is written, which is another error than a timeout of its response.
+        while len(self.unsent) - self.sent_bytes > PART_BYTES:
+            reply = self.perform(wire.SEND, self.unsent[self.sent_bytes : self.sent_bytes + PART_BYTES])
+            self.sent_bytes += PART_BYTES
             self.call.add(reply)
             if reply.fault:
-                self.unsent.clear()
+                self.unsent, self.sent_bytes = b"", 0
                 raise self.error_of(reply.fault, is_connecting=True)
 
     def recv(self, length: int) -> bytes:
@@ -138,16 +177,21 @@ class NativeSocket:
         return data
 
     def receive(self) -> None:
-        request, self.unsent = bytes(self.unsent), bytearray()
-        if request and self.call.first is None:
-            self.call.first = (self.pool.route, request)
-        reply, self.replay = self.replay or self.perform(wire.EXCHANGE if request else wire.READ, request), None
+        if self.unsent and self.call.first is None:
+            self.call.first = (self.pool.route, self.unsent)
+        request, self.unsent, self.sent_bytes = self.unsent[self.sent_bytes :], b"", 0
+        kind = wire.READ if not request else wire.STREAM if self.is_stream else wire.EXCHANGE
+        reply, self.replay = self.replay or self.perform(kind, request), None
         self.call.add(reply, is_first_read=not self.is_written)
         interruption, self.interruption = self.interruption, None
         if interruption is not None:
             raise interruption
-        self.is_written, self.received, self.offset = True, reply.wire_bytes(), 0
+        data = reply.head + reply.body if self.is_stream else reply.wire_bytes()
+        self.is_written, self.received, self.offset = True, self.received[self.offset :] + data, 0
         self.fault, self.has_ended = reply.fault, bool(reply.flags & wire.HAS_ENDED)
+
+    def unread(self, data: bytes) -> None:
+        self.received, self.offset = data + self.received[self.offset :], 0
 
     def head_s(self) -> float:
         """From the start of this request to the first byte of its response."""
@@ -190,6 +234,10 @@ class SocketReader(io.RawIOBase):
             self.socket.readers -= 1
             if self.socket.is_closed:
                 self.socket.close()
+
+
+class Restart(BaseException):
+    """Connecting has failed where stock code expects a response. It starts the hop again, with that as a replay."""
 
 
 class HandshakeTimeout(BaseException):

@@ -17,15 +17,18 @@ class Tally:
         "listeners",
         "paths",
         "record",
+        "startup_ends",
         "unanswered_us",
     )
 
     def __init__(self) -> None:
         # Whether this process has sent anything with `self.client`.
         self.is_used = False
-        # The listeners of `request` if the file has none, and the function that they record a success with.
+        # The listeners of `request` if the file has none, and the function that they record a request with.
         self.listeners: list[Any] | None = None
         self.record: Any = None
+        # Lag counts after this time of `perf_counter`.
+        self.startup_ends = 0.0
         self.clear()
 
     def clear(self) -> None:

@@ -1,0 +1,174 @@
+"""The responses, requests and errors of `FastHttpUser` on the fast path. Most attributes are made on demand."""
+
+from __future__ import annotations
+
+import copy
+import re
+import types
+from typing import Any, Callable
+
+import geventhttpclient
+from geventhttpclient.header import Headers
+from geventhttpclient.response import HTTPSocketPoolResponse
+from locust.contrib import fasthttp
+from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
+
+from . import lazy
+from .call import Call, Replay
+from .fast import Exchange
+from .pools import Pool
+from .sockets import NativeSocket
+
+VALID_STATUSES = LocustUserAgent.valid_response_codes
+# Since 2.7, each response has a copy of its request.
+COPIES_REQUESTS = hasattr(FastRequest, "_snapshot")
+# Versions differ in whether they capitalize a length that they are given.
+LENGTH_NAME = re.findall(
+    "(?i)content-length",
+    geventhttpclient.HTTPClient("host.invalid")._build_request("PUT", "/", b"a", {"content-length": "1"}),
+)[0]
+CONTENT_TYPES = {
+    "form": "application/x-www-form-urlencoded; charset=utf-8",
+    "text": "text/plain; charset=utf-8",
+    "bytes": "application/octet-stream",
+}
+NO_POOL = types.SimpleNamespace(return_socket=lambda _: None, release_socket=lambda _: None)
+STREAM_POOL = types.SimpleNamespace(return_socket=NativeSocket.release, release_socket=NativeSocket.close)
+
+
+def open_stream(exchange: Exchange) -> tuple[Exchange | Call, Any]:
+    """The parser reads what has come of the body with the head. If that is broken, stock code has the error."""
+    rest = exchange.rest
+    assert rest is not None
+    rest.unread(exchange.reply.head)
+    try:
+        return exchange, parse(exchange, rest, STREAM_POOL)
+    except Exception:
+        rest.close()
+        call = Call("an irregular response")
+        call.replays.append(Replay(Pool(rest.pool.route), rest.connection, exchange.reply, None))
+        return call, None
+
+
+def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
+    response: Any = object.__new__(fasthttp.ErrorResponse if exchange.error else FastResponse)
+    response.__dict__ = attributes
+    if exchange.error:
+        return response
+    reply, rest, content = exchange.reply, exchange.rest, exchange.content
+    response._elapsed, response._history = reply.first_byte_us / 1e6, []
+    if rest is None:
+        response._cached_content = reply.body if content is None else content
+    if exchange.previous is not None and content is not None and reply.status in VALID_STATUSES:
+        # geventhttpclient changes one request object from hop to hop.
+        response._history = [
+            response_of(hop, {"akrida_exchange": hop, "akrida_last": exchange}) for hop in exchange.previous.hops()
+        ]
+    return response
+
+
+def with_native_times(response: Any) -> Any:
+    for hop in (*getattr(response, "_history", ()), response):
+        head_s = getattr(getattr(hop, "_response", None), "akrida_head_s", None)
+        if head_s is not None:
+            hop._elapsed = head_s
+    return response
+
+
+def sent_request(exchange: Exchange) -> Any:
+    query, payload, _, _ = exchange.arguments
+    sent, stated = lazy.headers_in(exchange.sent_head, exchange.form.hidden), exchange.form.stated_length
+    headers = Headers([stated if stated and header[0] == LENGTH_NAME else header for header in sent])
+    if "content-length" in headers and (not stated or headers.get("content-type") == CONTENT_TYPES["text"]):
+        # Where geventhttpclient adds the length itself, it has encoded the payload.
+        payload, headers["content-length"] = exchange.body, str(len(exchange.body))
+    return FastRequest(exchange.url, method=exchange.form.method, headers=headers, payload=payload, params=query)
+
+
+def unsent_request(exchange: Exchange) -> Any:
+    """Locust makes another one for an error of the network."""
+    *_, agent, options = exchange.arguments
+    given = {name: options.get(name) for name in ("headers", "payload", "params")}
+    return agent._make_request(exchange.url, method=exchange.form.method, **given)
+
+
+def error_of(response: Any, exchange: Exchange) -> Any:
+    error: Any
+    if exchange.error:
+        error = copy.copy(exchange.error)
+        error.request = sent_request(exchange)
+    elif exchange.reply.status in VALID_STATUSES:
+        raise AttributeError("error")
+    else:
+        url = exchange.url if exchange.arguments[0] is None else response.request.url
+        error = status_error(exchange.arguments[2], exchange.reply.status, url)
+        error.response, error.akrida_exchange = response, exchange
+    return error
+
+
+def status_error(agent: Any, status: int, url: str) -> BaseException:
+    try:
+        agent._verify_status(status, url=url)
+    except Exception as error:
+        return error
+    raise AttributeError(f"the status {status} is no error")
+
+
+def http_log(error: Any, exchange: Exchange) -> Any:
+    return exchange.arguments[2]._conversation_str(error.request.url, error.response, payload=error.request.payload)
+
+
+def parsed(_: object, exchange: Exchange) -> Any:
+    if exchange.error:
+        return None
+    made = parse(exchange, lazy.RecordedSocket(exchange.reply), NO_POOL)
+    made.read()
+    return made
+
+
+def parse(exchange: Exchange, source: Any, pool: Any) -> Any:
+    made = HTTPSocketPoolResponse(source, pool, method=exchange.form.method)
+    made._sent_request = exchange.sent_head
+    return made
+
+
+def install_attributes() -> None:
+    reads_charset = hasattr(fasthttp, "get_encoding_from_headers")
+    stock_status: Callable[[Any], int] = vars(FastResponse)["status_code"].fget
+    stock_text: Callable[[Any], Any] = vars(FastResponse)["text"].fget
+
+    def status_code(response: Any) -> Any:
+        exchange = response.__dict__.get("akrida_exchange")
+        return stock_status(response) if exchange is None else exchange.reply.status
+
+    def text(response: Any) -> Any:
+        """Spares parsing all headers where `Content-Type` decides on the encoding."""
+        attributes = response.__dict__
+        exchange = attributes.get("akrida_exchange")
+        if (
+            exchange is not None
+            and exchange.content is not None
+            and reads_charset
+            and response.encoding is None
+            and "headers" not in attributes
+        ):
+            head = exchange.reply.head
+            encoding = lazy.declared_encodings.get(head) or lazy.declared_encoding(head)
+            if encoding:
+                response.encoding = encoding
+                return str(response._cached_content, encoding, "replace")
+        return stock_text(response)
+
+    lazy.add_attributes(
+        FastResponse,
+        _request=lambda response, exchange: sent_request(exchange) if COPIES_REQUESTS else response.request,
+        _response=parsed,
+        _sent_request=lambda _, exchange: exchange.sent_head,
+        headers=lambda _, exchange: None if exchange.error else Headers(lazy.headers_in(exchange.reply.head.decode())),
+        error=error_of,
+        request=lambda response, exchange: (
+            unsent_request(exchange) if exchange.error else sent_request(vars(response).get("akrida_last", exchange))
+        ),
+    )
+    for name, getter in (("status_code", status_code), ("text", text)):
+        setattr(FastResponse, name, property(getter))

@@ -1,0 +1,24 @@
+"""The parts of the fast path. `self_check` turns off those that the installed libraries contradict."""
+
+from __future__ import annotations
+
+DIFFERS = "the installed libraries behave differently"
+
+
+class Features:
+    """Those of one client."""
+
+    def __init__(self, user_class: str) -> None:
+        self.user_class = user_class
+        # Set if not even stock code works on Akrida's connections.
+        self.unfit_reason: str | None = None
+        self.templates = self.redirects = self.streams = self.errors = False
+        self.preparation = self.hops = self.sessions = self.recording = False
+
+    def offer(self, *names: str) -> None:
+        vars(self).update(dict.fromkeys(names, True))
+
+
+of_requests, of_fasthttp = Features("HttpUser"), Features("FastHttpUser")
+# What was turned off, and why. They are logged once Locust has set its log up.
+warnings: list[str] = []

@@ -1,0 +1,246 @@
+"""The fast path below a session that runs as it is, for hooks, auth objects, uploads, subclasses and instrumentation.
+
+It replaces two steps, each by itself: preparing a request, and sending a prepared one.
+"""
+
+from __future__ import annotations
+
+import functools
+import types
+from typing import Any, Callable
+
+import requests
+from requests import PreparedRequest, sessions
+from requests.adapters import HTTPAdapter
+from requests.structures import CaseInsensitiveDict
+from requests.utils import select_proxy
+
+from . import cookies, fast
+from .caches import remember
+from .call import Call, current_call
+from .cookies import Site
+from .fast import Exchange
+from .features import DIFFERS
+from .features import of_requests as features
+from .forms import Form, NotFast, merge_headers, split_url, split_urls
+from .link import EXCHANGE, SETS_COOKIES, STREAM
+from .patches import Watch
+from .raw_response import RawResponse
+from .requests_forms import (
+    ADAPTER_METHODS,
+    Statuses,
+    default_lines,
+    layer_of,
+    pool_settings_of,
+    split_prepared,
+    timeouts_of,
+)
+from .requests_objects import Arguments, SentRequest, cookie_request, error_of, response_of
+from .requests_transport import logging_reason
+
+STATUSES = Statuses.of(frozenset(range(200, 600)))
+# What `HTTPAdapter.send` uses.
+WATCHED = (
+    *(
+        f"{adapter}.{name}"
+        for adapter in ("requests.adapters.HTTPAdapter", "locust.clients.LocustHttpAdapter")
+        for name in ADAPTER_METHODS
+    ),
+    "http.client.HTTPConnection.*",
+    "urllib3.HTTPConnectionPool.*",
+    "urllib3.connection.HTTPConnection.*",
+)
+PREPARATION_WATCHED = ("requests.PreparedRequest.*", "requests.models.requote_uri")
+
+# What unpatched code has: `sending`, `preparation`.
+patches = types.SimpleNamespace()
+forms: dict[tuple[object, ...], Form] = {}
+# By the session's headers and the request's.
+prepared_headers: dict[tuple[object, ...], Any] = {}
+
+
+def install() -> None:
+    stock_prepare, stock_send = requests.Session.prepare_request, HTTPAdapter.send
+    stock_extract = vars(sessions)["extract_cookies_to_jar"]
+
+    @functools.wraps(stock_prepare)
+    def prepare_request(session: Any, request: Any) -> Any:
+        call = current_call()
+        if (
+            call is None
+            or call.is_reference
+            or not features.preparation
+            or session.trust_env
+            or patches.preparation.reason_in_batch()
+        ):
+            return stock_prepare(session, request)
+        try:
+            prepared = prepare_head(session, request)
+        except Exception:
+            # Stock code raises its own error, or knows what to do.
+            prepared = None
+        if prepared is None:
+            return stock_prepare(session, request)
+        if request.data or request.files or request.json is not None:
+            prepared.prepare_body(request.data, request.files, request.json)
+        else:
+            prepared.prepare_content_length(None)
+        if request.auth is not None or session.auth is not None:
+            prepared.prepare_auth(sessions.merge_setting(request.auth, session.auth), request.url)
+        prepared.prepare_hooks(sessions.merge_hooks(request.hooks, session.hooks))
+        return prepared
+
+    @functools.wraps(stock_send)
+    def send_hop(adapter: Any, request: Any, *arguments: Any, **options: Any) -> Any:
+        call = current_call()
+        if (
+            call is None
+            or call.is_reference
+            or call.stock_reason
+            or call.replays
+            or call.owner is not adapter.poolmanager
+        ):
+            return stock_send(adapter, request, *arguments, **options)
+        sent = send(adapter, request, *arguments, **options)
+        if isinstance(sent, Call):
+            return hand_over(sent, call, lambda: stock_send(adapter, request, *arguments, **options))
+        call.add(sent.reply, is_first_read=True)
+        if sent.error:
+            raise error_of(sent, request)
+        response, raw = response_of(sent), RawResponse(sent, is_read=False)
+        raw.akrida_head_s = sent.reply.first_byte_us / 1e6
+        response.__dict__.update(request=request, raw=raw, url=sent.url, history=[], _next=None)
+        return response
+
+    @functools.wraps(stock_extract)
+    def extract_cookies(jar: Any, request: Any, raw: Any) -> None:
+        if type(raw) is not RawResponse or type(jar) not in cookies.JARS:
+            stock_extract(jar, request, raw)
+        elif (exchange := raw.akrida_exchange).reply.flags & SETS_COOKIES:
+            cookies.store(jar, exchange.form.site, exchange.target, exchange.reply.head)
+
+    type.__setattr__(requests.Session, "prepare_request", prepare_request)
+    type.__setattr__(HTTPAdapter, "send", send_hop)
+    vars(sessions).update(extract_cookies_to_jar=extract_cookies)
+    patches.sending, patches.preparation = Watch(*WATCHED, also=logging_reason), Watch(*PREPARATION_WATCHED)
+
+
+def prepare_head(session: Any, request: Any) -> Any:
+    """Method, URL, headers and cookies. It has no side effects, so stock code can start again."""
+    prepared: Any = PreparedRequest()
+    prepared.method, prepared.url = request.method.upper(), request.url
+    if request.params or session.params or not is_plain(request.url):
+        prepared.prepare_url(request.url, sessions.merge_setting(request.params, session.params))
+    origin, target = split(prepared.url)
+    layers = (layer_of(session.headers), layer_of(request.headers))
+    store = prepared_headers.get(layers)
+    if store is None:
+        prepared.prepare_headers(
+            sessions.merge_setting(request.headers, session.headers, dict_class=CaseInsensitiveDict)
+        )
+        store = remember(prepared_headers, layers, prepared.headers._store)
+    prepared.headers = object.__new__(CaseInsensitiveDict)
+    prepared.headers._store = store.copy()
+    jar = session.cookies
+    if type(jar) not in cookies.JARS:
+        return None
+    if request.cookies:
+        jar = cookies.merged(jar, request.cookies)
+    in_jar = cookies.cookies_in(jar)
+    if in_jar and "cookie" not in store:
+        header = cookies.header_of(jar, in_jar, site_of(origin, store), target)
+        if header is None:
+            return None
+        if header:
+            prepared.headers["Cookie"] = header
+    del prepared._cookies
+    prepared.akrida_exchange = SentRequest("", set(), in_jar)
+    return prepared
+
+
+def is_plain(url: str) -> bool:
+    try:
+        return url in split_urls or bool(split_url(url))
+    except NotFast:
+        return False
+
+
+def split(url: str) -> tuple[str, str]:
+    return split_urls[url] if is_plain(url) else split_prepared(url)
+
+
+def site_of(origin: str, store: Any) -> Site:
+    return Site(cookie_request, origin, store["host"][1] if "host" in store else None, True)
+
+
+def send(
+    adapter: Any,
+    request: Any,
+    stream: Any = False,
+    timeout: Any = None,
+    verify: Any = True,
+    cert: Any = None,
+    proxies: Any = None,
+) -> Exchange | Call:
+    try:
+        changed = patches.sending.reason_in_batch()
+        if changed or not features.hops or (stream and not features.streams):
+            raise NotFast(changed or DIFFERS)
+        if proxies and select_proxy(request.url, proxies):
+            raise NotFast("a proxy")
+        (origin, target), store, given = split(request.url), request.headers._store, request.body
+        body = b"" if given is None else given.encode() if type(given) is str else given
+        if type(body) is not bytes or (given is not None and "content-length" not in store):
+            raise NotFast("an unusual body")
+        text = "\r\n".join(map(": ".join, store.values()))
+        names, values = zip(*store.values())
+        if not text.isascii() or not "".join(values).isprintable() or "@@@" in text:
+            raise NotFast("a header that is not plain text")
+        is_wide = type(given) is str and not given.isascii()
+        key = (
+            request.method,
+            origin,
+            names,
+            store.get("host"),
+            is_wide,
+            target[1:2] == "/",
+            verify,
+            cert,
+            pool_settings_of(adapter),
+        )
+        form = forms.get(key) or remember(forms, key, make_form(request.method, origin, store, key))
+        timeouts_s = None if timeout is None else timeouts_of(timeout)
+    except NotFast as unfit:
+        return Call(str(unfit))
+    except Exception:
+        return Call("an unusual argument")
+    head = f"{form.parts[0]}{target} HTTP/1.1\r\n{''.join(form.lines)}{text}\r\n\r\n"
+    statuses, arguments = (
+        STATUSES.unretried(adapter.max_retries, form.method),
+        fast.new_tuple(Arguments, (given, adapter, None)),
+    )
+    kind = STREAM if stream else EXCHANGE
+    return fast.send(
+        form, target, body, None, adapter.poolmanager, timeouts_s, statuses, request.url, arguments, kind, head
+    )
+
+
+def make_form(method: str, origin: str, store: Any, shape: tuple[object, ...]) -> Form:
+    """It has only the lines that are added, because the values of the others may change with each request."""
+    added = default_lines(origin, merge_headers(store.values(), drops_none=False))
+    return Form(method, site_of(origin, store), list(added.values()), set(added), shape)
+
+
+def hand_over(hop: Call, call: Call, stock_send: Callable[[], Any]) -> Any:
+    """Has stock code carry out one hop of a call."""
+    call.replays, call.is_reference, call.first, call.operations = hop.replays, hop.is_reference, None, 0
+    try:
+        response = stock_send()
+    except requests.RequestException as error:
+        hop.learn(call, error)
+        raise
+    else:
+        hop.learn(call, None)
+        return response
+    finally:
+        call.is_reference, call.reason = False, call.reason or hop.reason

@@ -1,0 +1,116 @@
+"""The unreported requests of a process, and their form in a report."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections import Counter
+from typing import Any
+
+from locust import stats
+
+from .client.tally import tally
+
+
+def three_digits(milliseconds: float) -> float:
+    """The precision of Akrida's histograms. Locust rounds to two digits, and to whole milliseconds."""
+    return round(milliseconds, 2 - math.floor(math.log10(milliseconds))) if milliseconds > 0 else 0
+
+
+def count_rounded(times: list[float]) -> dict[float, int]:
+    counts: Counter[float] = Counter()
+    for milliseconds, count in Counter(times).items():
+        counts[three_digits(milliseconds)] += count
+    return dict(counts)
+
+
+def count_rounded_us(times_us: list[int]) -> dict[int, int]:
+    counts: Counter[int] = Counter()
+    for microseconds, count in Counter(times_us).items():
+        counts[max(microseconds, 0) if microseconds < 1000 else round(microseconds, 3 - len(str(microseconds)))] += (
+            count
+        )
+    return dict(counts)
+
+
+def as_floats(times: list[Any]) -> list[float]:
+    """Clients report numbers of any type, and None for no time."""
+    return [float(one) for one in times if one is not None]
+
+
+class Samples:
+    """The unreported requests of one name."""
+
+    __slots__ = (
+        "connect_us",
+        "content_length",
+        "corrected_us",
+        "failed_times",
+        "failures",
+        "first_byte_us",
+        "floor_ms",
+        "may_fail",
+        "times",
+        "tls_us",
+    )
+
+    def __init__(self) -> None:
+        self.times: list[Any] = []
+        self.failed_times: list[Any] = []
+        # Of requests on native connections. A tuple for each would keep the garbage collector busy.
+        self.connect_us: list[int] = []
+        self.tls_us: list[int] = []
+        self.first_byte_us: list[int] = []
+        # In the open model: from when each request was due.
+        self.corrected_us: list[int] = []
+        self.failures = 0
+        self.content_length: Any = 0
+        # Locust logs a failure right after its request.
+        self.may_fail = False
+        # A success of the fast path is offered to the sampler above this time.
+        self.floor_ms = -1.0
+
+    def add_phases(self, connect_us: int | None, tls_us: int | None, first_byte_us: int | None) -> None:
+        if first_byte_us:
+            self.first_byte_us.append(first_byte_us)
+        if connect_us:
+            self.connect_us.append(connect_us)
+        if tls_us:
+            self.tls_us.append(tls_us)
+
+
+def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
+    names = ("connect", "tls", "first_byte", "corrected")
+    columns = (pending.connect_us, pending.tls_us, pending.first_byte_us, pending.corrected_us)
+    return {name: count_rounded_us(column) for name, column in zip(names, columns) if column}
+
+
+def take_tally() -> dict[str, Any]:
+    paths = [[path, reason, count] for (path, reason), count in tally.paths.items()]
+    taken = {
+        "akrida_client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
+        "akrida_schedule_lag": count_rounded_us(tally.lags_us),
+        "akrida_interrupted": tally.interrupted,
+        "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
+        "akrida_generator_errors": dict(tally.generator_errors),
+        # Of other clients, each request counts as one.
+        **({"akrida_http_exchanges": tally.exchanges} if tally.is_used else {}),
+    }
+    tally.clear()
+    return taken
+
+
+def entry_of(scratch: Any, live: Any, pending: Samples) -> Any:
+    entry: Any = stats.StatsEntry(scratch, str(live.name), str(live.method), use_response_times_cache=False)
+    times = as_floats(pending.times)
+    entry.start_time, entry.last_request_timestamp = live.start_time, live.last_request_timestamp
+    entry.num_requests, entry.num_failures = len(pending.times), pending.failures
+    entry.num_none_requests = len(pending.times) - len(times)
+    entry.total_response_time = sum(times)
+    entry.min_response_time, entry.max_response_time = min(times, default=None), max(times, default=0)
+    entry.response_times = count_rounded(times)
+    entry.total_content_length = int(pending.content_length)
+    second = int(live.last_request_timestamp or time.time())
+    entry.num_reqs_per_sec = {second: entry.num_requests}
+    entry.num_fail_per_sec = {second: entry.num_failures} if entry.num_failures else {}
+    return entry

@@ -1,0 +1,75 @@
+//! The Python code that is built into the program.
+
+macro_rules! by_path {
+    ($($module:literal),*) => {
+        serde_json::Value::from_iter([$(($module, include_str!(concat!("../../python/akrida_runtime/", $module, ".py")))),*])
+    };
+}
+
+/// The modules of the package `akrida_runtime`, by path.
+pub(super) fn runtime() -> serde_json::Value {
+    by_path!(
+        "arguments",
+        "arrivals",
+        "channel",
+        "client/__init__",
+        "client/caches",
+        "client/call",
+        "client/cookies",
+        "client/fast",
+        "client/fasthttp_fast",
+        "client/fasthttp_objects",
+        "client/fasthttp_transport",
+        "client/features",
+        "client/forms",
+        "client/hosts",
+        "client/json_body",
+        "client/lazy",
+        "client/link",
+        "client/patches",
+        "client/pinned",
+        "client/pools",
+        "client/raw_response",
+        "client/redirects",
+        "client/requests_fast",
+        "client/requests_forms",
+        "client/requests_hops",
+        "client/requests_objects",
+        "client/requests_session",
+        "client/requests_transport",
+        "client/self_check",
+        "client/shortcut",
+        "client/sockets",
+        "client/tally",
+        "client/unanswered",
+        "client/waits",
+        "controller",
+        "debug",
+        "debug_exchanges",
+        "deferred_stats",
+        "listeners",
+        "loading",
+        "local",
+        "local_modules",
+        "loop_lag",
+        "main",
+        "master",
+        "messages",
+        "outline",
+        "patching",
+        "recorder",
+        "report_parts",
+        "routes",
+        "rows",
+        "run_limits",
+        "run_link",
+        "samples",
+        "server",
+        "settings",
+        "shapes",
+        "snapshots",
+        "trace_context",
+        "users",
+        "worker"
+    )
+}
