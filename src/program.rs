@@ -40,12 +40,13 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
     }
     // Loading may fail.
     clear_reports(&first);
-    // The process needs its purpose and its client from the start, before the file can say whether the options are its own.
+    // The process needs its role and its client from the start, before the file can say whether the options are its own.
     let mut unclaimed = cli::parse_with_claims(arguments.clone(), environment, &[]).ok();
     let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
     let Some(options) = first.options_mut() else { return Ok((first, test)) };
     if let Some(unclaimed) = unclaimed.as_mut().and_then(Invocation::options_mut) {
-        options.locust.client = unclaimed.locust.client;
+        (options.locust.client, options.locust.processes) = (unclaimed.locust.client, unclaimed.locust.processes);
+        options.mode = unclaimed.mode;
         options.network.pinned_addresses.clone_from(&unclaimed.network.pinned_addresses);
     }
     let claimed = test.claim_options(options, purpose)?;

@@ -181,6 +181,8 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             otel,
             processes: processes(load.processes.unwrap_or(Processes::Count(NonZeroUsize::MIN)), environment),
             client: connection.locust_client.unwrap_or_default(),
+            is_drop_in: environment.is_named_locust,
+            is_default_file: selection.locustfile.is_none(),
         },
         project: ProjectOptions {
             directory: selection.project.clone(),

@@ -27,6 +27,8 @@ pub struct Environment {
     pub process_id: u32,
     /// The folder in which masters have a folder of their own, unless they are told another one.
     pub data_root: PathBuf,
+    /// Whether the program was started under the name `locust`.
+    pub is_named_locust: bool,
 }
 
 /// Where programs of this system keep data, and what we use of it.
@@ -52,6 +54,7 @@ impl Environment {
                 .unwrap_or_else(|| "localhost".to_owned()),
             process_id: std::process::id(),
             data_root: data_root(),
+            is_named_locust: std::env::args_os().next().is_some_and(|program| Path::new(&program).ends_with("locust")),
         }
     }
 

@@ -3,6 +3,7 @@
 //!
 //! An option that Akrida gained after 0.1.0 is *contested*: a locustfile that defines the same name must keep working. It is
 //! set aside at first, and the arguments are parsed again once the loaded file has claimed the names that it defines.
+//! So is an abbreviation of one of Locust's options.
 
 use std::ffi::OsString;
 use std::iter::Peekable;
@@ -12,8 +13,8 @@ use akrida_kind::option_problem::Problem;
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 
 use super::layers::{self, IsLeft, Reading, Setting, SettingValue};
-use super::scenario_source::{DEFAULT_LOCUSTFILE, DEFAULT_SCENARIO};
-use super::{CliError, Environment, option_table};
+use super::scenario_source::{DEFAULT_LOCUSTFILE, find_default};
+use super::{CliError, Environment, abbreviations, option_table};
 
 /// How alike, from 0 to 1, an option of a worker must be to one of ours to look like a typo.
 const TYPO_LIKENESS_MIN: f64 = 0.93;
@@ -104,7 +105,16 @@ fn set_aside(arguments: Vec<OsString>, is_left: IsLeft) -> (Vec<OsString>, OfLoc
     ours.extend(rest.next());
     while let Some(argument) = rest.next() {
         let text = argument.to_string_lossy().into_owned();
-        match name_of(&text) {
+        let name = name_of(&text);
+        let expanded = name.filter(|name| !option_table::is_known(name)).and_then(abbreviations::expand);
+        // No file can be asked before it is named.
+        if let Some((name, full)) =
+            name.zip(expanded).filter(|(name, _)| !is_left(name) || name.starts_with("--locustf"))
+        {
+            ours.push(text.replacen(name, full, 1).into());
+            continue;
+        }
+        match name {
             Some("--") if text == "--" => {
                 ours.push(argument);
                 ours.extend(words(&mut rest));
@@ -115,7 +125,11 @@ fn set_aside(arguments: Vec<OsString>, is_left: IsLeft) -> (Vec<OsString>, OfLoc
                 if !(text.starts_with("--") && text.contains('=')) {
                     option.extend(words(&mut rest).map(text_of));
                 }
-                if option_table::is_known(name) { aside.contested.push(option) } else { aside.arguments.extend(option) }
+                if option_table::is_known(name) || expanded.is_some() {
+                    aside.contested.push(option)
+                } else {
+                    aside.arguments.extend(option)
+                }
             }
             _ => ours.push(argument),
         }
@@ -164,10 +178,10 @@ fn runs_locustfile(typed: Option<OsString>, settings: &[Setting], environment: &
         SettingValue::Texts(texts) => texts.last().cloned(),
         SettingValue::Flag(_) => None,
     });
-    let is_here = |name: &str| environment.current_dir.join(name).is_file();
+
     match typed.or(set) {
         Some(named) => named == SENT_LOCUSTFILE || is_locustfile(Path::new(&named), &environment.current_dir),
-        None => !is_here(DEFAULT_SCENARIO) && is_here(DEFAULT_LOCUSTFILE),
+        None => find_default(environment) == Some(DEFAULT_LOCUSTFILE),
     }
 }
 

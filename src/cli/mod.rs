@@ -5,6 +5,7 @@
 //! arguments, of an [`Environment`] and of the configuration files that lie there, so it can be tested without a
 //! process.
 
+mod abbreviations;
 mod argument_text;
 mod checked;
 mod class_changes;

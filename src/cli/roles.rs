@@ -12,7 +12,7 @@ use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_model::text_file;
-use akrida_node::role::{MasterRole, WorkerRole};
+use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
 
@@ -179,9 +179,21 @@ pub(super) fn with_role(
             let log = Log { is_for_one_machine: true, ..options.log.clone() };
             let project = ProjectOptions { stays_here: true, ..options.project.clone() };
             let options = RunOptions { log, project, ..options };
-            Ok(Invocation::Master(Box::new(MasterRole { config, scenario, options, runs_users: true, keeps_data })))
+            Ok(Invocation::Master(Box::new(MasterRole {
+                config,
+                scenario,
+                options,
+                runs_users: true,
+                keeps_data,
+                optional: OptionalDefaults::default(),
+            })))
         }
         Role::Master => {
+            let is_for_one_run = file.is_none() && options.mode == StartMode::Headless;
+            let optional = OptionalDefaults {
+                data_dir: is_for_one_run && flags.cluster.data_dir.is_none(),
+                web_port: is_for_one_run && flags.cluster.web_port.is_none(),
+            };
             let file = match file {
                 Some(ConfigFile::Master(file)) => *file,
                 Some(ConfigFile::Worker(_)) | None => MasterFile::default(),
@@ -191,7 +203,7 @@ pub(super) fn with_role(
                 .map_err(|error| master_problem(&error, effective))?;
             let options = RunOptions { log: log(&config.logging, flags), ..options };
             let (runs_users, keeps_data) = (false, true);
-            Ok(Invocation::Master(Box::new(MasterRole { config, scenario, options, runs_users, keeps_data })))
+            Ok(Invocation::Master(Box::new(MasterRole { config, scenario, options, runs_users, keeps_data, optional })))
         }
         Role::Worker => {
             let file = match file {

@@ -60,6 +60,15 @@ impl Source {
     }
 }
 
+/// The file in the working directory that is run if none is named.
+pub(super) fn find_default(environment: &Environment) -> Option<&'static str> {
+    let mut names = [DEFAULT_SCENARIO, DEFAULT_LOCUSTFILE];
+    if environment.is_named_locust {
+        names.reverse();
+    }
+    names.into_iter().find(|name| environment.current_dir.join(name).is_file())
+}
+
 /// The scenario file that is named, or else the one that lies here. Empty for masters and workers that have none.
 fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf, Problem> {
     let named = flags.scenario.locustfile.clone();
@@ -67,14 +76,14 @@ fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf,
         // Scenarios come from the masters, but for those that only Locust can run.
         let is_for_locust =
             |named: &PathBuf| is_locustfile(named, &environment.current_dir) || named.as_os_str() == SENT_LOCUSTFILE;
-        return Ok(named.filter(is_for_locust).unwrap_or_default());
+        let found = find_default(environment).filter(|_| flags.cluster.listen.is_none());
+        return Ok(named.or(found.map(PathBuf::from)).filter(is_for_locust).unwrap_or_default());
     }
     let is_here = |name: &str| environment.current_dir.join(name).is_file();
     let has_ending = |name: &str| FILE_ENDINGS.iter().any(|ending| name.ends_with(ending));
     let classes = &flags.scenario.user_classes;
     let without_option = classes.iter().find(|class| named.is_none() && has_ending(class) && is_here(class));
-    let here = [DEFAULT_SCENARIO, DEFAULT_LOCUSTFILE].into_iter();
-    let here = here.filter(|_| without_option.is_none()).find(|name| is_here(name));
+    let here = find_default(environment).filter(|_| without_option.is_none());
     if let Some(scenario) = named.or_else(|| here.map(PathBuf::from)) {
         return Ok(scenario);
     }

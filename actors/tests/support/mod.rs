@@ -315,6 +315,7 @@ pub fn assignment() -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         shares_rows: false,
+        processes: None,
         has_hooks: false,
         max_names: None,
         settings: Default::default(),

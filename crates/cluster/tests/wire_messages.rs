@@ -167,6 +167,7 @@ impl Draw {
             segment: 1,
             stop_timeout_ms: self.numbers[3],
             shares_rows: false,
+            processes: None,
             has_hooks: false,
             max_names: None,
             settings: Default::default(),
@@ -215,6 +216,7 @@ impl Draw {
             cpu_millis: 4_000,
             version: self.text(),
             is_supervised: self.flag,
+            processes: None,
         };
         let vitals = Vitals {
             users: self.numbers[1],
@@ -364,6 +366,17 @@ fn a_hosted_assignment_has_one_more_field() {
 fn an_assignment_that_shares_rows_keeps_its_bytes() {
     let begin = |shares_rows| ToWorker::Begin(Box::new(Assignment { shares_rows, ..a_draw().assignment() }));
     crate::golden::compare("row-assignment", &[sample_of("Begin.shares_rows", &begin(true))]);
+}
+
+#[test]
+fn the_processes_of_a_worker_keep_their_bytes_and_need_version_6() {
+    let profile = WorkerProfile { processes: Some(2), ..WorkerProfile::default() };
+    let (worker, incarnation) = (akrida_model::ids::WorkerId("a".into()), akrida_model::ids::Incarnation(1));
+    let register = akrida_state::command::Command::RegisterWorker { worker, incarnation, profile };
+    assert_eq!([5, 6].map(|version| register.find_unsupported(version)), [Some("processes"), None]);
+    let processes = Some(akrida_wire::ProcessNumbers { first: 1, total: 3 });
+    let begin = ToWorker::Begin(Box::new(Assignment { processes, ..a_draw().assignment() }));
+    crate::golden::compare("processes", &[sample_of("register", &register), sample_of("begin", &begin)]);
 }
 
 #[test]

@@ -117,6 +117,10 @@ pub struct LocustOptions {
     pub processes: NonZeroUsize,
     /// Who sends the requests of a locustfile's `self.client`.
     pub client: LocustClient,
+    /// Whether the program was started as `locust`, and so follows Locust where their command lines conflict.
+    pub is_drop_in: bool,
+    /// Whether no option names the file. A worker that has only found one runs scenario files, too.
+    pub is_default_file: bool,
 }
 
 /// How this process connects to targets.

@@ -112,6 +112,11 @@ pub trait UserSource: Send + Sync {
         None
     }
 
+    /// The processes in which it runs users, if it starts any.
+    fn count_processes(&self, _: &RunOptions) -> Option<u32> {
+        None
+    }
+
     /// The users of a run, or why this worker cannot run them. It may block.
     fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
         run.prepare_plain()

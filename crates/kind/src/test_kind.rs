@@ -43,6 +43,11 @@ pub struct SecretOptions {
 
 /// A kind of test.
 pub trait TestKind {
+    /// The values of its own options that a form keeps from a run with this outline.
+    fn find_kept_options(&self, _: &Bundle, _earlier_outline: &str) -> BTreeMap<String, Value> {
+        BTreeMap::new()
+    }
+
     /// The scenario that a bundle holds, as it was selected.
     fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>>;
 

@@ -22,7 +22,7 @@ use akrida_users::clock::PlanClock;
 use akrida_users::limits::STOP_GRACE;
 use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::exhausted::ExhaustedNotice;
-use akrida_wire::Assignment;
+use akrida_wire::{Assignment, ProcessNumbers};
 use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
 
@@ -128,7 +128,7 @@ impl ExternalRunner for LocustRunner {
         settings.retain(|settings| classes.iter().any(|class| **class == *settings.class));
         let host = common_host(&settings);
         options.extend(options_of_run(plan, host.as_deref()));
-        let Assignment { position, workers, .. } = *assignment;
+        let Assignment { position, workers, processes: numbers, .. } = *assignment;
         let mut run = Run { classes, host, options, settings, stop_timeout };
         let users = plan.stages().first().map_or(0, |stage| stage.to_users);
         let spawned = Spawned { at_us: plan.target_reached_us(0), users, is_open: plan.arrivals().is_some() };
@@ -149,18 +149,12 @@ impl ExternalRunner for LocustRunner {
                 Processes::Own { mut launch, count } => {
                     let link = extensions.as_ref().map(|extensions| json!(extensions.link).to_string());
                     launch.variables.extend(link.map(|link| (LINK_VARIABLE.into(), link.into())));
-                    // Locustfiles share test data out by these numbers. Nobody knows how many processes other workers have:
-                    // as many as this one, if they are alike.
-                    run.options.insert("expect_workers".to_owned(), Value::from(workers * count));
-                    (
-                        started(
-                            Launch { first: position * count, is_hosted, stop_timeout_s, ..*launch },
-                            count,
-                            capture,
-                        )
-                        .await?,
-                        count,
-                    )
+                    // Locustfiles share test data out by these numbers. Masters of 0.2.0 give none.
+                    let ProcessNumbers { first, total } =
+                        numbers.unwrap_or(ProcessNumbers { first: position * count, total: workers * count });
+                    run.options.insert("expect_workers".to_owned(), Value::from(total));
+                    let launch = Launch { first, is_hosted, stop_timeout_s, ..*launch };
+                    (started(launch, count, capture).await?, count)
                 }
                 Processes::Connected(bridge) => (LocustUsers::behind(bridge, false), 1),
             };

@@ -47,6 +47,12 @@ impl TestKind for LocustfileKind {
         shapes::for_request(bundle, start, is_hosted)
     }
 
+    fn find_kept_options(&self, bundle: &Bundle, earlier_outline: &str) -> BTreeMap<String, Value> {
+        outline_in(bundle)
+            .unwrap_or_default()
+            .find_kept_options(serde_json::from_str(earlier_outline).unwrap_or_default())
+    }
+
     fn take_secrets(&self, bundle: &mut Bundle) -> Option<SecretOptions> {
         let mut outline = outline_in(bundle).ok()?;
         let declared = &outline.own_options;

@@ -48,10 +48,30 @@ pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Con
         outline: OutlineRequest {
             arguments: Some(options.locust.arguments.clone()),
             contested: options.locust.contested.clone(),
+            ignores_run_time: options.locust.is_drop_in,
             ..questions::build_request(&options.params, &options.selection())
         },
     };
     with_classes(request).map_err(|error| with_places(&error, &options.locust.unknown_keys))
+}
+
+/// Whether a process that was loaded with the one options serves the others, too.
+pub(super) fn fits(outline: &Outline, options: [&RunOptions; 2], purpose: Purpose) -> bool {
+    let [loaded, wanted] = options.map(|options| {
+        let of_shapes = (!outline.shapes.is_empty())
+            .then(|| questions::build_request(&options.params, &options.selection()).options);
+        let selected = (&options.tags, &options.exclude_tags);
+        (
+            role(options, purpose),
+            options.mode,
+            console(options),
+            client::options_of(options),
+            options.locust.otel,
+            selected,
+            of_shapes,
+        )
+    });
+    loaded == wanted
 }
 
 fn with_classes(request: LoadRequest) -> anyhow::Result<Controller> {

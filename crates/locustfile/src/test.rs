@@ -8,7 +8,7 @@ use akrida_api::RunParams;
 use akrida_kind::bundle_file::{Files, Packed};
 use akrida_kind::options::RunOptions;
 use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, logging};
-use akrida_locust::client::ClientOptions;
+
 use akrida_locust::python::controller::{Controller, Role};
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::BundleSelection;
@@ -28,7 +28,7 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct Locustfile {
     /// The process that has decided the contested options, and what it was started with.
-    preloaded: Mutex<Option<(Controller, Purpose, ClientOptions)>>,
+    preloaded: Mutex<Option<(Controller, Purpose, RunOptions)>>,
     /// Never set on a worker, whose processes load the file for each run.
     outline: OnceLock<Outline>,
 }
@@ -57,8 +57,9 @@ impl Locustfile {
 
     fn take_controller(&self, options: &RunOptions, purpose: Purpose) -> anyhow::Result<Controller> {
         let preloaded = self.preloaded.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let fitting = preloaded
-            .filter(|(_, its_purpose, client)| *its_purpose == purpose && *client == client::options_of(options));
+        let fitting = preloaded.filter(|(controller, its_purpose, loaded)| {
+            *its_purpose == purpose && loading::fits(&controller.outline, [loaded, options], purpose)
+        });
         fitting.map_or_else(|| loading::load(options, purpose), |(controller, ..)| Ok(controller))
     }
 
@@ -75,8 +76,7 @@ impl Test for Locustfile {
     fn claim_options(&self, options: &RunOptions, purpose: Purpose) -> anyhow::Result<Vec<String>> {
         let controller = loading::load(options, purpose)?;
         let claimed = controller.outline.claimed.clone();
-        *self.preloaded.lock().unwrap_or_else(PoisonError::into_inner) =
-            Some((controller, purpose, client::options_of(options)));
+        *self.preloaded.lock().unwrap_or_else(PoisonError::into_inner) = Some((controller, purpose, options.clone()));
         Ok(claimed)
     }
 
@@ -95,6 +95,10 @@ impl Test for Locustfile {
             }
         }
         let outline = self.outline.get_or_init(|| controller.outline.clone());
+        if options.locust.is_drop_in && !outline.shapes.is_empty() {
+            // Locust follows a shape to its end. The file still sees the option.
+            options.params.run_time = None;
+        }
         let is_local = loading::role(&options, purpose) == Role::Local;
         let is_needed = purpose != Purpose::Inspect && (is_local || outline.has_master_side);
         Ok(Loaded { options, process: is_needed.then(|| Box::new(LoadedFile { controller, settings, is_local }) as _) })

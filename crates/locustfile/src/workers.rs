@@ -1,6 +1,6 @@
 //! Workers for locustfiles: with Locust processes of their own, or as a bridge to those that connect.
 //!
-//! Such a worker refuses other tests, so that nobody mixes the two without knowing, unless it runs whatever is sent.
+//! A worker that is given a locustfile refuses other tests, so that nobody mixes the two without knowing.
 
 use std::sync::Arc;
 
@@ -23,13 +23,22 @@ use crate::{classes, client, files, is_one, is_sent, loading, outline_in, settin
 
 impl UserSource for Locustfile {
     fn cores_max(&self, options: &RunOptions) -> Option<u32> {
+        self.count_processes(options).filter(|_| !options.locust.is_default_file)
+    }
+
+    fn count_processes(&self, options: &RunOptions) -> Option<u32> {
         Some(options.locust.processes.get() as u32)
     }
 
     fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
         let (WorkerRun { bundle, options, read_large, .. }, file) = (run, &run.options.scenario);
         if bundle.kind != BundleKind::Locustfile {
-            ensure!(is_sent(file), "this worker runs {} and not {}", file.display(), bundle.name);
+            ensure!(
+                is_sent(file) || options.locust.is_default_file,
+                "this worker runs {} and not {}",
+                file.display(),
+                bundle.name
+            );
             return run.prepare_plain();
         }
         let outline = outline_in(bundle)?;
@@ -71,7 +80,7 @@ impl Locustfile {
             options: if self.is_loaded_here() {
                 settings::of_forked_worker(options, selection)
             } else {
-                Default::default()
+                options.host.iter().map(|host| ("host".to_owned(), host.as_str().into())).collect()
             },
             contested: options.locust.contested.clone(),
             ..Launch::new(python, options.scenario.clone(), loading::console(options))

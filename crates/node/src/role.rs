@@ -18,6 +18,17 @@ pub struct MasterRole {
     pub runs_users: bool,
     /// Whether its data outlives it.
     pub keeps_data: bool,
+    /// What it can do without.
+    pub optional: OptionalDefaults,
+}
+
+/// Defaults that a master replaces if they cannot be used. A headless master of Locust needs neither.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OptionalDefaults {
+    /// Its data directory, by a temporary one.
+    pub data_dir: bool,
+    /// Its web port, by a free one.
+    pub web_port: bool,
 }
 
 /// The process is to be a worker.

@@ -2,12 +2,12 @@
 
 /// How many there are of those that have all of these tags.
 pub fn waiting(there: u64, expected: u64, tags: &[String]) -> String {
-    format!("waiting for {} to be ready, {there} of {expected} connected{}", workers(tags), hint(there))
+    format!("waiting for {} to be ready, {there} of {expected} connected", workers(tags))
 }
 
 /// Why the run was not started.
 pub fn given_up(there: u64, expected: u64, tags: &[String]) -> String {
-    format!("gave up waiting for {} to connect: {there} of {expected} did{}", workers(tags), hint(there))
+    format!("gave up waiting for {} to connect: {there} of {expected} did", workers(tags))
 }
 
 /// Others may be connected, but do not count.
@@ -16,7 +16,7 @@ fn workers(tags: &[String]) -> String {
 }
 
 /// In Locust each process is a worker, and scripts expect as many.
-fn hint(there: u64) -> &'static str {
+pub fn hint(there: u64) -> &'static str {
     if there == 0 { "" } else { " (with --processes, a worker still counts once)" }
 }
 
@@ -26,8 +26,8 @@ mod tests {
 
     #[test]
     fn who_expects_a_worker_for_each_process_is_told_that_they_count_once() {
-        assert!(waiting(1, 4, &[]).ends_with("1 of 4 connected (with --processes, a worker still counts once)"));
-        assert!(given_up(0, 4, &[]).ends_with("0 of 4 did"), "no worker is there that could count wrong");
+        assert_eq!(hint(1), " (with --processes, a worker still counts once)");
+        assert_eq!(hint(0), "", "no worker is there that could count wrong");
     }
 
     #[test]

@@ -230,7 +230,12 @@ fn some_workers(random: &mut Rng) -> Vec<Worker> {
     let most = if random.u32(..10) == 0 { 20 } else { 6 };
     let count = random.usize(1..=most);
     let mut worker = |at| {
-        let profile = WorkerProfile { cpu_millis: random.u32(1..5) * 1_000, ..WorkerProfile::default() };
+        let cores = random.u32(1..5);
+        let profile = WorkerProfile {
+            cpu_millis: cores * 1_000,
+            processes: (cores > 2).then_some(cores),
+            ..WorkerProfile::default()
+        };
         Worker::new(at, some_clock(random), profile)
     };
     (0..count).map(&mut worker).collect()

@@ -40,8 +40,8 @@ impl Command {
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
             Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
-            Self::RegisterWorker { .. }
-            | Self::LoseWorker { .. }
+            Self::RegisterWorker { profile, .. } => profile.find_newer(version),
+            Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }
             | Self::SetScenario { .. }
             | Self::IntendRun { .. }

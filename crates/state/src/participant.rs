@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
 use crate::worker::{LossReason, Worker};
 
 /// A life of a worker in a run. It keeps its place in the list for the whole run; a worker that comes back gets a new one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Participant {
     /// The worker.
     pub worker: WorkerId,
@@ -23,7 +24,12 @@ pub struct Participant {
     /// Requests that it has counted itself up to its last delta that is merged.
     #[serde(default)]
     pub exchanges: u64,
+    /// The processes in which it runs users, if it has said so.
+    #[serde(default)]
+    pub processes: Option<u32>,
 }
+
+layout!(Participant { worker, incarnation, state, cpu_millis, users_max, exchanges } since 6 { processes });
 
 /// Where a participant stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +57,7 @@ impl Participant {
             cpu_millis: worker.profile.cpu_millis,
             users_max: worker.profile.users_max,
             exchanges: 0,
+            processes: worker.profile.processes,
         }
     }
 

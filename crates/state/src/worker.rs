@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, Seq};
+use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
 /// A worker that has registered.
@@ -21,7 +22,7 @@ pub struct Worker {
 }
 
 /// What a worker says of itself.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct WorkerProfile {
     /// Its tags.
     pub tags: Vec<Arc<str>>,
@@ -32,9 +33,14 @@ pub struct WorkerProfile {
     /// The version of its program.
     pub version: Arc<str>,
     /// Whether something starts it again when its process ends. Drills kill no other worker.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub is_supervised: bool,
+    /// The processes in which it runs users, if it starts any.
+    #[serde(default)]
+    pub processes: Option<u32>,
 }
+
+layout!(WorkerProfile { tags, users_max, cpu_millis, version } optional { is_supervised } since 6 { processes });
 
 impl WorkerProfile {
     /// Whether it has all of these tags.

@@ -91,6 +91,11 @@ pub trait MasterControl: Send + Sync + 'static {
     /// master has applied it.
     fn scenario_of(&self, run: RunId) -> Answering<'_, Option<Arc<Bundle>>>;
 
+    /// The values that the last run of the masters' scenario gave to its own options, which forms keep.
+    fn kept_options(&self) -> Answering<'_, BTreeMap<String, serde_json::Value>> {
+        Box::pin(async { Ok(BTreeMap::new()) })
+    }
+
     /// Those of these chunks of data files that no master has which answers.
     fn lacking_chunks(&self, chunks: Vec<ChunkHash>) -> Answering<'_, Vec<ChunkHash>>;
 

@@ -35,7 +35,7 @@ pub(super) fn configure(config: &mut ServiceConfig, folder: &Path) {
 async fn page(site: Data<AppState>) -> Answer {
     let template = template(&site).await?;
     let scenario = match site.cluster().scenario().await? {
-        Some(bundle) => site.outline(bundle).await?,
+        Some(bundle) => site.outline_for_form(bundle).await?,
         None => Value::Null,
     };
     let (status, view) = (site.cluster().status().await?, site.cluster().views().borrow().clone());

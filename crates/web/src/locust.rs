@@ -273,14 +273,15 @@ impl AppState {
         let _ = timeout(within, async { while is_stopping().await && views.changed().await.is_ok() {} }).await;
     }
 
-    /// Those of the other fields of a form that are options of the masters' locustfile.
+    /// Those of the other fields of a form that are options of the masters' locustfile, and those kept from the last run.
     async fn known_options(&self, others: &Fields) -> Result<Fields, LeaderFailure> {
+        let kept = self.cluster().kept_options().await?.into_iter().map(|(name, value)| (name, vec![text_of(&value)]));
         if others.is_empty() {
-            return Ok(Fields::new());
+            return Ok(kept.collect());
         }
         let options = self.options_of(self.cluster().scenario().await?).await?;
         let known = options.iter().filter_map(|option| option["name"].as_str());
-        Ok(known.filter_map(|name| Some((name.to_owned(), others.get(name)?.clone()))).collect())
+        Ok(kept.chain(known.filter_map(|name| Some((name.to_owned(), others.get(name)?.clone())))).collect())
     }
 
     /// Whether these have another value for an option than the active run.

@@ -36,7 +36,7 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> An
         )
     };
     let bundle = site.cluster().scenario().await?.ok_or_else(none)?;
-    let mut outline = site.outline(bundle).await?;
+    let mut outline = site.outline_for_form(bundle).await?;
     if Caller::from_request(&request).role == Role::Viewer {
         outline["text"] = Value::Null;
     }
@@ -84,6 +84,22 @@ impl AppState {
             None => self.cluster().scenario().await?,
         };
         wanted(base, Some(text))
+    }
+
+    /// The outline of the masters' scenario, whose options have the values of its last run.
+    pub(super) async fn outline_for_form(&self, bundle: Arc<Bundle>) -> Result<Value, Failure> {
+        let mut outline = self.outline(bundle).await?;
+        let Some(options) = outline.get_mut("options").and_then(Value::as_array_mut).filter(|all| !all.is_empty())
+        else {
+            return Ok(outline);
+        };
+        let mut kept = self.cluster().kept_options().await?;
+        for option in options.iter_mut().filter(|option| option["is_shown"] == true) {
+            if let Some(value) = option["name"].as_str().and_then(|name| kept.remove(name)) {
+                option["value"] = value;
+            }
+        }
+        Ok(outline)
     }
 
     /// What a scenario is, and the load that this master offers for a run of it. It may have data that takes long to read.

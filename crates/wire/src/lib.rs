@@ -236,6 +236,18 @@ pub struct Assignment {
     /// What only workers act on.
     #[serde(default)]
     pub settings: RunSettings,
+    /// The numbers of this worker's processes, if the masters know how many it has.
+    #[serde(default)]
+    pub processes: Option<ProcessNumbers>,
+}
+
+/// Where a worker's processes are among those of all participants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProcessNumbers {
+    /// The number of its first one, from 0.
+    pub first: usize,
+    /// How many all participants have so far.
+    pub total: usize,
 }
 
 layout!(Assignment {
@@ -243,7 +255,7 @@ layout!(Assignment {
 } optional {
     is_hosted, has_hooks, max_names, capture
 } since 6 {
-    shares_rows, settings
+    shares_rows, settings, processes
 });
 
 /// What a worker tells a master. Who says it, and in which life, is known from the link.

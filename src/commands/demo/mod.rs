@@ -117,6 +117,7 @@ fn surroundings() -> Environment {
         host_name: "demo".to_owned(),
         process_id: 0,
         data_root: PathBuf::from("/dev/null"),
+        is_named_locust: false,
     }
 }
 

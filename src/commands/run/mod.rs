@@ -216,10 +216,10 @@ async fn await_workers(client: &ClusterClient, tags: &[String], wanted: Expected
             return Ok(());
         }
         if told.replace(there) != Some(there) {
-            tracing::info!("{}", awaited_workers::waiting(there, expected, tags));
+            tracing::info!("{}{}", awaited_workers::waiting(there, expected, tags), awaited_workers::hint(there));
         }
         if max_wait.is_some_and(|most| since.elapsed() >= most) {
-            return Err(awaited_workers::given_up(there, expected, tags));
+            return Err(awaited_workers::given_up(there, expected, tags) + awaited_workers::hint(there));
         }
         sleep(limits::CLIENT_VIEW_EVERY).await;
     }

@@ -50,3 +50,16 @@ fn user_classes_are_configured_by_texts_and_by_files() {
         assert!(problems.len() == 1 && is_told, "{problems:?}");
     }
 }
+
+#[test]
+fn only_a_headless_master_does_without_defaults_and_never_without_what_it_was_given() {
+    for (arguments, expected) in [
+        (&["--headless"][..], (true, true)),
+        (&["--headless", "--data-dir=d"], (false, true)),
+        (&["--headless", "--web-port=8089"], (true, false)),
+        (&["--autostart"], (false, false)),
+    ] {
+        let optional = Surroundings::with_scenario().master(&[&["--master"], arguments].concat()).optional;
+        assert_eq!((optional.data_dir, optional.web_port), expected, "{arguments:?}");
+    }
+}

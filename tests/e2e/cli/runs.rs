@@ -19,6 +19,8 @@ fn defaults_are_those_of_locust() {
     let expected = RunOptions {
         scenario: PathBuf::from("akrida.yml"),
         locust: LocustOptions {
+            is_drop_in: false,
+            is_default_file: true,
             python: None,
             arguments: Vec::new(),
             contested: Vec::new(),

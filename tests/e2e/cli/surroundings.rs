@@ -29,6 +29,7 @@ impl Surroundings {
             host_name: "machine".to_owned(),
             process_id: 7,
             data_root: "data".into(),
+            is_named_locust: false,
         };
         Self { folder, environment }
     }

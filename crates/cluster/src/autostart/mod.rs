@@ -31,7 +31,17 @@ impl Observation {
         Self {
             leads: coordinator.is_some(),
             intended: state.intended().cloned(),
-            workers: coordinator.map_or(0, |coordinator| coordinator.count_heard_workers(state)),
+            workers: coordinator.map_or(0, |coordinator| coordinator.heard_workers(state).count()),
+        }
+    }
+
+    /// The same, where each process of a worker counts as one worker, as in Locust.
+    #[must_use]
+    pub fn counting_processes(state: &ClusterState, coordinator: Option<&Coordinator>) -> Self {
+        let heard = coordinator.into_iter().flat_map(|coordinator| coordinator.heard_workers(state));
+        Self {
+            workers: heard.map(|profile| profile.processes.unwrap_or(1) as usize).sum(),
+            ..Self::new(state, coordinator)
         }
     }
 }

@@ -1,12 +1,13 @@
 //! Tells a worker where it stands. All of it is derived from the state, so that it can be repeated at any time.
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::layout::Versioned;
 use akrida_model::samples::CaptureSettings;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
-use akrida_wire::{Assignment, Running, ToWorker};
+use akrida_wire::{Assignment, ProcessNumbers, Running, ToWorker};
 
 use super::{At, Coordinator, Output, Session, to};
 
@@ -25,6 +26,18 @@ impl Coordinator {
         self.welcome_or_register(worker, incarnation, at)
     }
 
+    /// Registers a worker again whose profile an earlier cluster version could not hold.
+    pub(super) fn complete_profile(&mut self, worker: &WorkerId, at: At<'_>) -> Vec<Output> {
+        let Some(known) = at.state.worker(worker).filter(|known| known.is_present) else { return Vec::new() };
+        let session = self.sessions.get(worker).filter(|session| session.incarnation == known.incarnation);
+        let profile = session.and_then(|session| session.profile.as_ref()).filter(|profile| **profile != known.profile);
+        let fits = profile.is_some_and(|profile| profile.find_newer(at.state.cluster_version()).is_none());
+        if !fits || self.is_being_lost(worker, known.incarnation) {
+            return Vec::new();
+        }
+        self.welcome_or_register(worker, known.incarnation, at)
+    }
+
     /// Welcomes a worker that is registered as it is, and registers any other.
     pub(super) fn welcome_or_register(
         &mut self,
@@ -34,8 +47,9 @@ impl Coordinator {
     ) -> Vec<Output> {
         let Some(session) = self.sessions.get(worker) else { return Vec::new() };
         let known = at.state.worker(worker).filter(|known| known.incarnation == incarnation);
-        let profile = session.profile.as_ref().or(known.map(|known| &known.profile));
-        if known.is_some_and(|known| known.is_present && profile.is_none_or(|profile| *profile == known.profile)) {
+        let mut profile = session.profile.as_ref().or(known.map(|known| &known.profile)).cloned();
+        profile.iter_mut().for_each(|profile| profile.downgrade(at.state.cluster_version()));
+        if known.is_some_and(|known| known.is_present && profile.as_ref() == Some(&known.profile)) {
             return self.greet(worker, at);
         }
         let still_in = session.running.filter(|running| at.run(running.run).is_some());
@@ -43,7 +57,7 @@ impl Coordinator {
             // It has to forget the run that it was lost in before it can come back to it.
             return vec![to(worker, ToWorker::Leave { run: running.run })];
         }
-        let Some(profile) = profile.cloned() else { return Vec::new() };
+        let Some(profile) = profile else { return Vec::new() };
         self.propose(Command::RegisterWorker { worker: worker.clone(), incarnation, profile })
     }
 
@@ -207,5 +221,13 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },
         settings: spec.settings.clone(),
+        processes: number_processes(run.participants(), position),
     }
+}
+
+/// A worker of 0.2.0 does not tell its processes, and assumes that all workers have equally many.
+fn number_processes(participants: &[Participant], position: usize) -> Option<ProcessNumbers> {
+    let own = participants.get(position)?.processes?;
+    let count = |some: &[Participant]| some.iter().map(|one| one.processes.unwrap_or(own) as usize).sum();
+    Some(ProcessNumbers { first: count(&participants[..position]), total: count(participants) })
 }

@@ -355,12 +355,18 @@ impl Coordinator {
 
     fn applied(&mut self, command: &Command, applied: Applied, at: At<'_>) -> Vec<Output> {
         self.under_way.remove(&Intent::from_command(command));
+        let mut workers = Vec::new();
         match (command, &applied.reply) {
             (Command::MergeDeltas(batch), Ok(_)) => self.control(batch.run, at).deltas.settle(),
             (Command::MergeDeltas(batch), Err(_)) => return self.start_over(batch.run, at),
+            (Command::RaiseVersion(_), Ok(_)) => workers.extend(at.state.workers().map(|(worker, _)| worker)),
+            // It may have been under way when the version was raised.
+            (Command::RegisterWorker { worker, .. }, Ok(_)) => workers.push(worker),
             _ => {}
         }
-        self.follow_up(command, applied, at)
+        let mut outputs = self.follow_up(command, applied, at);
+        outputs.extend(workers.into_iter().flat_map(|worker| self.complete_profile(worker, at)));
+        outputs
     }
 
     /// Does what follows from a command. If it had counted as lost, the same may have been proposed again: that is still

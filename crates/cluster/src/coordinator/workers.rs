@@ -8,7 +8,7 @@ use akrida_state::ClusterState;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::view::workers::{WorkerState, WorkerView};
-use akrida_state::worker::Worker;
+use akrida_state::worker::{Worker, WorkerProfile};
 
 use super::{At, Coordinator, Now};
 
@@ -45,13 +45,12 @@ impl Coordinator {
         state.workers().map(view).collect()
     }
 
-    /// How many of the workers that are present this leader has heard.
-    pub(crate) fn count_heard_workers(&self, state: &ClusterState) -> usize {
-        let is_heard = |(id, worker): &(&WorkerId, &Worker)| {
-            let session = self.sessions.get(*id).filter(|session| session.incarnation == worker.incarnation);
-            worker.is_present && session.is_some_and(|session| session.was_heard)
-        };
-        state.workers().filter(is_heard).count()
+    /// The workers that are present and that this leader has heard.
+    pub(crate) fn heard_workers<'a>(&'a self, state: &'a ClusterState) -> impl Iterator<Item = &'a WorkerProfile> {
+        state.workers().filter_map(|(id, worker)| {
+            let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation)?;
+            (worker.is_present && session.was_heard).then(|| session.profile.as_ref().unwrap_or(&worker.profile))
+        })
     }
 
     /// Whether free workers that were there before this leader led may still be heard of. Until then nobody knows who could take

@@ -44,6 +44,10 @@ def option_name(word: str) -> str:
     return word.partition("=")[0] if word.startswith("--") else word[:2]
 
 
+def starting_with(prefix: str, names: set[str]) -> list[str]:
+    return [name for name in names if name.startswith(prefix)] if prefix.startswith("--") else []
+
+
 def refuse_stock_options(arguments: list[str]) -> None:
     """Arguments come with a run, so they must not choose the file or the role of a process."""
     stock = stock_options()
@@ -91,7 +95,7 @@ class CommandLine:
         wrap(argument_parser.LocustArgumentParser, "error", self.refuse)
 
     def parse_known(self, original: Callable[..., Any], parser: Any, *arguments: Any, **keywords: Any) -> Any:
-        # A mistyped option must not pass as an abbreviation of one of Locust's.
+        # An option that comes with a run must not pass as an abbreviation of one of Locust's.
         parser.allow_abbrev = False
         keywords["env_vars"] = {name: value for name, value in os.environ.items() if name not in LOAD_VARIABLES}
         return original(parser, *arguments, **keywords)
@@ -103,7 +107,7 @@ class CommandLine:
             for item in parser._actions + parser._mutually_exclusive_groups:
                 item.required = False
         self.parser = parser
-        self.arguments = without_flag_values(parser, [*self.claim(self.contested), *self.arguments])
+        self.arguments = without_flag_values(parser, self.expand([*self.claim(self.contested), *self.arguments]))
         self.contested = []
         options = original(parser, [*self.arguments, *self.stock], **keywords)
         # The process keeps all classes: each run chooses among them.
@@ -113,15 +117,34 @@ class CommandLine:
     def parse_own(self, arguments: list[str], contested: list[list[str]]) -> dict[str, Any]:
         """The values of only those options that these arguments give."""
         refuse_stock_options(arguments)
-        words = without_flag_values(self.parser, [*self.claim(contested), *arguments])
+        words = without_flag_values(self.parser, self.expand([*self.claim(contested), *arguments]))
         values = vars(self.parser.parse_args(words))
         given = {option_name(word) for word in words}
         return {one.dest: values[one.dest] for one in self.parser._actions if given & set(one.option_strings)}
 
+    def added_options(self) -> set[str]:
+        return {name for action in self.parser._actions for name in action.option_strings} - stock_options()
+
+    def expand(self, words: list[str]) -> list[str]:
+        """Spells out abbreviations of the options that the file or a plugin defines."""
+        added, expanded = self.added_options(), []
+        for word in words:
+            name = option_name(word)
+            matches = [] if name in added else sorted(starting_with(name, added | stock_options()))
+            if len(matches) > 1:
+                raise UsageError(f"error: ambiguous option: {name} could match {', '.join(matches)}")
+            expanded.append(word.replace(name, matches[0], 1) if added.intersection(matches) else word)
+        return expanded
+
     def claim(self, contested: list[list[str]]) -> list[str]:
-        """The words of those options that the file or a plugin defines."""
-        added = {name for action in self.parser._actions for name in action.option_strings} - stock_options()
-        claimed = [words for words in contested if option_name(words[0]) in added]
+        """The words of those options that the file or a plugin defines, or whose abbreviation it makes ambiguous."""
+        added = self.added_options()
+
+        def is_claimed(name: str) -> bool:
+            is_abbreviation = name not in stock_options() and starting_with(name, stock_options())
+            return name in added or bool(is_abbreviation and starting_with(name, added))
+
+        claimed = [words for words in contested if is_claimed(option_name(words[0]))]
         self.claimed += [option_name(words[0]) for words in claimed]
         return [word for words in claimed for word in words]
 

@@ -33,6 +33,9 @@ USAGE_EXIT_CODE = 2
 
 
 class Controller(ABC):
+    # Whether a load shape goes on after the run time, as in Locust.
+    ignores_run_time = False
+
     def __init__(self, channel: Channel, environment: Any) -> None:
         self.channel, self.environment, self.runner = channel, environment, environment.runner
         self.settings = Settings(environment)

@@ -75,6 +75,7 @@ class Loader:
         _, settings = parse_command(next(self.channel.receive())[1])
         is_master = self.configuration["role"] == "master"
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
+        controller.ignores_run_time = self.request["ignores_run_time"]
         Debugger(controller)
 
         def init() -> None:

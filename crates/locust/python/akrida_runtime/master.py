@@ -182,7 +182,8 @@ class MasterController(Controller):
         if self.is_launched.is_set():
             self.channel.emit("load", load_of(users, rate_per_s))
             return
-        run_time_s = self.environment.parsed_options.run_time or None
+        is_unlimited = self.ignores_run_time and self.environment.shape_class
+        run_time_s = None if is_unlimited else self.environment.parsed_options.run_time or None
         self.channel.emit("launch", {"load": load_of(users, rate_per_s), "run_time_s": run_time_s})
         self.is_launched.wait()
         if self.environment.shape_class:

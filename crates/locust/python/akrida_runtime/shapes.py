@@ -115,6 +115,8 @@ class Evaluation:
     def stages(self, request: dict[str, Any]) -> tuple[list[dict[str, Any]], bool]:
         """The stages, of which the last may be endless, and whether the run time cuts the shape short."""
         self.shape.reset_time()
+        if request["ignores_run_time"]:
+            self.run_time_s = None
         stages: list[dict[str, Any]] = []
         classes: list[str] = []
         users = 0.0

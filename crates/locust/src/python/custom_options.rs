@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use akrida_model::secret_names::is_secret_field;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -59,16 +60,28 @@ impl Outline {
     /// # Errors
     /// If there is no such option, or it does not take such a value.
     pub fn set_options(&mut self, texts: &BTreeMap<String, Vec<String>>) -> Result<(), OptionError> {
-        let Self { options: values, own_options, .. } = self;
+        let Self { options: values, own_options, replaced_options, .. } = self;
         for (name, texts) in texts {
             let option = own_options.iter().find(|option| option.name == *name);
             let Some((option, value)) = option.zip(values.get_mut(name)) else {
                 let known = own_options.iter().map(|option| option.name.clone()).collect();
                 return Err(OptionError::Unknown { name: name.clone(), known });
             };
-            *value = option.changed(value, texts)?;
+            let before = std::mem::replace(value, option.changed(value, texts)?);
+            if before != *value && !option.is_secret && !is_secret_field(name) {
+                replaced_options.insert(name.clone(), before);
+            }
         }
         Ok(())
+    }
+
+    /// The values that the start of an earlier run gave to options, unless the file or its command line has others by now.
+    #[must_use]
+    pub fn find_kept_options(&self, earlier: Self) -> BTreeMap<String, Value> {
+        let Self { mut options, replaced_options, .. } = earlier;
+        options
+            .retain(|name, _| replaced_options.get(name).is_some_and(|before| self.options.get(name) == Some(before)));
+        options
     }
 }
 

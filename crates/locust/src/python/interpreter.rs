@@ -62,8 +62,13 @@ impl SearchPaths {
         with_locust.or(candidates.first()).cloned()
     }
 
-    fn find(&self, program: &str) -> Option<PathBuf> {
-        self.folders.iter().map(|folder| folder.join(program)).find(|path| path.is_file())
+    /// Skips links to this program, which may be named `locust`.
+    fn find(&self, name: &str) -> Option<PathBuf> {
+        let own = self.program.as_ref().and_then(|program| program.canonicalize().ok());
+        self.folders
+            .iter()
+            .map(|folder| folder.join(name))
+            .find(|path| path.is_file() && path.canonicalize().ok() != own)
     }
 }
 
@@ -155,6 +160,15 @@ mod tests {
             let found = paths.python_by(|python| with_locust.iter().any(|with| *with == python));
             assert_eq!(found.as_ref(), Some(expected), "{paths:?} with Locust in {with_locust:?}");
         }
+    }
+
+    #[test]
+    fn a_link_named_locust_does_not_hide_the_python_of_the_real_command() {
+        let (_kept, root) = files(&["links/akrida", "links/python3", "real/python"]);
+        symlink(root.join("links/akrida"), root.join("links/locust")).expect("a link");
+        fs::write(root.join("real/locust"), format!("#!{}/real/python\n", root.display())).expect("a script");
+        let (program, folders) = (Some(root.join("links/akrida")), vec![root.join("links"), root.join("real")]);
+        assert_eq!(SearchPaths { program, folders, ..SearchPaths::default() }.python(), Some(root.join("real/python")));
     }
 
     #[test]

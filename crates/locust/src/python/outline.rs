@@ -63,6 +63,9 @@ pub struct Outline {
     /// Whether the run was started with `--locust-client stock`. Set only in bundles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub uses_stock_client: bool,
+    /// The values that options had before the start of a run changed them, except secret ones.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub replaced_options: BTreeMap<String, Value>,
 }
 
 /// A call of `akrida.data()`.
@@ -150,6 +153,8 @@ pub struct OutlineRequest {
     pub seconds_max: u64,
     /// The most stages that it may have.
     pub stages_max: usize,
+    /// Whether a load shape goes on after the run time, as in Locust.
+    pub ignores_run_time: bool,
 }
 
 /// Why nothing is known of a locustfile.

@@ -60,17 +60,17 @@ use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 /// Runs a master until it is told to end.
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
-    let home = Placement::from_role(role)?;
+
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
     if !role.runs_users {
         huge_pages::do_without();
     }
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;
-        let https = link_security::https(&home.config)?;
+        let https = link_security::https(&role.config)?;
         hangup::listen(https.clone())?;
         part.start_host(&role.config.node.name);
-        let master = Master::start(&home, https, &part).await?;
+        let master = Master::start(role, https, &part).await?;
         let exit = tokio::select! {
             exit = work(test, role, &mut part, &master, &mut signals) => exit,
             () = master.removed() => {
@@ -131,17 +131,18 @@ struct Master {
     reconciler: Reconciler,
     _files_upkeep: FilesReconciler,
     _webhooks: WebhookSender,
+    _home: Placement,
     /// Dropped last: everything above speaks through it.
     _runtime: LinkRuntime,
 }
 
 impl Master {
-    async fn start(home: &Placement, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
-        let config = &home.config;
-        check_front_end(config)?;
-        let webhooks = Webhooks::load(&config.webhooks)?;
-        let (store, chunks) = (home.log()?, home.files()?);
-        let ports = Ports::open(config)?;
+    async fn start(role: &MasterRole, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
+        check_front_end(&role.config)?;
+        let webhooks = Webhooks::load(&role.config.webhooks)?;
+        let (home, store) = Placement::open(role)?;
+        let (config, chunks) = (&home.config, home.files()?);
+        let ports = Ports::open(config, role.optional.web_port)?;
         let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
         let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
         let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());
@@ -206,6 +207,7 @@ impl Master {
             reconciler,
             _files_upkeep: files_reconciler,
             _webhooks: webhooks,
+            _home: home,
             _runtime: runtime,
         })
     }
@@ -263,14 +265,21 @@ struct Ports {
 impl Ports {
     /// Opens them before anything else is started: a master that finds out later that one cannot be had would have spoken
     /// with the others already.
-    fn open(config: &MasterConfig) -> anyhow::Result<Self> {
+    fn open(config: &MasterConfig, is_web_port_optional: bool) -> anyhow::Result<Self> {
         let open = |what: &str, host: &str, port: u16| {
             let refused = || TransientError::new(format!("{what} cannot be opened: {host}:{port}"));
             TcpListener::bind((host, port)).with_context(refused)
         };
+        let open_web = |port| open("the web port (--web-port)", &config.web.host, port);
         Ok(Self {
             links: open("the port for masters and workers (--master-bind-port)", &config.bind.host, config.bind.port)?,
-            web: open("the web port (--web-port)", &config.web.host, config.web.port)?,
+            web: match open_web(config.web.port) {
+                Err(error) if is_web_port_optional => {
+                    tracing::warn!("{error:#}; using a free port");
+                    open_web(0)?
+                }
+                opened => opened?,
+            },
         })
     }
 }

@@ -124,6 +124,7 @@ pub fn profile(source: &dyn UserSource, role: &WorkerRole) -> WorkerProfile {
         cpu_millis: config.cpu_millis.min(usable_millis),
         version: env!("CARGO_PKG_VERSION").into(),
         is_supervised: supervisor::is_there(config.is_supervised),
+        processes: source.count_processes(options),
     }
 }
 

@@ -45,6 +45,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         shares_rows: false,
+        processes: None,
         has_hooks: false,
         max_names: None,
         settings: Default::default(),

@@ -14,10 +14,12 @@ use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::now_unix_ms;
+use akrida_run::kinds;
 use akrida_state::access::{Access, AccessChange};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::Command;
 use akrida_state::drill::DrillNote;
+use akrida_state::provenance::Source;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::view::RunView;
 use akrida_state::view::line::RunLine;
@@ -177,6 +179,21 @@ impl MasterControl for Control {
         Box::pin(async {
             let applied = self.look(|sight| sight.state.scenario().cloned()).await?;
             Ok(applied.or_else(|| self.brought.clone()))
+        })
+    }
+
+    fn kept_options(&self) -> Answering<'_, BTreeMap<String, serde_json::Value>> {
+        // As in Locust, a single master that is restarted goes by its command line again.
+        let since_unix_ms = if self.nodes.len() == 1 { self.started_unix_ms } else { 0 };
+        Box::pin(async move {
+            let found = self.look(move |sight| {
+                let runs = sight.state.runs().filter(|run| run.started_unix_ms() >= since_unix_ms);
+                let last =
+                    runs.filter_map(|run| run.spec().provenance.as_ref()).find(|one| one.source == Source::Masters)?;
+                sight.state.scenario().cloned().zip(last.recipe.outline.clone())
+            });
+            let Some((bundle, outline)) = found.await? else { return Ok(BTreeMap::new()) };
+            apart(move || kinds::for_bundle(&bundle).find_kept_options(&bundle, &outline)).await
         })
     }
 

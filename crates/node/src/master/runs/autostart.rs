@@ -22,6 +22,8 @@ pub(crate) struct AutostartRequest {
     /// A hash of it.
     pub(crate) command: u64,
     pub(crate) expect_workers: usize,
+    /// Whether each process of a worker counts as one.
+    pub(crate) counts_processes: bool,
     /// How long to wait for them; without end if `None`.
     pub(crate) max_wait: Option<Duration>,
 }
@@ -31,18 +33,20 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
     let (master, incarnation) = control.life();
     let mut starter = Starter::new(request.command, master, incarnation, request.expect_workers, request.max_wait);
     let (since, mut logged) = (Instant::now(), None);
+    let observe = if request.counts_processes { Observation::counting_processes } else { Observation::new };
     loop {
         // A coordinator that does not answer is asked again.
-        let observation = control.look(|snapshot| Observation::new(snapshot.state, snapshot.core)).await;
+        let observation = control.look(move |snapshot| observe(snapshot.state, snapshot.core)).await;
         match observation.map_or(StartStep::Idle, |observation| starter.poll(&observation, since.elapsed())) {
             StartStep::Idle => {}
             StartStep::AwaitWorkers { connected, cancel: overdue } => {
                 let (connected, expected) = (connected as u64, request.expect_workers as u64);
+                let hint = if request.counts_processes { "" } else { awaited_workers::hint(connected) };
                 if logged.replace(connected) != Some(connected) {
-                    tracing::info!("{}", awaited_workers::waiting(connected, expected, &[]));
+                    tracing::info!("{}{hint}", awaited_workers::waiting(connected, expected, &[]));
                 }
                 if let Some(run) = overdue {
-                    cancel(run, awaited_workers::given_up(connected, expected, &[]), control).await;
+                    cancel(run, awaited_workers::given_up(connected, expected, &[]) + hint, control).await;
                 }
             }
             StartStep::Start(run) => start(run, &request.spec, control).await,

@@ -279,6 +279,7 @@ impl AutostartRun {
             command: fingerprint(&spec),
             spec,
             expect_workers: config.workers.expect_workers,
+            counts_processes: options.locust.is_drop_in,
             max_wait: config.workers.expect_wait,
         };
         let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;

@@ -20,32 +20,31 @@ pub const FILES: &str = "files";
 pub(crate) struct Placement {
     pub(crate) config: MasterConfig,
     /// The folder of data files if they go with the process; the log is in memory then.
-    folder: Option<TempDir>,
+    _temporary: Option<TempDir>,
 }
 
 impl Placement {
-    pub(crate) fn from_role(role: &MasterRole) -> anyhow::Result<Self> {
+    /// Also opens its log.
+    pub(crate) fn open(role: &MasterRole) -> anyhow::Result<(Self, Box<dyn LogStore>)> {
         let mut config = role.config.clone();
         if role.runs_users {
             config.secret = Some(Secret::new(akrida_web::new_secret()));
             config.worker_secret = None;
         }
         if role.keeps_data {
-            return Ok(Self { config, folder: None });
+            match RedbStore::open(&config.data_dir) {
+                Ok(log) => return Ok((Self { config, _temporary: None }, Box::new(log))),
+                Err(error) if role.optional.data_dir && error.may_pass() => {
+                    tracing::warn!("{error}; this run is not stored, and ends if the master does (see --data-dir)");
+                }
+                Err(error) => return Err(unusable(error)),
+            }
         }
         let folder = tempfile::Builder::new().prefix("akrida-").tempdir();
         let folder =
             folder.context("cannot create a temporary directory for data files; --data-dir names another one")?;
         config.data_dir = folder.path().to_owned();
-        Ok(Self { config, folder: Some(folder) })
-    }
-
-    /// Its log.
-    pub(crate) fn log(&self) -> anyhow::Result<Box<dyn LogStore>> {
-        if self.folder.is_some() {
-            return Ok(Box::new(MemoryStore::default()));
-        }
-        Ok(Box::new(RedbStore::open(&self.config.data_dir).map_err(unusable)?))
+        Ok((Self { config, _temporary: Some(folder) }, Box::new(MemoryStore::default())))
     }
 
     /// Its large files of scenarios.

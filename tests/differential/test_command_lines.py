@@ -1,0 +1,190 @@
+"""Command lines of Locust. Those that both programs take run in both, so Locust defines the expected result."""
+
+import json
+import os
+import socket
+import subprocess
+import time
+from contextlib import suppress
+from pathlib import Path
+from urllib.request import urlopen
+
+import psutil
+import pytest
+from execution import VIRTUAL_ENVIRONMENTS, free_port, is_listening
+
+pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="they choose the program themselves")
+STOCK = pytest.param("stock", marks=pytest.mark.extended)
+WAIT_S = 90
+LOCUSTFILE = """
+from locust import *
+
+def note(*words):
+    with open("notes", "a") as file:
+        file.write(" ".join(map(str, words)) + "\\n")
+
+@events.init_command_line_parser.add_listener
+def add_options(parser):
+    parser.add_argument("--region", default="north")
+    parser.add_argument("--tag")
+    parser.add_argument("--stop-word")
+
+@events.init.add_listener
+def note_host(environment, **_):
+    note("init", type(environment.runner).__name__, environment.host)
+
+class Visitor(User):
+    wait_time = constant_pacing(1)
+
+    def on_start(self):
+        note("user", self.environment.parsed_options.region, self.environment.parsed_options.tag)
+        note("index", self.environment.runner.worker_index)
+
+    @task
+    def visit(self):
+        note("task")
+"""
+SHAPE = """
+class Steps(LoadTestShape):
+    def tick(self):
+        seconds = self.get_run_time()
+        return None if seconds > 6 else (1 + (seconds > 3), 10)
+"""
+
+
+class Project:
+    """The programs are `stock`, `akrida`, and `locust`, which is Akrida under that name."""
+
+    def __init__(self, directory):
+        self.directory, self.processes = directory, []
+        akrida = Path(os.environ["AKRIDA"]).resolve()
+        (directory / "locust").symlink_to(akrida)
+        self.programs = {"stock": VIRTUAL_ENVIRONMENTS["newest"] / "bin/locust", "akrida": akrida, "locust": "./locust"}
+        (directory / "locustfile.py").write_text(LOCUSTFILE)
+        (directory / "notes").touch()
+
+    def start(self, program, line):
+        variables = {
+            "PATH": os.environ["PATH"],
+            "VIRTUAL_ENV": str(VIRTUAL_ENVIRONMENTS["newest"]),
+            "AKRIDA_DATA_DIR": "data",
+        }
+        command = [self.programs[program], *line.split()]
+        self.processes.append(psutil.Popen(command, cwd=self.directory, env=variables, stdin=subprocess.DEVNULL))
+        return self.processes[-1]
+
+    def start_master(self, program, line):
+        """Returns it, and the options of a worker."""
+        port = free_port()
+        addresses = f"--master-bind-host 127.0.0.1 --master-bind-port {port} --web-host 127.0.0.1"
+        master = self.start(program, f"--master --headless {addresses} {line}")
+        until(lambda: is_listening(port))
+        return master, f"--worker --master-port {port}"
+
+    def notes(self, kind):
+        lines = [line.partition(" ") for line in (self.directory / "notes").read_text().splitlines()]
+        return [rest for first, _, rest in lines if first == kind]
+
+
+def until(condition):
+    deadline = time.monotonic() + WAIT_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+@pytest.fixture
+def project(tmp_path):
+    made = Project(tmp_path)
+    yield made
+    for process in made.processes:
+        with suppress(psutil.NoSuchProcess):
+            for one in [process, *process.children(recursive=True)]:
+                one.kill()
+        process.wait()
+
+
+@pytest.mark.parametrize("program", ["akrida", STOCK])
+def test_a_unique_prefix_names_an_option_unless_the_file_defines_it(project, program):
+    assert project.start(program, "--headl --user 2 --spawn=10 --run 2 --reg south --tag own").wait(WAIT_S) == 0
+    assert project.notes("user") == ["south own"] * 2
+    assert project.start(program, "--headless -t 1 --stop 1").wait(WAIT_S) == 2
+
+
+def test_no_task_starts_after_the_run_time(project):
+    assert project.start("akrida", "--headless -u 10 -r 100 -t 2").wait(WAIT_S) == 0
+    assert 10 <= len(project.notes("task")) <= 20
+
+
+@pytest.mark.extended
+def test_no_pytest_style_test_starts_after_the_stop(project):
+    test = "import time\ndef test_visit(session):\n    note('task', session.user._state)\n    time.sleep(0.05)\n"
+    (project.directory / "locustfile.py").write_text(LOCUSTFILE.partition("@events")[0] + test)
+    assert project.start("akrida", "--headless -t 1 -H http://127.0.0.1:1").wait(WAIT_S) == 0
+    assert set(project.notes("task")) == {"running"}
+
+
+@pytest.mark.parametrize("program", ["locust", STOCK])
+def test_bare_workers_count_and_number_their_processes(project, program):
+    master, worker = project.start_master(program, "--expect-workers 3 -u 12 -r 100 -t 3")
+    for processes in (2, 1):
+        project.start(program, f"{worker} --processes {processes} -H own")
+    assert master.wait(WAIT_S) == 0
+    assert set(project.notes("index")) == {"0", "1", "2"}
+    assert project.notes("init").count("WorkerRunner own") == 3
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("program", "expected"), [("akrida", 2), ("locust", 3)])
+def test_a_worker_with_two_processes_is_too_few(project, program, expected):
+    master, worker = project.start_master(program, f"--expect-workers {expected} --expect-workers-max-wait 4 -t 1")
+    project.start(program, f"{worker} --processes 2")
+    assert (master.wait(WAIT_S), project.notes("user")) == (1, [])
+
+
+def test_a_bare_worker_beside_a_locustfile_runs_a_scenario_while_the_web_port_is_taken(project):
+    scenario = {"host": "http://127.0.0.1:1", "users": {"A": {"tasks": {"home": {"steps": [{"get": "/"}]}}}}}
+    (project.directory / "shop.json").write_text(json.dumps(scenario))
+    with socket.socket() as taken:
+        with suppress(OSError):
+            taken.bind(("127.0.0.1", 8089))
+            taken.listen()
+        master, worker = project.start_master("akrida", "-f shop.json -t 1 --summary-json summary.json")
+        project.start("akrida", worker)
+        assert master.wait(WAIT_S) == 1
+    assert json.loads((project.directory / "summary.json").read_text())["totals"]["failures"] > 0
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("program", "more", "users"),
+    [("stock", "", 2), ("locust", "", 2), ("locust", "--processes 2", 2), ("akrida", "", 1)],
+)
+def test_only_locust_follows_a_shape_beyond_the_run_time(project, program, more, users):
+    (project.directory / "locustfile.py").write_text(LOCUSTFILE + SHAPE)
+    assert project.start(program, f"--headless -t 2 {more}").wait(WAIT_S) == 0
+    assert len(project.notes("user")) == users
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("program", ["akrida", "stock"])
+def test_an_option_keeps_its_value_until_a_restart(project, program):
+    def ask(path, form=None):
+        with urlopen(f"http://127.0.0.1:{port}{path}", form and form.encode(), WAIT_S) as response:
+            return json.load(response)
+
+    for forms in (["&region=south", "", ""], [""]):
+        port = free_port()
+        process = project.start(program, f"--web-host 127.0.0.1 --web-port {port}")
+        until(lambda port=port: is_listening(port))
+        for form in forms:
+            before = len(project.notes("user"))
+            assert ask("/swarm", f"user_count=1&spawn_rate=1{form}")["success"]
+            until(lambda before=before: len(project.notes("user")) > before)
+            ask("/stop", "now=1")
+            if program == "akrida":
+                shown = {option["name"]: option["value"] for option in ask("/api/v1/scenario")["options"]}
+                assert f"{shown['region']} None" == project.notes("user")[-1]
+        process.terminate()
+        process.wait(WAIT_S)
+    assert project.notes("user") == ["south None"] * 3 + ["north None"]
