@@ -10,6 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
+import locust_shapes
 from measure import setup
 from measure.figures import Spread, percentile
 from measure.generators import BENCHES, Invocation
@@ -25,7 +26,7 @@ USERS, WAITING_USERS, BUSY_USERS = 64, 1000, 100
 RATIOS = {
     ("HttpUser", "get"): (12, 20),
     ("HttpUser", "post"): (8, 12),
-    ("FastHttpUser", "get"): (4, 7),
+    ("FastHttpUser", "get"): (4, 6),
     ("FastHttpUser", "post"): (3, 4.5),
 }
 BUSY_RUN_S = 10
@@ -50,6 +51,9 @@ CASES = {
 }
 
 
+NAMES = [*CASES, *locust_shapes.SHAPES, "memory", "latency"]
+
+
 def run(akrida: Path, options: argparse.Namespace) -> int:
     """Shows all figures beside their goals; 1 if one is missed."""
     with tempfile.TemporaryDirectory(prefix="akrida-bench-") as name:
@@ -59,7 +63,7 @@ def run(akrida: Path, options: argparse.Namespace) -> int:
             "akrida": [str(akrida), "--python", str(options.python)],
         }
         place = Place(setup.GENERATOR_CPU, options.nice, directory / "generator.log")
-        cases = options.cases or [*CASES, "memory", "latency"]
+        cases = options.cases or NAMES
         with Nginx(directory, setup.TARGET_CPU, options.nice) as nginx:
             goals = [
                 cost(programs, client, case, nginx, place, options.rounds)
@@ -67,6 +71,7 @@ def run(akrida: Path, options: argparse.Namespace) -> int:
                 for client in CLIENTS
                 if case in CASES
             ]
+            goals += locust_shapes.compare(programs, cases, nginx, place, options.rounds)
             goals += [memory(programs, client, nginx, place) for client in CLIENTS if "memory" in cases]
         for client in CLIENTS if "latency" in cases else ():
             goals += latency(akrida, programs["akrida"], client, place)

@@ -143,7 +143,7 @@ def arguments() -> argparse.Namespace:
     """The options."""
     parser = argparse.ArgumentParser(prog="locustfiles.sh", description="Measures Python's Locust behind Akrida.")
     parser.add_argument("--rounds", type=int, default=3, metavar="N", help="rounds of the comparison with stock Locust")
-    parser.add_argument("--case", dest="cases", action="append", choices=[*locust_clients.CASES, "memory", "latency"],
+    parser.add_argument("--case", dest="cases", action="append", choices=locust_clients.NAMES,
                         help="compare only this; may be repeated")
     parser.add_argument("--kills", type=int, default=10, metavar="N", help="kills of the leader (default 10)")
     parser.add_argument("--peers", type=int, default=200, metavar="N", help="Locust workers on a bridge (default 200)")

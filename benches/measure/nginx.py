@@ -53,6 +53,9 @@ http {{
         location = /cookie {{ add_header Set-Cookie "session=$request_id; Path=/; HttpOnly"; return 200 "Hello"; }}
         location = /large {{ root {root}; }}
         location = /redirect {{ return 302 /; }}
+        location = /chain {{ return 302 /redirect; }}
+        location = /broken {{ return 500 "broken"; }}
+        client_max_body_size 0;
     }}
     server {{
         listen 127.0.0.1:{big} backlog=16384;
