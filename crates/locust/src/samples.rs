@@ -70,6 +70,8 @@ struct Exchange {
 impl Captured {
     /// Queues the lines for the request log, and returns the samples. The plan time is that of now.
     pub(crate) fn log_and_convert(self, capture: &RunCapture, plan_us: u64) -> Samples {
+        // Read once: the time that this takes must not reorder the samples.
+        let now = (plan_us, SystemTime::now());
         capture.count_dropped_lines(self.dropped_lines);
         for (request, url, status, traceparent) in self.lines {
             capture.log(LogEntry {
@@ -85,10 +87,10 @@ impl Captured {
         }
         let mut samples = Samples::default();
         for (request, exchange) in &self.failures {
-            samples.add_failure(request.error_key(), request.to_sample(exchange.as_ref(), plan_us));
+            samples.add_failure(request.error_key(), request.to_sample(exchange.as_ref(), now));
         }
         for (request, exchange) in &self.slowest {
-            samples.add_slow(key(&request.method, &request.name), request.to_sample(exchange.as_ref(), plan_us));
+            samples.add_slow(key(&request.method, &request.name), request.to_sample(exchange.as_ref(), now));
         }
         samples
     }
@@ -104,11 +106,11 @@ impl Request {
         ErrorKey::bounded(key(&self.method, &self.name), unwrapped(self.error.as_deref().unwrap_or_default()))
     }
 
-    fn to_sample(&self, exchange: Option<&Exchange>, plan_us: u64) -> Arc<RequestSample> {
+    fn to_sample(&self, exchange: Option<&Exchange>, (plan_us, now): (u64, SystemTime)) -> Arc<RequestSample> {
         let body = |(start, bytes): &(ByteBuf, u64)| BodyStart::new(start, *bytes, (start.len() as u64) < *bytes);
         let answered = exchange.filter(|exchange| exchange.status > 0);
         Arc::new(RequestSample {
-            ended_us: plan_us.saturating_sub(self.ended().elapsed().unwrap_or_default().as_micros() as u64),
+            ended_us: plan_us.saturating_sub(now.duration_since(self.ended()).unwrap_or_default().as_micros() as u64),
             latency_us: self.latency_ms.map_or(0, us),
             phases_us: exchange.map_or([0; 3], |exchange| exchange.phases_us).map(|us| (us > 0).then_some(us)),
             worker: Arc::default(),
