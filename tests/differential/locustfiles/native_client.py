@@ -116,7 +116,7 @@ def own_client(base):
 
     for _ in range(5):
         began = time.perf_counter()
-        gevent.spawn(occupy).join()
+        gevent.spawn_later(0.01, occupy).join()
         took_ms = (time.perf_counter() - began) * 1000
         locust.events.request.fire(request_type="RPC", name="call", response_time=took_ms, response_length=0)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import struct
@@ -25,6 +26,8 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
     from . import client
 
     client.install(configuration["client"])
+    # A full collection of all that Locust imports would stall every user for tens of milliseconds.
+    getattr(gc, "freeze", lambda: None)()
     if configuration["role"] == "worker":
         from . import worker
 

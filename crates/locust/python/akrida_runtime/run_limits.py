@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import math
 from time import perf_counter
 from typing import Any, Callable
@@ -38,8 +37,6 @@ def exempt_startup(runner: Any) -> None:
 
     wrap(runner, "spawn_users", spawn_users)
     runner.environment.events.test_start.add_listener(on_test_start)
-    # A full collection of all that is imported would stall every user for tens of milliseconds.
-    getattr(gc, "freeze", lambda: None)()
 
 
 def hold_tasks_after_run_time(environment: Any) -> Any:
@@ -48,20 +45,29 @@ def hold_tasks_after_run_time(environment: Any) -> Any:
     return gevent.spawn(hold_tasks, perf_counter() + run_time_s) if run_time_s else None
 
 
-def hold_tasks(deadline: float) -> None:
-    def execute_next_task(task_set: Any) -> None:
-        user, late_s = task_set.user, perf_counter() - deadline
-        if 0 <= late_s < STOP_WAIT_S:
+class HeldMethod:
+    """Waits when the method is looked up. A wrapper would be in tracebacks, by which exceptions are grouped."""
+
+    def __init__(self, method: Any, deadline: float) -> None:
+        self.method, self.deadline = method, deadline
+
+    def __get__(self, task_set: Any, owner: type) -> Any:
+        late_s = perf_counter() - self.deadline
+        if task_set is not None and 0 <= late_s < STOP_WAIT_S:
+            user = task_set.user
             user._state = LOCUST_STATE_WAITING
             gevent.sleep(STOP_WAIT_S - late_s)
             if user._state == LOCUST_STATE_STOPPING:
                 raise StopUser
             user._state = LOCUST_STATE_RUNNING
-        execute(task_set)
+        return self.method.__get__(task_set, owner)
+
+
+def hold_tasks(deadline: float) -> None:
 
     gevent.sleep(deadline - CHECK_AHEAD_S - perf_counter())
     execute: Callable[[Any], None] = TaskSet.execute_next_task
-    type.__setattr__(TaskSet, "execute_next_task", execute_next_task)
+    type.__setattr__(TaskSet, "execute_next_task", HeldMethod(execute, deadline))
     try:
         gevent.sleep(CHECK_AHEAD_S + STOP_WAIT_S)
     finally:

@@ -60,7 +60,6 @@ use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 /// Runs a master until it is told to end.
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
-
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
     if !role.runs_users {
         huge_pages::do_without();
