@@ -163,6 +163,7 @@ OTHER_LOCUSTS = {
     "version": ("__init__.py", "import version as __version__", "import version\n__version__ = '3.9.0'", None, 76),
     "names": ("clients.py", '"name": name,', '"name": name.replace("named", "other"),', "fast path's recording", 76),
     "clock": ("clients.py", "time.perf_counter()", "time.monotonic()", "HttpUser uses Locust's own client", 38),
+    "renamed": ("clients.py", "LocustHttpAdapter", "Adapter", "HttpUser uses Locust's own client", 38),
     "statistics": ("stats.py", "length += content_length", "length += content_length + 1", "one by one", 76),
 }
 

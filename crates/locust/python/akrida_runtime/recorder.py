@@ -59,7 +59,7 @@ class Recorder:
         self.may_defer = all(module_of(one) == "locust.stats" for one in read_methods(stats))
         if self.may_defer and not deferred_stats.matches_locust():
             self.may_defer = False
-            features.warnings.append(f"requests are logged one by one, which costs CPU: {features.DIFFERS}")
+            features.warn("requests are logged one by one", "statistics")
         for text in features.warnings:
             logging.getLogger("akrida").warning(text)
         # The batch of replies in which patches were last looked for.

@@ -11,7 +11,7 @@ from typing import Any, Callable
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
 
-from .client import requests_fast
+from .client import patches
 
 HEADER = "traceparent"
 # Of `FastHttpSession.request`, after the session.
@@ -44,8 +44,8 @@ def wrap_request(session_type: Any, default_headers: Callable[[Any], Iterable[An
         return stock(session, *arguments, **options)
 
     session_type.request = request
-    if hasattr(requests_fast.stock, "patches"):
-        requests_fast.stock.patches.accept(stock, request)
+    for watch in patches.watches:
+        watch.accept(stock, request)
 
 
 def has_header(names: Iterable[Any]) -> bool:

@@ -5,9 +5,10 @@ import io
 import os
 from unittest import mock
 
+import gevent
 from gevent.event import Event
 from requests.adapters import HTTPAdapter
-from urllib3 import Retry
+from urllib3 import PoolManager, Retry
 
 from .case import BOTH, FAST, HTTP, add, case
 from .replies import CHUNKED, END, GZIP
@@ -142,6 +143,7 @@ for name, action in {
     "hook_with_stream": lambda t: list(hooked(t, lambda _: None, STREAMS["chunks"], stream=True).iter_lines()),
     "auth_object": lambda t: t.post(BROKEN, json={"a": 1}, auth=sign, cookies={"a": "own", "b": "2"}),
     "auth_object_refused": lambda t: t.client.get(refused_url(t), auth=sign),
+    "refused_stream": lambda t: list(t.client.get(refused_url(t), stream=True).iter_lines()),
     "retry_after": lambda t: mounted(t, reply(b"", "Retry-After: 0", status="429 Slow"), reply(), max_retries=2),
     "unretried_status": lambda t: mounted(t, BROKEN, max_retries=Retry(2, status_forcelist=[503])),
     "blocking_pool": lambda t: [mounted(t, steps, pool_maxsize=1, pool_block=True) for steps in (reply(), RESET)],
@@ -182,3 +184,17 @@ def stats_held_while_requests_fail(t):
             t.client.get(path)
         t.see(read())
     return [type(entry), sum(entry.num_fail_per_sec.values())]
+
+
+@case(settings=lambda _: {"concurrency": 1, "pool_manager": PoolManager(maxsize=1, block=True)})
+def time_of_waiting_for_the_pool(t):
+    def time_ms(steps):
+        with t.get(steps, catch_response=True) as response:
+            return response.request_meta["response_time"]
+
+    gate = Event()
+    first, second = gevent.spawn(time_ms, (gate, reply())), gevent.spawn(time_ms, reply())
+    t.until(lambda: t.log)
+    gevent.sleep(0.05)
+    gate.set()
+    return [first.get() > 45, second.get() > 45]

@@ -6,22 +6,10 @@ A request takes the fast path (`fast`), the transport path (stock code over `soc
 
 from __future__ import annotations
 
+import importlib
 from typing import Any
 
-from . import (
-    fasthttp_fast,
-    fasthttp_transport,
-    features,
-    hosts,
-    link,
-    pinned,
-    requests_fast,
-    requests_transport,
-    self_check,
-    shortcut,
-    unanswered,
-    waits,
-)
+from . import features, hosts, link, pinned, self_check, shortcut, unanswered, waits
 
 
 def install(configuration: dict[str, Any]) -> None:
@@ -32,17 +20,16 @@ def install(configuration: dict[str, Any]) -> None:
         unanswered.watch_stock_clients()
         return
     link.link.open(descriptor)
-    for transport_path, fast_path in ((requests_transport, requests_fast), (fasthttp_transport, fasthttp_fast)):
+    for library, switches in (("requests", features.of_requests), ("fasthttp", features.of_fasthttp)):
         try:
-            transport_path.install()
-            fast_path.install()
-        except AttributeError as error:
+            for path in ("transport", "fast"):
+                importlib.import_module(f"{__name__}.{library}_{path}").install()
+            shortcut.watch_locust()
+            if link.link.hub is not None:
+                self_check.run(switches)
+        except Exception as error:
             if allowed is not None:
                 raise
-            features.warnings.append(f"the native client does not fit the installed Locust, whose own is used: {error}")
-    shortcut.watch_locust()
+            switches.give_up(repr(error))
     waits.install()
-    for switches in (features.of_requests, features.of_fasthttp):
-        if link.link.hub is not None and switches.templates:
-            self_check.run(switches)
     hosts.allow_only(allowed)

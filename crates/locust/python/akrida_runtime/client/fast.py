@@ -151,6 +151,7 @@ def send(
     pool = pool_of(owner, route)
     if not pool.idle and (sockets.patches.reason() or route.server in sockets.failed_handshakes):
         return Call("")
+    queued_us = pool.await_free() if pool.free <= 0 else 0
     connection, (connect_s, transfer_s) = pool.acquire(), timeouts_s or route.timeouts_s
     began = perf_counter()
     try:
@@ -163,6 +164,10 @@ def send(
         call = Call("an exception in the waiting greenlet")
         call.replays.append(Replay(pool, connection, aborted_since(began), error))
         return call
+    if queued_us:
+        reply = reply._replace(
+            took_us=queued_us + reply.took_us, first_byte_us=reply.first_byte_us and queued_us + reply.first_byte_us
+        )
     flags, content, rest = reply.flags, None, None
     if reply.status in statuses:
         if kind != STREAM:

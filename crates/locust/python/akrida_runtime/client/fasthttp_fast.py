@@ -26,6 +26,7 @@ from .fasthttp_objects import (
     CONTENT_TYPES,
     LENGTH_NAME,
     VALID_STATUSES,
+    content_of,
     error_of,
     http_log,
     install_attributes,
@@ -52,6 +53,7 @@ ANSWERS = frozenset(range(200, 600)) - fast.REDIRECTS
 ALL_OUTCOMES = ANSWERS | {fast.NETWORK_ERROR}
 # `urlopen` takes any other argument for a field of the query or of the form.
 URLOPEN_OPTIONS = frozenset(inspect.signature(LocustUserAgent.urlopen).parameters)
+UNUSUAL_CHARACTER = re.compile(r"[^\w/:.=&-]", re.ASCII)
 QUOTED_TARGET = re.compile(r"/[!-~]*")
 AGENT_ATTRIBUTES = ("urlopen", "_urlopen", "_verify_status", "valid_response_codes", "response_type", "request_type")
 REDIRECT_RULES = redirects.Rules(
@@ -122,7 +124,7 @@ def install() -> None:
             attributes = {"akrida_exchange": sent, "akrida_call": call}
             if options.get("catch_response"):
                 caught: Any = object.__new__(fasthttp.ResponseContextManager)
-                caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, sent.content
+                caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, content_of(sent)
                 return caught
             response = response_of(sent, attributes)
             if not shortcut.record(response, call, sent, sent.reply.status in VALID_STATUSES):
@@ -168,16 +170,18 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
             raise NotFast("a custom user agent")
         payload, query = (options["payload"], None) if len(options) == 2 else payload_and_query(method, url, options)
         full_url = url if query is None else f"{url}{'&' if '?' in url else '?'}{query}"
+        quoted = None
         try:
             origin, target = split_urls.get(full_url) or split_url(full_url)
         except NotFast:
             if query is not None:
                 raise
-            origin, target = quote(url)
+            # Versions differ in what they quote, so each set of such characters is verified.
+            (origin, target), quoted = quote(url), frozenset(UNUSUAL_CHARACTER.findall(url))
         kind, body = body_of(payload) if payload else (None, b"")
         layers = (tuple(dict.values(agent.default_headers)), tuple(options["headers"].items()))
         settings = settings_of(pool)
-        shape = (len(options), target[1:2] == "/")
+        shape = (len(options), target[1:2] == "/", quoted)
         key = (method, origin, kind, shape, tuple(settings.values()), layers)
         form = forms.get(key) or remember(
             forms, key, make_form(method.upper(), origin, kind, (*shape, *settings.items()), layers)

@@ -16,6 +16,7 @@ from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 from . import lazy
 from .call import Call, Replay
 from .fast import Exchange
+from .link import IS_ENCODED, aborted
 from .pools import Pool
 from .sockets import NativeSocket
 
@@ -50,6 +51,21 @@ def open_stream(exchange: Exchange) -> tuple[Exchange | Call, Any]:
         return call, None
 
 
+def find_body_type() -> Any:
+    """Some versions return a `bytearray`."""
+    reply = aborted(0)._replace(head=b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n", body=b"a")
+    response_type: Any = HTTPSocketPoolResponse
+    return type(FastResponse(response_type(lazy.RecordedSocket(reply), NO_POOL)).content)
+
+
+BODY_TYPE = find_body_type()
+
+
+def content_of(exchange: Exchange) -> Any:
+    reply = exchange.reply
+    return exchange.content if exchange.error or reply.flags & IS_ENCODED else BODY_TYPE(reply.body)
+
+
 def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
     response: Any = object.__new__(fasthttp.ErrorResponse if exchange.error else FastResponse)
     response.__dict__ = attributes
@@ -58,7 +74,7 @@ def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
     reply, rest, content = exchange.reply, exchange.rest, exchange.content
     response._elapsed, response._history = reply.first_byte_us / 1e6, []
     if rest is None:
-        response._cached_content = reply.body if content is None else content
+        response._cached_content = content_of(exchange)
     if exchange.previous is not None and content is not None and reply.status in VALID_STATUSES:
         # geventhttpclient changes one request object from hop to hop.
         response._history = [
@@ -98,7 +114,7 @@ def error_of(response: Any, exchange: Exchange) -> Any:
         error = copy.copy(exchange.error)
         error.request = sent_request(exchange)
     elif exchange.reply.status in VALID_STATUSES:
-        raise AttributeError("error")
+        raise AttributeError(f"{type(response).__name__!r} object has no attribute 'error'")
     else:
         url = exchange.url if exchange.arguments[0] is None else response.request.url
         error = status_error(exchange.arguments[2], exchange.reply.status, url)

@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+import geventhttpclient
+import locust
+import requests
+import urllib3
+
 DIFFERS = "the installed libraries behave differently"
 
 
@@ -18,7 +23,16 @@ class Features:
     def offer(self, *names: str) -> None:
         vars(self).update(dict.fromkeys(names, True))
 
+    def give_up(self, difference: str) -> None:
+        vars(self).update(vars(Features(self.user_class)), unfit_reason=DIFFERS)
+        warn(f"{self.user_class} uses Locust's own client", difference)
+
 
 of_requests, of_fasthttp = Features("HttpUser"), Features("FastHttpUser")
 # What was turned off, and why. They are logged once Locust has set its log up.
 warnings: list[str] = []
+
+
+def warn(consequence: str, difference: str) -> None:
+    versions = ", ".join(f"{one.__name__} {one.__version__}" for one in (locust, requests, urllib3, geventhttpclient))
+    warnings.append(f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})")

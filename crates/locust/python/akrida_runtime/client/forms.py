@@ -24,6 +24,7 @@ FRAMING_HEADERS = ("expect", "transfer-encoding")
 COOKIE_LINE, LENGTH = "\0", "\1"
 # After a failed verification, one of so many requests tries again: the cause may have been passing.
 VERIFY_EVERY = 64
+WRITTEN_DIFFERENTLY = "the installed libraries write this request differently"
 
 
 class NotFast(Exception):
@@ -125,7 +126,7 @@ class Verification(Call):
         elif observed.first is None:
             self.reason, evidence.unreachable = "no connection", observed.route
         elif observed.first[1] != self.head + self.body:
-            self.reason = evidence.failure_reason = "the installed libraries write this request differently"
+            self.reason = evidence.failure_reason = WRITTEN_DIFFERENTLY
         else:
             evidence.routes[self.has_cookies], evidence.failure_reason = observed.first[0], ""
             evidence.unreachable = None

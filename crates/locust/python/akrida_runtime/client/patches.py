@@ -25,6 +25,7 @@ class Watch:
         self.names = [name for name in names if self.exists(name.rstrip(".*"))]
         self.read = operator.attrgetter(*(name.replace("*", "__dict__") for name in self.names))
         self.remember()
+        watches.append(self)
         self.batch = -1
         self.found: str | None = None
 
@@ -73,6 +74,9 @@ class Watch:
             if value is not earlier and not (key.startswith("__") and not callable(value)):
                 return name[:-1] + str(key)
         return None
+
+
+watches: list[Watch] = []
 
 
 def watch_sockets() -> Watch:

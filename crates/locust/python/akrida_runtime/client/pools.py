@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import math
+from time import perf_counter
 from typing import Any
 
 from gevent.event import Event
@@ -37,11 +38,17 @@ class Pool:
         self.idle: list[Connection] = []
         self.has_free: Any = None
 
-    def acquire(self) -> Connection:
+    def await_free(self) -> int:
+        """Returns the microseconds that it took. They are response time, as in Locust: a slow target causes them."""
+        began = perf_counter()
         while self.free <= 0:
             self.has_free = self.has_free or Event()
             self.has_free.clear()
             self.has_free.wait()
+        return round((perf_counter() - began) * 1e6)
+
+    def acquire(self) -> Connection:
+        """Call it while one is free."""
         self.free -= 1
         return self.idle.pop() if self.idle else Connection(self.route.server)
 

@@ -117,7 +117,8 @@ def install() -> None:
             if isinstance(sent, Call):
                 return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
             tally.fast += 1
-            first, is_whole, status = sent.hops()[0] if sent.previous else sent, sent.rest is None, sent.reply.status
+            first, status = sent.hops()[0] if sent.previous else sent, sent.reply.status
+            is_whole = sent.content is not None or not options.get("stream")
             call = (method, label or first.target, first.url, start_time, session.request_event)
             # As `response_of`, whose dictionary would have to grow.
             response: Any = object.__new__(caught_type)

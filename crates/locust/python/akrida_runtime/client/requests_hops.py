@@ -234,6 +234,11 @@ def make_form(method: str, origin: str, store: Any, shape: tuple[object, ...]) -
 def hand_over(hop: Call, call: Call, stock_send: Callable[[], Any]) -> Any:
     """Has stock code carry out one hop of a call."""
     call.replays, call.is_reference, call.first, call.operations = hop.replays, hop.is_reference, None, 0
+    call.waited_us, call.connect_us, call.tls_us = (
+        call.waited_us + hop.waited_us,
+        call.connect_us + hop.connect_us,
+        call.tls_us + hop.tls_us,
+    )
     try:
         response = stock_send()
     except requests.RequestException as error:

@@ -55,7 +55,7 @@ def install() -> None:
         headers=lambda _, sent: CaseInsensitiveDict(lazy.headers_in(sent.head, sent.hidden)),
         hooks=lambda *_: requests.hooks.default_hooks(),
     )
-    if hasattr(clients.ResponseContextManager, "error"):
+    if "error" in vars(clients.ResponseContextManager):
         lazy.add_attributes(
             clients.ResponseContextManager,
             error=lambda response, exchange: exchange.error and error_of(exchange, response.request),
@@ -63,7 +63,7 @@ def install() -> None:
 
 
 def response_of(exchange: Exchange, kind: Any = Response) -> Any:
-    response, is_whole = object.__new__(kind), exchange.rest is None
+    response, is_whole = object.__new__(kind), exchange.rest is None and not exchange.error
     response.__dict__ = {
         "akrida_exchange": exchange,
         "status_code": exchange.reply.status,

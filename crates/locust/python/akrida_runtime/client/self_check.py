@@ -10,16 +10,14 @@ import re
 import warnings
 from typing import Any, Callable
 
-import geventhttpclient
 import locust
-import requests
-import urllib3
 from locust.env import Environment
 from locust.stats import StatsError
 
 from . import features, shortcut
 from . import link as wire
 from .features import Features
+from .forms import WRITTEN_DIFFERENTLY
 from .link import Reply, link
 from .tally import tally
 
@@ -143,14 +141,16 @@ class Comparison:
             probe: self.observe(probe) for probe in dict.fromkeys(probe for name in offered for probe in PROBES[name])
         }
         if expected[post].get("events") != [("POST", "/page?a=1", 1, len(BODY), "'None'")]:
-            switches.unfit_reason = features.DIFFERS
-            return warn(f"{switches.user_class} uses Locust's own client", "connections or clock")
+            return switches.give_up("connections or clock")
         for name in offered:
             setattr(switches, name, True)
             difference = next(filter(None, (self.find_difference(one, expected[one]) for one in PROBES[name])), None)
             if difference:
                 setattr(switches, name, False)
-                warn(f"{switches.user_class} does without the fast path's {name}", difference)
+                features.warn(f"{switches.user_class} does without the fast path's {name}", difference)
+        # Each form is verified by itself, so nothing has to be turned off.
+        if tally.paths["transport", WRITTEN_DIFFERENTLY]:
+            features.warn(f"some requests of {switches.user_class} do without the fast path", "bytes")
 
 
 def count_fast() -> int:
@@ -162,11 +162,6 @@ def attempt(view: Probe, subject: object) -> str:
         return ADDRESS.sub("", repr(view(subject)))
     except Exception as error:
         return type(error).__name__
-
-
-def warn(consequence: str, difference: str) -> None:
-    versions = ", ".join(f"{one.__name__} {one.__version__}" for one in (locust, requests, urllib3, geventhttpclient))
-    features.warnings.append(f"{consequence}, which costs CPU: {features.DIFFERS} ({difference}; {versions})")
 
 
 def run(switches: Features) -> None:

@@ -127,6 +127,14 @@ def extend(context_manager: Any, successes: Container[int]) -> None:
     )
 
 
+def recorded_failure(response: Any) -> Any:
+    """One that stands for all of its kind belongs to another response."""
+    error = response.__dict__.get("akrida_failure")
+    if getattr(error, "response", response) is response or error is response.__dict__.get("_manual_result"):
+        return error
+    return getattr(response, "error", None) or type(error)(*error.args, response=response)
+
+
 def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
     method, name, url, start_time, _ = response.akrida_call
     return {
@@ -135,7 +143,7 @@ def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
         "name": name,
         "context": {},
         "response": response,
-        "exception": response.__dict__.get("akrida_failure"),
+        "exception": recorded_failure(response),
         "start_time": start_time,
         "url": url,
         "response_length": length_of(exchange),

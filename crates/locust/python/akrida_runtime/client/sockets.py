@@ -67,6 +67,8 @@ class NativeSocket:
         else:
             assert route is not None
             self.pool = pool_of(call.owner, route)
+            if self.pool.free <= 0:
+                call.waited_us += self.pool.await_free()
             self.connection = self.pool.acquire()
 
         call.route = self.pool.route
