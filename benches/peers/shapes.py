@@ -43,7 +43,7 @@ TASKS: dict[str, Callable[[Any], object]] = {
     "pieces": lambda client: list(client.get("/large", stream=True).iter_content(8192)),
     "500": lambda client: client.get("/broken"),
 }
-visit = TASKS.get(CASE, lambda client: client.get("/"))
+visit: Callable[[Any], object] = TASKS.get(CASE, lambda client: client.get("/"))
 
 if CASE == "instrumented":
     instrument(requests.Session, "send")
