@@ -39,7 +39,7 @@ class Evidence:
         self.routes: list[Route | None] = [None, None]
         # Where it has failed to connect, and so has written nothing.
         self.unreachable: Route | None = None
-        # What it has raised, by the outcome on the network .
+        # What it has raised, by the outcome on the network.
         self.errors: dict[object, BaseException] = {}
         self.failure_reason, self.skipped = "", 0
 

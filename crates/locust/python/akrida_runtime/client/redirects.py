@@ -40,8 +40,11 @@ def follow(
     # If stock code takes over, it must find the jar as it was for the first request.
     hop_jar = jar
     while isinstance(sent, Call):
-        destination = type(sent) is Redirect and len(replays) < min(limit, HOPS_MAX) and destination_of(sent.exchange)
-        if not destination or not isinstance(sent, Redirect):
+        if (
+            not isinstance(sent, Redirect)
+            or len(replays) >= min(limit, HOPS_MAX)
+            or not (destination := destination_of(sent.exchange))
+        ):
             sent.replays[:0] = replays
             return sent
         last, (url, target), (pool, connection, reply, _) = chain(last, sent.exchange), destination, sent.replays.pop()

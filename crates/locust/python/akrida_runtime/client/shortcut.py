@@ -72,8 +72,7 @@ def record(response: Any, call: tuple[Any, ...], exchange: Exchange, is_success:
         if failure is None:
             return False
         response.akrida_failure = failure[0]
-    content = exchange.content
-    tally.record(method, name, length_of(exchange) if content is None else len(content), exchange, failure)
+    tally.record(method, name, length_of(exchange), exchange, failure)
     return True
 
 
