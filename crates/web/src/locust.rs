@@ -275,7 +275,12 @@ impl AppState {
 
     /// Those of the other fields of a form that are options of the masters' locustfile, and those kept from the last run.
     async fn known_options(&self, others: &Fields) -> Result<Fields, LeaderFailure> {
-        let kept = self.cluster().kept_options().await?.into_iter().map(|(name, value)| (name, vec![text_of(&value)]));
+        let exact_text = |value: Value| match value {
+            Value::Array(items) => Value::from_iter(items.iter().map(text_of)).to_string(),
+            other => text_of(&other),
+        };
+        let kept =
+            self.cluster().kept_options().await?.into_iter().map(|(name, value)| (name, vec![exact_text(value)]));
         if others.is_empty() {
             return Ok(kept.collect());
         }

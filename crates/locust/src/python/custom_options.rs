@@ -89,9 +89,11 @@ impl CustomOption {
     /// The value that comes of these texts, in place of this one.
     fn changed(&self, value: &Value, texts: &[String]) -> Result<Value, OptionError> {
         if self.is_multiple || value.is_array() {
-            let texts = texts.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|text| !text.is_empty());
+            // In JSON an item can contain a comma.
+            let items = |text: &String| serde_json::from_str(text).unwrap_or_else(|_| split_at_commas(text));
+            let texts = texts.iter().flat_map(items);
             let like = value.as_array().and_then(|values| values.first()).cloned().unwrap_or_default();
-            let values = texts.map(|text| self.typed(&like, text)).collect::<Result<Vec<_>, _>>()?;
+            let values = texts.map(|text| self.typed(&like, &text)).collect::<Result<Vec<_>, _>>()?;
             return Ok(if values.is_empty() && value.is_null() { Value::Null } else { values.into() });
         }
         match texts.first().map_or("", String::as_str) {
@@ -128,6 +130,10 @@ fn float(text: &str) -> Option<Value> {
 /// A value as a form has it.
 fn text_of(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+fn split_at_commas(text: &str) -> Vec<String> {
+    text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
 }
 
 #[cfg(test)]
@@ -173,6 +179,13 @@ mod tests {
             "title": "b, c", "quick": true, "share": 2.0, "count": 7, "ids": [1, 2, 3], "region": "south", "token": "other",
         });
         assert_eq!(json!(changed.expect("good values").options), expected);
+    }
+
+    #[test]
+    fn an_item_of_a_json_list_keeps_its_comma() {
+        let option = &outline().own_options[0];
+        let changed = option.changed(&json!([]), &[r#"["a, b", "c"]"#.to_owned()]);
+        assert_eq!(changed.ok(), Some(json!(["a, b", "c"])));
     }
 
     /// What a field says that is empty.
