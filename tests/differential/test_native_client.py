@@ -227,3 +227,9 @@ def test_only_allowed_hosts_get_requests(run, client):
     assert "--allow-host covers only self.client" in done.log
     if client == "native":
         assert all(done.paths[path] for path in ("fast", "transport", "stock"))
+
+
+def test_a_file_that_uses_the_socket_of_a_response_gets_a_real_one(run):
+    done = run("real_socket")
+    assert done.result("peers") == ["127.0.0.1"] * 3
+    assert done.fallbacks("locustfile.py uses the socket of a response", "stock") == 3

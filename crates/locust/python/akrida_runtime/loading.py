@@ -14,6 +14,7 @@ from locust import log, main
 from . import outline, shapes
 from .arguments import CommandLine, UsageError
 from .channel import Channel, parse_command
+from .client import real_sockets
 from .controller import Controller
 from .debug import Debugger
 from .local import LocalController
@@ -73,6 +74,7 @@ class Loader:
         self.is_loaded = True
         # The parent sends nothing before `init`, and closes the socket if it wants only the outline.
         _, settings = parse_command(next(self.channel.receive())[1])
+        real_sockets.provide_for(environment)
         is_master = self.configuration["role"] == "master"
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
         controller.ignores_run_time = self.request["ignores_run_time"]

@@ -20,6 +20,7 @@ from locust.rpc import Message, zmqrpc
 from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
+from .client import real_sockets
 from .patching import module_of, wrap
 from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
@@ -86,6 +87,7 @@ class Worker:
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
+        real_sockets.provide_for(environment)
         options = self.configuration["options"]
         own = self.command_line.parse_own(self.configuration["own_arguments"], self.configuration["contested"])
         set_options(environment, {**options, **own})

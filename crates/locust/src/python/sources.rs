@@ -30,6 +30,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "client/pinned",
         "client/pools",
         "client/raw_response",
+        "client/real_sockets",
         "client/redirects",
         "client/requests_fast",
         "client/requests_forms",

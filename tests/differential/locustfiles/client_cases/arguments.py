@@ -5,6 +5,7 @@ import tempfile
 from collections import OrderedDict
 from decimal import Decimal
 from enum import Enum
+from operator import attrgetter
 from types import MappingProxyType
 
 from requests.auth import HTTPBasicAuth, HTTPDigestAuth
@@ -13,6 +14,9 @@ from requests.structures import CaseInsensitiveDict
 from .case import FAST, HTTP, add, add_all, case
 from .server import head, redirect, reply
 from .views import attempt
+
+# As an installed library would do it: a file that names the socket gets no fast path.
+find_socket = attrgetter("raw connection sock".replace(" ", "."))
 
 
 class Word(str, Enum):
@@ -180,7 +184,7 @@ add_all(
         "hook_raises": lambda t: t.get(hooks={"response": lambda *_, **__: 1 // 0}),
         "hook_reads_raw": lambda t: t.get(hooks={"response": lambda response, **_: t.see(response.raw.read(1))}),
         "hook_reads_peer": lambda t: t.get(
-            hooks={"response": lambda response, **_: t.see(repr(response.raw.connection.sock.getpeername()))}
+            hooks={"response": lambda response, **_: t.see(repr(find_socket(response).getpeername()))}
         ),
         "hook_sends": lambda t: t.get(hooks={"response": lambda *_, **__: t.see(t.post(data="from the hook"))}),
         "verify_without_tls": each_get("verify", True, False, "missing.pem"),
