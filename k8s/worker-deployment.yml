@@ -9,7 +9,8 @@ spec:
   strategy:
     type: RollingUpdate
     rollingUpdate:
-      maxSurge: 25%
+      # One at a time, the next when the last one has registered with the leader.
+      maxSurge: 1
       maxUnavailable: 0
   selector:
     matchLabels:

@@ -13,40 +13,7 @@ metadata:
   name: master-config
 data:
   master.yml: |
-    # Read by every master: the name of its pod says which one it is. docs/configuration.md explains every key.
-    master_cluster:
-      nodes:
-        {{- range $i := until (int .Values.masters.count) }}
-        - { name: locust-master-{{ $i }}, host: locust-master-{{ $i }}, priority: {{ sub 100 (mul 10 $i) }} }
-        {{- end }}
-
-    master:
-      web:
-        auth_credentials: "admin:${AKRIDA_WEB_PASSWORD}"
-        # Where pods have their addresses, the ingress controller among them. Otherwise all people come from one address, and
-        # whoever guesses passwords shuts everybody out.
-        trusted_proxies: ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"]
-      cluster:
-        secret: "${AKRIDA_CLUSTER_SECRET}"
-        # So that no worker can pass for a master.
-        worker_secret: "${AKRIDA_WORKER_SECRET}"
-        {{- if .Values.masters.tlsSecret }}
-        tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
-        {{- end }}
-      workers:
-        expect_workers_max_wait: 5m
-      resources:
-        # Below the memory limit of the pod.
-        max_memory_usage: {{ .Values.masters.maxMemoryUsage }}
-      data_dir: /var/lib/akrida
-      monitoring:
-        metrics_enabled: true
-        metrics_port: 9090
-        health_check_port: 8080
-      logging:
-        format: json
-      drills:
-        enabled: "${AKRIDA_DRILLS:-false}"
+    {{- include "akrida.masterConfig" . | nindent 4 }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -54,25 +21,4 @@ metadata:
   name: worker-config
 data:
   worker.yml: |
-    # docs/configuration.md explains every key.
-    worker:
-      master:
-        hosts:
-          {{- range $i := until (int .Values.masters.count) }}
-          - locust-master-{{ $i }}
-          {{- end }}
-      cluster:
-        secret: "${AKRIDA_WORKER_SECRET}"
-        {{- if .Values.workers.tlsSecret }}
-        tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
-        {{- end }}
-      resources:
-        max_users: {{ int .Values.workers.maxUsers }}
-        # Below the memory limit of the pod.
-        memory_limit: {{ .Values.workers.memoryLimit }}
-      monitoring:
-        metrics_enabled: true
-        metrics_port: 9090
-        health_check_port: 8080
-      logging:
-        format: json
+    {{- include "akrida.workerConfig" . | nindent 4 }}

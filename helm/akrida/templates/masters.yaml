@@ -108,6 +108,8 @@ spec:
       labels:
         app: locust-master
       annotations:
+        # The configuration is read only at startup, so a change has to replace the pods.
+        checksum/config: {{ include "akrida.masterConfig" . | sha256sum | quote }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "9090"
         prometheus.io/path: "/metrics"

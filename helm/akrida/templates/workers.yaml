@@ -26,7 +26,8 @@ spec:
   strategy:
     type: RollingUpdate
     rollingUpdate:
-      maxSurge: 25%
+      # One at a time, the next when the last one has registered with the leader.
+      maxSurge: 1
       maxUnavailable: 0
   selector:
     matchLabels:
@@ -36,6 +37,8 @@ spec:
       labels:
         app: locust-worker
       annotations:
+        # The configuration is read only at startup, so a change has to replace the pods.
+        checksum/config: {{ include "akrida.workerConfig" . | sha256sum | quote }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "9090"
         prometheus.io/path: "/metrics"

@@ -240,6 +240,10 @@ fn the_chart_makes_the_same() {
     let by_name = |Objects(objects): Objects| -> Map<String, Value> {
         let named = objects.into_iter().map(|mut object| {
             object["metadata"].as_object_mut().unwrap().remove("namespace");
+            // Only Helm can compute it.
+            if let Some(Value::Object(annotations)) = object.pointer_mut("/spec/template/metadata/annotations") {
+                annotations.remove("checksum/config");
+            }
             (format!("{} {}", object["kind"], object["metadata"]["name"]), object)
         });
         named.filter(|(name, _)| !name.contains("Namespace")).collect()
