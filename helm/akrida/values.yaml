@@ -11,6 +11,18 @@ image:
 # A secret with the keys cluster-secret and worker-secret (16 characters or more each) and web-password. It must be there before.
 secret: akrida-secrets
 
+# Accounts beside `admin`. Each `...From` is a key of an existing Secret.
+accounts: []
+#  - name: ann
+#    role: tester                                 # or viewer, operator
+#    passwordFrom: { name: accounts, key: ann }   # or hashFrom, with the output of `akrida hash-password`
+
+# See docs/webhooks.md. Optional: format, events, timeout, maxAttempts, and caFrom for a private CA.
+webhooks: []
+#  - name: ci
+#    urlFrom: { name: webhooks, key: ci-url }
+#    secretFrom: { name: webhooks, key: ci-key }  # not needed with `format: slack`
+
 masters:
   # 1, 3 or 5. docs/kubernetes.md says how to change it later.
   count: 3

@@ -10,6 +10,14 @@ master_cluster:
 master:
   web:
     auth_credentials: "admin:${AKRIDA_WEB_PASSWORD}"
+    {{- with .Values.accounts }}
+    auth_users:
+      {{- range . }}
+      - name: {{ quote .name }}
+        role: {{ .role }}
+        {{ if .hashFrom }}hash{{ else }}password{{ end }}: "${ACCOUNT_{{ include "akrida.id" .name }}}"
+      {{- end }}
+    {{- end }}
     # Where pods have their addresses, the ingress controller among them. Otherwise all people come from one address, and
     # whoever guesses passwords shuts everybody out.
     trusted_proxies: ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"]
@@ -34,6 +42,24 @@ master:
     format: json
   drills:
     enabled: "${AKRIDA_DRILLS:-false}"
+  {{- with .Values.webhooks }}
+  webhooks:
+    {{- range . }}
+    - name: {{ quote .name }}
+      url: "${WEBHOOK_{{ include "akrida.id" .name }}_URL}"
+      {{- if .secretFrom }}
+      secret: "${WEBHOOK_{{ include "akrida.id" .name }}_SECRET}"
+      {{- end }}
+      {{- if .caFrom }}
+      ca: /app/webhooks/{{ .name }}/ca.crt
+      {{- end }}
+      {{- range $key, $value := dict "format" .format "events" .events "timeout" .timeout "max_attempts" .maxAttempts }}
+      {{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 
 {{/* worker.yml. */}}

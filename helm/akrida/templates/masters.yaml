@@ -18,7 +18,24 @@
 # fires when too many of them are missing.
 - name: LOCUST_EXPECT_WORKERS
   value: {{ .Values.workers.min | int | quote }}
+{{- range .Values.accounts }}
+- name: ACCOUNT_{{ include "akrida.id" .name }}
+  valueFrom:
+    secretKeyRef: {{ .hashFrom | default .passwordFrom | toJson }}
 {{- end }}
+{{- range .Values.webhooks }}
+- name: WEBHOOK_{{ include "akrida.id" .name }}_URL
+  valueFrom:
+    secretKeyRef: {{ toJson .urlFrom }}
+{{- if .secretFrom }}
+- name: WEBHOOK_{{ include "akrida.id" .name }}_SECRET
+  valueFrom:
+    secretKeyRef: {{ toJson .secretFrom }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- include "akrida.requireUniqueNames" (list "accounts" .Values.accounts (list "admin")) }}
+{{- include "akrida.requireUniqueNames" (list "webhooks" .Values.webhooks list) }}
 {{- if ne (empty .Values.masters.tlsSecret) (empty .Values.workers.tlsSecret) }}
 {{- fail "masters.tlsSecret and workers.tlsSecret belong together: name both, or none" }}
 {{- end }}
@@ -223,7 +240,22 @@ spec:
               mountPath: /app/tls
               readOnly: true
             {{- end }}
+            {{- range $i, $webhook := .Values.webhooks }}
+            {{- if .caFrom }}
+            - name: webhook-ca-{{ $i }}
+              mountPath: /app/webhooks/{{ .name }}
+              readOnly: true
+            {{- end }}
+            {{- end }}
       volumes:
+        {{- range $i, $webhook := .Values.webhooks }}
+        {{- with .caFrom }}
+        - name: webhook-ca-{{ $i }}
+          secret:
+            secretName: {{ quote .name }}
+            items: [{ key: {{ quote .key }}, path: ca.crt }]
+        {{- end }}
+        {{- end }}
         {{- with .Values.masters.tlsSecret }}
         - name: tls
           secret:
