@@ -46,8 +46,11 @@ masters:
   tolerations: []
 
 workers:
+  # 0 needs `onDemand.scaler: keda`.
   min: 10
   max: 100
+  # For --select-workers.
+  tags: []
   # The autoscaler adds workers when there are more users on each, and no worker takes more than maxUsers. It needs
   # prometheus-adapter for that: 0 if there is none, or it never takes a worker away.
   usersPerWorker: 500
@@ -65,6 +68,24 @@ workers:
   # Nodes without masters, and without the target, measure best.
   nodeSelector: {}
   tolerations: []
+
+# Further workers, one Deployment for each group. Its name is a tag of its workers: --select-workers large. A group has the
+# resources, memoryLimit, maxUsers, env, nodeSelector and tolerations of `workers`; each that it sets replaces that value whole.
+workerGroups: {}
+#  large:
+#    tags: ["zone:a"]
+#    replicas: 4      # or, with onDemand.scaler, max and optionally min
+
+# Scales `workers`, and each group that has `max`, by what active and queued runs need, instead of by CPU, memory and users.
+onDemand:
+  # `keda`, or `hpa` with prometheus-adapter; off if empty.
+  scaler: ""
+  # For KEDA: the Prometheus that scrapes the masters, such as http://prometheus-operated.monitoring:9090.
+  prometheusUrl: ""
+  # How long workers stay after they were last needed; at most 3600.
+  idleSeconds: 300
+  # How long a terminating worker may take to finish its run. Longer than your longest run.
+  drainSeconds: 86400
 
 # The scenario that the masters begin with, for runs that are started in the web UI, where it can be changed. `akrida run`
 # brings its own.

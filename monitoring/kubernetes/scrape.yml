@@ -13,7 +13,7 @@ scrape_configs:
     relabel_configs:
       - source_labels: [__meta_kubernetes_pod_label_app]
         action: keep
-        regex: "locust-(master|worker)"
+        regex: "locust-(master|worker|worker-group)"
       - source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_scrape]
         action: keep
         regex: "true"
@@ -27,6 +27,7 @@ scrape_configs:
         target_label: __metrics_path__
       # The rules and the dashboard know masters and workers by their job.
       - source_labels: [__meta_kubernetes_pod_label_app]
+        regex: "(locust-master|locust-worker).*"
         target_label: job
       # An adapter for the autoscaler needs these two.
       - source_labels: [__meta_kubernetes_namespace]

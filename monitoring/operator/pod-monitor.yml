@@ -11,11 +11,17 @@ spec:
     matchExpressions:
       - key: app
         operator: In
-        values: ["locust-master", "locust-worker"]
+        values: ["locust-master", "locust-worker", "locust-worker-group"]
   podMetricsEndpoints:
     - port: metrics
       path: /metrics
       interval: 15s
+      # The worker groups of the chart belong to the same job as other workers.
+      relabelings:
+        - sourceLabels: [__meta_kubernetes_pod_label_app]
+          regex: locust-worker-group
+          targetLabel: job
+          replacement: locust-worker
       # Names that exporters for Locust use, and that Prometheus' own rules for names do not allow.
       metricRelabelings:
         - sourceLabels: [__name__]

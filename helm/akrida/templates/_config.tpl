@@ -62,24 +62,33 @@ master:
   {{- end }}
 {{- end }}
 
-{{/* worker.yml. */}}
+{{/* worker.yml. Takes (list ROOT GROUP). */}}
 {{- define "akrida.workerConfig" -}}
+{{- $root := first . }}
+{{- $group := last . -}}
 # docs/configuration.md explains every key.
 worker:
+  {{- if (include "akrida.onDemand" $root | fromYaml).scaler }}
+  drain_on_shutdown: true
+  {{- end }}
+  {{- with $group.tags }}
+  identity:
+    tags: {{ toJson . }}
+  {{- end }}
   master:
     hosts:
-      {{- range $i := until (int .Values.masters.count) }}
+      {{- range $i := until (int $root.Values.masters.count) }}
       - locust-master-{{ $i }}
       {{- end }}
   cluster:
     secret: "${AKRIDA_WORKER_SECRET}"
-    {{- if .Values.workers.tlsSecret }}
+    {{- if $group.tlsSecret }}
     tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
     {{- end }}
   resources:
-    max_users: {{ int .Values.workers.maxUsers }}
+    max_users: {{ int $group.maxUsers }}
     # Below the memory limit of the pod.
-    memory_limit: {{ .Values.workers.memoryLimit }}
+    memory_limit: {{ $group.memoryLimit }}
   monitoring:
     metrics_enabled: true
     metrics_port: 9090

@@ -40,3 +40,35 @@ configuration and the old variables, and would give one account the password of 
 {{- $names = append $names .name }}
 {{- end }}
 {{- end }}
+
+{{/* `onDemand` as YAML. `helm upgrade --reuse-values` from a chart without it has none of its defaults. */}}
+{{- define "akrida.onDemand" -}}
+{{- mergeOverwrite (dict "scaler" "" "idleSeconds" 300 "drainSeconds" 86400) (.Values.onDemand | default dict) | toYaml }}
+{{- end }}
+
+{{/*
+All worker groups as a YAML list, with `workers` as the group `default`. Beside its values, each has `name`, `path` (in the
+values), `suffix` (of its objects' names) and `labels`.
+
+Other groups have an `app` of their own: the immutable selector of `locust-worker` would match their pods too, and
+Kubernetes disables autoscalers whose pods overlap.
+*/}}
+{{- define "akrida.workerGroups" -}}
+{{- $default := dict "name" "default" "path" "workers" "suffix" "" "labels" (dict "app" "locust-worker") }}
+{{- $groups := list (merge $default .Values.workers) }}
+{{- range $name, $values := .Values.workerGroups }}
+{{- if eq $name "default" }}
+{{- fail "workerGroups.default is reserved: `workers` configures that group" }}
+{{- end }}
+{{- if kindIs "map" $values }}
+{{- $group := omit $.Values.workers "min" "max" }}
+{{- range $key, $value := $values }}
+{{- $_ := set $group $key $value }}
+{{- end }}
+{{- $_ := set $group "tags" (prepend ($values.tags | default list) $name | uniq) }}
+{{- $_ := set $group "labels" (dict "app" "locust-worker-group" "worker-group" $name) }}
+{{- $groups = append $groups (merge $group (dict "name" $name "path" (print "workerGroups." $name) "suffix" (print "-" $name))) }}
+{{- end }}
+{{- end }}
+{{- toYaml $groups }}
+{{- end }}

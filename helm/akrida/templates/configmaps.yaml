@@ -14,11 +14,13 @@ metadata:
 data:
   master.yml: |
     {{- include "akrida.masterConfig" . | nindent 4 }}
+{{- range include "akrida.workerGroups" . | fromYamlArray }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: worker-config
+  name: worker-config{{ .suffix }}
 data:
   worker.yml: |
-    {{- include "akrida.workerConfig" . | nindent 4 }}
+    {{- include "akrida.workerConfig" (list $ .) | nindent 4 }}
+{{- end }}

@@ -17,7 +17,7 @@
 # The least number of workers that the autoscaler keeps: runs that start by themselves wait for them, and an alert
 # fires when too many of them are missing.
 - name: LOCUST_EXPECT_WORKERS
-  value: {{ .Values.workers.min | int | quote }}
+  value: {{ max 1 .Values.workers.min | quote }}
 {{- range .Values.accounts }}
 - name: ACCOUNT_{{ include "akrida.id" .name }}
   valueFrom:

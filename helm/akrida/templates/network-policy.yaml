@@ -9,6 +9,10 @@
 {{- $proxyNamespaces = append $proxyNamespaces (coalesce $.Values.networkPolicy.gatewayNamespace .namespace $.Release.Namespace) }}
 {{- end }}
 {{- end }}
+{{- $workerApps := list "locust-worker" }}
+{{- if .Values.workerGroups }}
+{{- $workerApps = append $workerApps "locust-worker-group" }}
+{{- end }}
 # Who may speak to masters. Pods with the label app: akrida-client may use the web port, for `akrida run` in a pipeline.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -28,9 +32,11 @@ spec:
         - port: links
         - port: web
     - from:
+        {{- range $workerApps }}
         - podSelector:
             matchLabels:
-              app: locust-worker
+              app: {{ . }}
+        {{- end }}
       ports:
         - port: links
     - from:
@@ -50,22 +56,24 @@ spec:
               kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace | quote }}
       ports:
         - port: metrics
+{{- range $workerApps }}
 ---
 # Nobody but monitoring speaks to workers: they call the masters.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: locust-worker
+  name: {{ . }}
 spec:
   podSelector:
     matchLabels:
-      app: locust-worker
+      app: {{ . }}
   policyTypes: ["Ingress"]
   ingress:
     - from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ .Values.networkPolicy.monitoringNamespace | quote }}
+              kubernetes.io/metadata.name: {{ $.Values.networkPolicy.monitoringNamespace | quote }}
       ports:
         - port: metrics
+{{- end }}
 {{- end }}

@@ -15,14 +15,20 @@
       name: {{ .Values.secret | quote }}
       key: worker-secret
 {{- end }}
-# Workers. How many there are is up to the autoscaler below, so `replicas` is not said here: it would undo that with each apply.
+{{- $onDemand := include "akrida.onDemand" . | fromYaml }}
+{{- range include "akrida.workerGroups" . | fromYamlArray }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: locust-worker
+  name: locust-worker{{ .suffix }}
   labels:
-    app: locust-worker
+    {{- toYaml .labels | nindent 4 }}
 spec:
+  {{- /* With an autoscaler, `replicas` would undo its work with each upgrade. */}}
+  {{- if not .max }}
+  replicas: {{ dig "replicas" 1 . | int }}
+  {{- end }}
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -31,39 +37,44 @@ spec:
       maxUnavailable: 0
   selector:
     matchLabels:
-      app: locust-worker
+      {{- toYaml .labels | nindent 6 }}
   template:
     metadata:
       labels:
-        app: locust-worker
+        {{- toYaml .labels | nindent 8 }}
       annotations:
         # The configuration is read only at startup, so a change has to replace the pods.
-        checksum/config: {{ include "akrida.workerConfig" . | sha256sum | quote }}
+        checksum/config: {{ include "akrida.workerConfig" (list $ .) | sha256sum | quote }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "9090"
         prometheus.io/path: "/metrics"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $onDemand.scaler }}
+      # A worker finishes its run before it exits.
+      terminationGracePeriodSeconds: {{ int $onDemand.drainSeconds }}
+      {{- else }}
       # A worker that ends hands its users over and waits up to 60 s until its last samples are safe.
       terminationGracePeriodSeconds: 75
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
         runAsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
-      {{- with .Values.image.pullSecrets }}
+      {{- with $.Values.image.pullSecrets }}
       imagePullSecrets:
         {{- range . }}
         - name: {{ quote . }}
         {{- end }}
       {{- end }}
-      {{- with .Values.workers.nodeSelector }}
+      {{- with .nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.workers.tolerations }}
+      {{- with .tolerations }}
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -73,20 +84,20 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app: locust-worker
+              {{- toYaml .labels | nindent 14 }}
       containers:
         - name: locust-worker
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
           args: ["--config", "/app/config/worker.yml"]
           env:
-            {{- include "akrida.env" (list (include "akrida.workerEnv" .) .Values.workers.env) | nindent 12 }}
+            {{- include "akrida.env" (list (include "akrida.workerEnv" $) .env) | nindent 12 }}
           ports:
             - name: metrics
               containerPort: 9090
             - name: health
               containerPort: 8080
           resources:
-            {{- toYaml .Values.workers.resources | nindent 12 }}
+            {{- toYaml .resources | nindent 12 }}
           livenessProbe:
             httpGet:
               path: /health
@@ -114,76 +125,24 @@ spec:
               mountPath: /var/lib/akrida
             - name: tmp
               mountPath: /tmp
-            {{- if .Values.workers.tlsSecret }}
+            {{- if .tlsSecret }}
             - name: tls
               mountPath: /app/tls
               readOnly: true
             {{- end }}
       volumes:
-        {{- with .Values.workers.tlsSecret }}
+        {{- with .tlsSecret }}
         - name: tls
           secret:
             secretName: {{ quote . }}
         {{- end }}
         - name: config
           configMap:
-            name: worker-config
+            name: worker-config{{ .suffix }}
         # Large data files of runs. Without a limit of its own, for which the pod would be ended in mid-run.
         - name: data
           emptyDir: {}
         - name: tmp
           emptyDir:
             sizeLimit: 1Gi
----
-# As many workers as the load needs. The third metric needs prometheus-adapter with k8s/monitoring/adapter-rules.yml. Set
-# workers.usersPerWorker to 0 if there is none: while one metric has no value, Kubernetes adds workers by the others, but takes
-# none away.
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata:
-  name: locust-worker-hpa
-spec:
-  scaleTargetRef:
-    apiVersion: apps/v1
-    kind: Deployment
-    name: locust-worker
-  {{- if gt (int .Values.workers.min) (int .Values.workers.max) }}
-  {{- fail (printf "workers.min is %v, and workers.max only %v" .Values.workers.min .Values.workers.max) }}
-  {{- end }}
-  minReplicas: {{ int .Values.workers.min }}
-  maxReplicas: {{ int .Values.workers.max }}
-  metrics:
-    - type: Resource
-      resource:
-        name: cpu
-        target:
-          type: Utilization
-          averageUtilization: 70
-    - type: Resource
-      resource:
-        name: memory
-        target:
-          type: Utilization
-          averageUtilization: 80
-    {{- if .Values.workers.usersPerWorker }}
-    - type: Pods
-      pods:
-        metric:
-          name: locust_users_per_worker
-        target:
-          type: AverageValue
-          averageValue: {{ .Values.workers.usersPerWorker | int | quote }}
-    {{- end }}
-  behavior:
-    scaleUp:
-      stabilizationWindowSeconds: 60
-      policies:
-        - type: Percent
-          value: 50
-          periodSeconds: 60
-    scaleDown:
-      stabilizationWindowSeconds: 300
-      policies:
-        - type: Percent
-          value: 10
-          periodSeconds: 60
+{{- end }}
