@@ -11,4 +11,4 @@ groups:
           sum by (namespace, job) (rate(locust_requests_total{job="locust-master", result="failed"}[1m]))
           / sum by (namespace, job) (rate(locust_requests_total{job="locust-master"}[1m]))
       - record: name:locust_current_latency_seconds:max
-        expr: max by (namespace, method, name, percentile) (locust_current_latency_seconds{job="locust-master"})
+        expr: max by (namespace, run, scenario, method, name, percentile) (locust_current_latency_seconds{job="locust-master"})

@@ -19,3 +19,33 @@ tests:
             exp_annotations:
               summary: "There has been load for a whole day"
               description: "A run without a run time may have been forgotten. The audit log shows who started it; 'akrida runs stop' ends it."
+  # A missed occurrence fires for an hour. A new leader that reports the same count after an outage does not.
+  - interval: 5m
+    input_series:
+      - { series: 'locust_schedule_missed_total{job="locust-master",instance="m1:9090",schedule="nightly"}', values: '0x11 1x23' }
+      - { series: 'locust_schedule_missed_total{job="locust-master",instance="m2:9090",schedule="nightly"}', values: '_x60 1x12' }
+    alert_rule_test:
+      - { eval_time: 45m, alertname: LocustScheduleMissed, exp_alerts: [] }
+      - eval_time: 1h
+        alertname: LocustScheduleMissed
+        exp_alerts:
+          - exp_labels: { schedule: nightly, severity: warning }
+            exp_annotations:
+              summary: "Schedule nightly missed an occurrence"
+              description: "See 'akrida schedules list' and the leader's log."
+      - { eval_time: 2h15m, alertname: LocustScheduleMissed, exp_alerts: [] }
+      - { eval_time: 5h15m, alertname: LocustScheduleMissed, exp_alerts: [] }
+  # An occurrence is missed during an outage, so the new leader's series begins at 1.
+  - interval: 5m
+    input_series:
+      - { series: 'locust_schedule_missed_total{job="locust-master",instance="m1:9090",schedule="nightly"}', values: '0x11' }
+      - { series: 'locust_schedule_missed_total{job="locust-master",instance="m2:9090",schedule="nightly"}', values: '_x36 1x24' }
+    alert_rule_test:
+      - eval_time: 3h
+        alertname: LocustScheduleMissed
+        exp_alerts:
+          - exp_labels: { schedule: nightly, severity: warning }
+            exp_annotations:
+              summary: "Schedule nightly missed an occurrence"
+              description: "See 'akrida schedules list' and the leader's log."
+      - { eval_time: 4h15m, alertname: LocustScheduleMissed, exp_alerts: [] }

@@ -338,3 +338,52 @@ tests:
             exp_annotations:
               summary: "The certificate of m1:9090 expires in 10d 0h 0m 0s"
               description: "Replace it, and restart one node at a time."
+  # Only the later of two runs fails. After three minutes it becomes the oldest, and its gauges lose their labels.
+  - interval: 15s
+    input_series:
+      - { series: 'locust_errors_rate{job="locust-master",instance="m1:9090"}', values: '0x11 0.1x20' }
+      - { series: 'locust_errors_rate{job="locust-master",instance="m1:9090",run="b2",scenario="search"}', values: '0.1x11 stale' }
+      - { series: 'locust_run_requests_total{job="locust-master",instance="m1:9090",run="a1",scenario="shop",result="ok"}', values: '0+900x11 9900x3 stale' }
+      - { series: 'locust_run_requests_total{job="locust-master",instance="m1:9090",run="a1",scenario="shop",result="failed"}', values: '0x15 stale' }
+      - { series: 'locust_run_requests_total{job="locust-master",instance="m1:9090",run="b2",scenario="search",result="ok"}', values: '0+9x32' }
+      - { series: 'locust_run_requests_total{job="locust-master",instance="m1:9090",run="b2",scenario="search",result="failed"}', values: '0+1x32' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LocustHighErrorRate, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: LocustHighErrorRate
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "10% of the requests fail"
+              description: "Of the last 10 s, on all workers together. Run b2 (search) is failing."
+  # Only the later run is invalid. Its alert ends with it, although the oldest run goes on.
+  - interval: 15s
+    input_series:
+      - { series: 'locust_run_validity{job="locust-master",instance="m1:9090",verdict="INVALID"}', values: '0x20' }
+      - { series: 'locust_running{job="locust-master",instance="m1:9090"}', values: '2x20' }
+      - { series: 'locust_run_validity{job="locust-master",instance="m1:9090",run="b2",scenario="search",verdict="INVALID"}', values: '1x12' }
+      - { series: 'locust_running{job="locust-master",instance="m1:9090",run="b2",scenario="search"}', values: '2x8 0x3' }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: LocustRunInvalid
+        exp_alerts:
+          - exp_labels: { run: b2, scenario: search, severity: warning }
+            exp_annotations:
+              summary: "The results of this run do not describe the target"
+              description: "The workers are overloaded. The report names the reason; add workers or reduce the users."
+      - { eval_time: 2m30s, alertname: LocustRunInvalid, exp_alerts: [] }
+  # Scaled to zero: workers are missing only once a run wants some.
+  - interval: 1m
+    input_series:
+      - { series: 'locust_workers_connected{job="locust-master",instance="m1:9090"}', values: '0x8' }
+      - { series: 'locust_workers_expected{job="locust-master",instance="m1:9090"}', values: '1x8' }
+      - { series: 'locust_workers_wanted{job="locust-master",instance="m1:9090",group="default"}', values: '0x4 3x3' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LocustWorkerDisconnected, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: LocustWorkerDisconnected
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "Only 0 workers are connected"
+              description: "Fewer than five of six that `expect_workers` asks for."

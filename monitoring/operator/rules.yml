@@ -68,9 +68,12 @@ spec:
             description: "{{ $value | humanizePercentage }} is left for the data directory. A master that cannot write exits."
 
         - alert: LocustWorkerDisconnected
+          # A cluster that scales to zero has the lowest `expect_workers`, 1, and needs no worker while it is idle.
           expr: >-
             max by (namespace) (locust_workers_connected{job="locust-master"})
             < 0.83 * max by (namespace) (locust_workers_expected{job="locust-master"})
+            unless (max by (namespace) (locust_workers_expected{job="locust-master"}) == 1
+            and max by (namespace) (locust_workers_wanted{job="locust-master"}) == 0)
           for: 2m
           labels: { severity: warning }
           annotations:
@@ -94,17 +97,22 @@ spec:
             description: "Nothing is lost, but thresholds are evaluated late. The leader or a worker is too busy, or a link is slow."
 
         - alert: LocustHighErrorRate
+          # The worst run. Not by `run`: a run loses that label when it becomes the oldest, which would restart the five minutes.
           expr: max by (namespace) (locust_errors_rate{job="locust-master"}) > 0.05
           for: 5m
           labels: { severity: warning }
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests fail"
-            description: "Of the last 10 s, on all workers together."
+            description: >-
+              Of the last 10 s, on all workers together.
+              {{- $rate := "sum by (run, scenario) (rate(locust_run_requests_total{namespace=%q,result=~%q}[2m]))" }}
+              {{- $failing := print (printf $rate $labels.namespace "failed") " / " (printf $rate $labels.namespace ".+") " > 0.05" }}
+              {{- range query $failing | sortByLabel "run" }} Run {{ .Labels.run }} ({{ .Labels.scenario }}) is failing.{{ end }}
 
         - alert: LocustRunInvalid
           expr: >-
-            max by (namespace) (locust_run_validity{job="locust-master", verdict="INVALID"}) == 1
-            and max by (namespace) (locust_running{job="locust-master"}) > 0
+            max by (namespace, run, scenario) (locust_run_validity{job="locust-master", verdict="INVALID"}) == 1
+            and max by (namespace, run, scenario) (locust_running{job="locust-master"}) > 0
           for: 30s
           labels: { severity: warning }
           annotations:
@@ -120,6 +128,18 @@ spec:
           annotations:
             summary: "There has been load for a whole day"
             description: "A run without a run time may have been forgotten. The audit log shows who started it; 'akrida runs stop' ends it."
+
+        - alert: LocustScheduleMissed
+          # The count differs from that of an hour ago. increase() would overlook a series that begins at 1, as that of a new
+          # leader does after an outage.
+          expr: >-
+            max by (namespace, schedule) (locust_schedule_missed_total{job="locust-master"}) > 0
+            unless max by (namespace, schedule) (locust_schedule_missed_total{job="locust-master"})
+            == last_over_time(max by (namespace, schedule) (locust_schedule_missed_total{job="locust-master"})[1d:1m] offset 1h)
+          labels: { severity: warning }
+          annotations:
+            summary: "Schedule {{ $labels.schedule }} missed an occurrence"
+            description: "See 'akrida schedules list' and the leader's log."
 
         - alert: LocustHighMemoryUsage
           expr: process_resident_memory_bytes{job=~"locust-.*"} > 0.9 * locust_memory_limit_bytes
@@ -175,4 +195,4 @@ spec:
             sum by (namespace, job) (rate(locust_requests_total{job="locust-master", result="failed"}[1m]))
             / sum by (namespace, job) (rate(locust_requests_total{job="locust-master"}[1m]))
         - record: name:locust_current_latency_seconds:max
-          expr: max by (namespace, method, name, percentile) (locust_current_latency_seconds{job="locust-master"})
+          expr: max by (namespace, run, scenario, method, name, percentile) (locust_current_latency_seconds{job="locust-master"})
