@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin and zig
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda a Kubernetes control plane
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -35,6 +35,8 @@ readonly OTLP_PROTO_VERSION=1.46.2
 readonly STANDARD_WEBHOOKS_VERSION=1.4.2
 readonly MATURIN_VERSION=1.17.0
 readonly ZIG_VERSION=0.17.1
+readonly CONTROL_PLANE_PACKAGES=(etcd==3.4.16 kubernetes-helm==4.2.0 kubernetes-server==1.34.3)
+readonly KUBERNETES_TEST_PACKAGES=(pytest==9.2.0 pyyaml==6.0.5)
 readonly TOOLS="$PWD/target/tools"
 
 # Commands, and the Debian packages that bring them.
@@ -152,6 +154,19 @@ install_newman() {
   npm install --prefix "$prefix" --silent --ignore-scripts --no-audit --no-fund --save-exact "newman@$NEWMAN_VERSION"
 }
 
+# Debian has no package of Kubernetes' API server.
+install_control_plane() {
+  local prefix="$TOOLS/kubernetes" installer
+  if [[ "$(cat "$prefix/installed" 2>/dev/null)" == "${CONTROL_PLANE_PACKAGES[*]}" ]]; then return; fi
+  if ! installer="$(command -v micromamba || command -v mamba || command -v conda)"; then
+    echo "missing: micromamba, mamba or conda, for ${CONTROL_PLANE_PACKAGES[*]}; install one and start again"
+    return 1
+  fi
+  rm -rf "$prefix"
+  "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "${CONTROL_PLANE_PACKAGES[@]}"
+  echo "${CONTROL_PLANE_PACKAGES[*]}" >"$prefix/installed"
+}
+
 check_toolchain() {
   local command
   for command in 'rustc' 'cargo' 'cargo fmt' 'cargo clippy'; do
@@ -192,4 +207,6 @@ if "$is_full"; then
   install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
+  install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
+  install_control_plane
 fi
