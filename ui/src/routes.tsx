@@ -82,7 +82,7 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
     case "queue":
       return <QueuePage cluster={cluster} />;
     case "trend":
-      return <TrendPage scenario={query.get("scenario") ?? ""} runsKey={runsKey} theme={theme} />;
+      return <TrendPage scenario={query.get("scenario") ?? ""} of={query.get("of")} runsKey={runsKey} theme={theme} />;
     default:
       return <Runs runsKey={runsKey} theme={theme} />;
   }

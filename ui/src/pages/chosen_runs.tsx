@@ -161,7 +161,7 @@ function RunCard({ run: { run, verdict, validity, thresholds }, number, changed 
           <RunAgain run={run} />
           {run.status === "stopped" && <BaselineButton run={run} changed={changed} />}
           <a href={linkTo("overview", { run: run.id })}>Overview</a>
-          <a href={linkTo("trend", { scenario: run.scenario })}>Trend</a>
+          <a href={linkTo("trend", { scenario: run.scenario, of: run.id })}>Trend</a>
         </div>
       )}
     </section>

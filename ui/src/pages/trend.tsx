@@ -66,16 +66,19 @@ const COLUMNS: Column<TrendRun>[] = [
 
 interface Props {
   scenario: string;
+  /** A run of the trend, since several owners may use one file name. The selected run may be of another scenario. */
+  of: string | null;
   /** Changes when a run starts or ends. */
   runsKey: string;
   theme: string;
 }
 
 /** The ended runs of one scenario over time, against its baseline. */
-export function TrendPage({ scenario, runsKey, theme }: Props) {
+export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   const [changes, setChanges] = useState(0);
   const cluster = useCluster();
-  const path = supportsSharing(cluster) ? `api/v1/trend?${new URLSearchParams({ scenario })}` : null;
+  const query = new URLSearchParams(of === null ? { scenario } : { scenario, run: of });
+  const path = supportsSharing(cluster) ? `api/v1/trend?${query}` : null;
   const looked = useLook<Trend>(path, "until answered", `${runsKey} ${changes}`);
   if (cluster !== null && path === null) {
     return <Notice kind="hint">Trends are {UPGRADE_NEEDED}</Notice>;
