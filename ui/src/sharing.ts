@@ -22,6 +22,9 @@ export type Trend = Omit<Sent<Api.Trend>, "runs"> & { runs: TrendRun[] };
 /** The cluster version that introduced all this, and series by endpoint and worker. */
 const SHARING_VERSION = 5;
 
+/** The cluster version that introduced schedules, workers on demand and the deletion of runs. */
+const SCHEDULING_VERSION = 6;
+
 export const UPGRADE_NEEDED = "available once all masters are upgraded from version 0.1.0.";
 
 /** The keys of a start that joins the queue. A closed tab cannot renew its entry, so the entry is detached. */
@@ -36,6 +39,10 @@ export function useCluster(): Cluster | null {
 
 export function supportsSharing(cluster: Cluster | null): boolean {
   return (cluster?.cluster_version ?? 0) >= SHARING_VERSION;
+}
+
+export function supportsScheduling(cluster: Cluster | null): boolean {
+  return (cluster?.cluster_version ?? 0) >= SCHEDULING_VERSION;
 }
 
 /** Whether the cluster is known to have a master that is too old for these features. */

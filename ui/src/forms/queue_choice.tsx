@@ -1,18 +1,20 @@
 import { count, many } from "../format";
-import { isInUse, QUEUE_KEYS, supportsSharing, useCluster } from "../sharing";
+import { isPresent } from "../presence";
+import { isInUse, QUEUE_KEYS, supportsScheduling, supportsSharing, useCluster } from "../sharing";
 
-/** Offers the queue while other runs are active or queued. */
+/** Offers the queue. Beside idle workers it is off by default, so that a run that fits none of them fails at once. */
 export function QueueChoice() {
   const cluster = useCluster();
-  if (!supportsSharing(cluster) || !isInUse(cluster)) {
+  const isOffered = supportsScheduling(cluster) || (supportsSharing(cluster) && isInUse(cluster));
+  if (!isOffered) {
     return null;
   }
   const [active, queued] = [cluster?.active_runs?.length ?? 0, cluster?.queue?.length ?? 0];
   return (
     <label class="tick queue-choice">
-      <input type="checkbox" name="queue" defaultChecked />
+      <input type="checkbox" name="queue" defaultChecked={isInUse(cluster) || !cluster?.workers.some(isPresent)} />
       <span>
-        Join the queue if the workers are busy{" "}
+        Join the queue if the workers are busy{supportsScheduling(cluster) && " or not connected yet"}{" "}
         <span class="muted">
           ({many(active, "run")} active, {count(queued)} queued)
         </span>

@@ -2,19 +2,22 @@ import { useState } from "preact/hooks";
 
 import { count } from "../format";
 import { isPresent } from "../presence";
-import { supportsSharing, useCluster } from "../sharing";
+import { supportsScheduling, supportsSharing, useCluster } from "../sharing";
 
 /** Selects the workers of a run by tags and by number; nothing where there is no choice. */
 export function WorkerChoice() {
   const cluster = useCluster();
   const [chosen, setChosen] = useState<string[]>([]);
+  const [typed, setTyped] = useState<string[]>([]);
   const workers = cluster?.workers.filter(isPresent) ?? [];
-  const tags = [...new Set(workers.flatMap((worker) => worker.tags))].sort();
-  const offersCount = supportsSharing(cluster) && workers.length > 1;
+  // A chosen tag stays when its last worker leaves.
+  const tags = [...new Set([...workers.flatMap((worker) => worker.tags), ...chosen])].sort();
+  const mayAwaitWorkers = supportsScheduling(cluster);
+  const offersCount = mayAwaitWorkers || (supportsSharing(cluster) && workers.length > 1);
   if (tags.length === 0 && !offersCount) {
     return null;
   }
-  const matching = workers.filter((worker) => chosen.every((tag) => worker.tags.includes(tag)));
+  const matching = workers.filter((worker) => [...chosen, ...typed].every((tag) => worker.tags.includes(tag)));
   const free = matching.filter((worker) => !worker.run);
   const toggle = (tag: string) =>
     setChosen(chosen.includes(tag) ? chosen.filter((known) => known !== tag) : [...chosen, tag]);
@@ -28,6 +31,15 @@ export function WorkerChoice() {
           {tag}
         </label>
       ))}
+      {mayAwaitWorkers && (
+        <input
+          name="tags"
+          placeholder="tags, comma-separated"
+          aria-label="Worker tags, comma-separated"
+          autocomplete="off"
+          onInput={(event) => setTyped(splitTags(event.currentTarget.value))}
+        />
+      )}
       <output class={matching.length === 0 ? "bad" : "muted"}>
         {count(matching.length)} of {count(workers.length)} workers match
         {offersCount && `, ${count(free.length)} free`}
@@ -36,8 +48,16 @@ export function WorkerChoice() {
   );
 }
 
+function splitTags(text: string): string[] {
+  return text
+    .split(",")
+    .map((tag) => tag.trim())
+    .filter(Boolean);
+}
+
 /** The keys of a start for that choice. */
 export function workerKeys(form: FormData): object {
   const workers = form.get("workers");
-  return { select_tags: form.getAll("tag"), ...(workers ? { workers: Number(workers) } : {}) };
+  const tags = new Set([...form.getAll("tag"), ...splitTags(String(form.get("tags") ?? ""))]);
+  return { ...(tags.size > 0 ? { select_tags: [...tags] } : {}), ...(workers ? { workers: Number(workers) } : {}) };
 }

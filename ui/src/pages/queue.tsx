@@ -71,7 +71,7 @@ export function QueuePage({ cluster: looked }: { cluster: Looked<Cluster> }) {
         columns={queued}
         rows={cluster.queue ?? []}
         rowKey={(entry) => entry.id}
-        empty="The queue is empty. A new run can join it while the workers are busy."
+        empty="The queue is empty. A new run can join it to wait for workers."
       />
     </>
   );
@@ -130,7 +130,7 @@ export function QueuedRun({ id }: { id: string }) {
           {runTitle(entry)} is number {count(entry.position)} in the <a href={linkTo("queue")}>queue</a>
         </h2>
         <p>{entry.reason}</p>
-        <p class="muted">The run starts as soon as its workers are free, even if you close this page.</p>
+        <p class="muted">The run starts as soon as its workers are available, even if you close this page.</p>
         <RunButton verb="Cancel" run={entry} path={cancelPath(id)} />
       </section>
     );
@@ -139,7 +139,10 @@ export function QueuedRun({ id }: { id: string }) {
   if (status === "queued" || status === "started" || (status === undefined && !looked.refusal)) {
     return <Waiting looked={looked} />;
   }
-  const outcomes = { cancelled: "was cancelled before it started", expired: "expired in the queue" };
+  const outcomes = {
+    cancelled: "was cancelled before it started",
+    expired: `expired in the queue: ${looked.value?.reason}`,
+  };
   return (
     <Notice kind="hint">
       Run {id} {status === undefined ? "is unknown, or was deleted by retention" : outcomes[status]}.{" "}
