@@ -52,7 +52,7 @@ export function App({ feed }: { feed: Feed }) {
   }, [page]);
   const leave = () => signOut().catch((error: unknown) => setProblem(problemOf(error)));
   const selected = selectedRun();
-  // Before the first run, the page itself is the form.
+  // Without a default run, the page itself is the form.
   const offersStart = isActive ? supportsSharing(cluster.value) : run !== null || selected !== null;
   return (
     <IdentityContext.Provider value={identity}>

@@ -61,7 +61,7 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
     if (selected !== null) {
       return <QueuedRun id={selected} />;
     }
-    return mayAct ? null : <p class="muted">No runs yet.</p>;
+    return mayAct ? null : <p class="muted">No current run.</p>;
   }
   const { query } = currentAddress();
   // Changes whenever a run starts or ends.

@@ -11,12 +11,13 @@ import { useLooks } from "../hooks";
 import { mayChange, useIdentity } from "../identity";
 import { useLasting } from "../lasting";
 import { BaselineButton } from "../parts/baseline";
+import { DeleteRun } from "../parts/delete_run";
 import { useAction } from "../parts/form";
 import { Notice, Waiting } from "../parts/notice";
 import { RunsChart } from "../parts/runs_chart";
 import { SpectrumChart } from "../parts/spectrum";
 import { Badge, Thresholds, ValidityView, VerdictView } from "../parts/verdict";
-import { supportsSharing, useCluster } from "../sharing";
+import { supportsScheduling, supportsSharing, useCluster } from "../sharing";
 import type { Compared, Latencies, Summary } from "../types";
 import { Charts, COMPARED } from "./charts";
 import { Comparison } from "./comparison";
@@ -35,11 +36,12 @@ interface Props {
   /** Runs are asked for anew when this changes. */
   again: unknown;
   changed: () => void;
+  deleted: (id: string) => void;
   theme: string;
 }
 
 /** One run in full, or several against each other. */
-export function ChosenRuns({ ids, again, changed, theme }: Props) {
+export function ChosenRuns({ ids, again, changed, deleted, theme }: Props) {
   const summaries = useLooks<Summary>(
     ids.map((id) => `api/v1/runs/${id}`),
     again,
@@ -65,7 +67,13 @@ export function ChosenRuns({ ids, again, changed, theme }: Props) {
       {(runs.length === 0 || problem !== null) && <Waiting looked={{ problem }} />}
       <div class="cards">
         {runs.map((run, place) => (
-          <RunCard key={run.run.id} run={run} number={runs.length > 1 ? place + 1 : null} changed={changed} />
+          <RunCard
+            key={run.run.id}
+            run={run}
+            number={runs.length > 1 ? place + 1 : null}
+            changed={changed}
+            deleted={deleted}
+          />
         ))}
       </div>
       {runs.length > 0 && <Comparison runs={runs} compared={comparisons.map((path) => compared.byPath[path])} />}
@@ -99,9 +107,10 @@ interface CardProps {
   run: Summary;
   number: number | null;
   changed: () => void;
+  deleted: (id: string) => void;
 }
 
-function RunCard({ run: { run, verdict, validity, thresholds }, number, changed }: CardProps) {
+function RunCard({ run: { run, verdict, validity, thresholds }, number, changed, deleted }: CardProps) {
   const mayAct = mayChange(useIdentity(), run.owner);
   const cluster = useCluster();
   // Who writes notes looks at other pages for the figures. Nothing while nobody writes.
@@ -162,6 +171,9 @@ function RunCard({ run: { run, verdict, validity, thresholds }, number, changed 
           {run.status === "stopped" && <BaselineButton run={run} changed={changed} />}
           <a href={linkTo("overview", { run: run.id })}>Overview</a>
           <a href={linkTo("trend", { scenario: run.scenario, of: run.id })}>Trend</a>
+          {run.status === "stopped" && mayAct && supportsScheduling(cluster) && (
+            <DeleteRun run={run} deleted={deleted} />
+          )}
         </div>
       )}
     </section>

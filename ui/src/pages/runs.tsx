@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 
+import { currentAddress, linkTo, selectedRun } from "../address";
 import { CHOSEN_MAX, useChosenRuns } from "../chosen";
 import { count, dateTime, duration, NONE, percent } from "../format";
 import { useLook } from "../hooks";
@@ -77,6 +78,15 @@ export function Runs({ runsKey, theme }: Props) {
       const others = before.filter((known) => known !== id && listed.value?.some((row) => row.id === known));
       return before.includes(id) ? others : [...others.slice(1 - CHOSEN_MAX), id];
     });
+  const deleted = (id: string) => {
+    setChosen((before) => before.filter((known) => known !== id));
+    setChanges((before) => before + 1);
+    if (selectedRun() === id && currentAddress().page === "runs") {
+      location.replace(linkTo("runs", { run: null }));
+    }
+    // The button that had the focus goes with its run.
+    document.getElementById("main")?.focus();
+  };
   const choice: Column<RunListed> = {
     key: "choose",
     title: "Show",
@@ -120,12 +130,13 @@ export function Runs({ runsKey, theme }: Props) {
         rowKey={(row) => row.id}
         empty={emptyText(listed.value, isFiltered)}
       />
-      {isForgotten && <Notice kind="hint">This link names a run that is unknown or was deleted by retention.</Notice>}
+      {isForgotten && <Notice kind="hint">This link names a run that is unknown or was deleted.</Notice>}
       {chosenRows.length > 0 && (
         <ChosenRuns
           ids={chosenRows.map((row) => row.id)}
           again={`${again} ${requests}`}
           changed={() => setChanges(changes + 1)}
+          deleted={deleted}
           theme={theme}
         />
       )}

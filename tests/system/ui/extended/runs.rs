@@ -24,7 +24,7 @@ fn the_address_of_chosen_runs_shows_them_to_others() {
 fn an_address_of_a_forgotten_run_says_so() {
     let site = site_with_a_run();
     let browser = Browser::open(&format!("{}/#runs/0123456789abcdef", site.cluster.url(0)));
-    browser.await_that("document.querySelector('main').innerText.includes('deleted by retention')");
+    browser.await_that("document.querySelector('main').innerText.includes('unknown or was deleted')");
 }
 
 #[test]

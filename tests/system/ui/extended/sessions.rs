@@ -37,7 +37,7 @@ fn a_viewer_sees_every_page_and_is_offered_nothing_that_is_refused() {
             browser.await_that("document.querySelector('[aria-label=Run]') !== null");
         }
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
-             .filter(text => /^(edit|stop|reset|new run|start$|transfer|run…|run again|save$|save as|pin |label and)/i.test(text))";
+             .filter(text => /^(edit|stop|reset|new run|start$|transfer|run…|run again|save$|save as|pin |label and|delete|add schedule)/i.test(text))";
         assert_eq!(browser.value(offered), serde_json::json!([]), "{page}");
     }
     assert_eq!(browser.value("window.refused"), serde_json::json!([]));
