@@ -321,7 +321,7 @@ fn a_page_behind_nginx_outlives_its_master_that_is_killed() {
     a_page_outlives_its_master(Kind::Nginx, None, Cluster::kill_master);
 }
 
-const PAGES: [&str; 15] = [
+const PAGES: [&str; 16] = [
     "Overview",
     "Statistics",
     "Charts",
@@ -335,6 +335,7 @@ const PAGES: [&str; 15] = [
     "Access",
     "API",
     "Scenarios",
+    "Schedules",
     "Queue",
     "Runs",
 ];

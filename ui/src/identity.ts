@@ -33,7 +33,7 @@ export function isOwner(identity: Identity | null, owner: Owner): boolean {
   return identity.address === undefined ? owner === identity.name : owner.endsWith(`@${identity.address}`);
 }
 
-/** Whether the user may change a run or a named scenario of this owner. */
+/** Whether the user may change a run, a named scenario or a schedule of this owner. */
 export function mayChange(identity: Identity | null, owner: Owner): boolean {
   return identity?.role === "tester" ? isOwner(identity, owner) : identity?.role !== "viewer";
 }

@@ -14,7 +14,7 @@ const RUN_TABS = {
   downloads: "Downloads",
 };
 
-const TEAM_TABS = { runs: "Runs", queue: "Queue", scenario: "Scenarios" };
+const TEAM_TABS = { runs: "Runs", queue: "Queue", scenario: "Scenarios", schedules: "Schedules" };
 
 const CLUSTER_TABS = { workers: "Workers", cluster: "Cluster", logs: "Logs", access: "Access", api: "API" };
 

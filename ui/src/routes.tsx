@@ -21,6 +21,7 @@ import { RatioPage } from "./pages/ratios";
 import { Runs } from "./pages/runs";
 import { SamplesPage } from "./pages/samples";
 import { ScenariosPage } from "./pages/scenarios";
+import { SchedulesPage } from "./pages/schedules";
 import { Statistics } from "./pages/statistics";
 import { TrendPage } from "./pages/trend";
 import { Workers } from "./pages/workers";
@@ -79,6 +80,8 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
       return <ApiPage />;
     case "scenario":
       return <ScenariosPage name={query.get("name")} run={state.run} />;
+    case "schedules":
+      return <SchedulesPage cluster={cluster} />;
     case "queue":
       return <QueuePage cluster={cluster} />;
     case "trend":

@@ -8,6 +8,15 @@ export type AddMember = {
   "web_port": number;
 };
 
+export type AddSchedule = {
+  "cron": string;
+  "load"?: Record<string, unknown>;
+  "name": string;
+  "scenario": string;
+  "timezone"?: string | null;
+  "user"?: string | null;
+};
+
 export type ApiError = {
   "error": string;
   "reason": string;
@@ -159,6 +168,12 @@ export type NamedWorker = {
   "name": string;
 };
 
+export type OccurrenceListed = {
+  "due_unix_ms": number;
+  "reason"?: string | null;
+  "run"?: string | null;
+};
+
 export type OnLoss = "replace" | "continue" | "fail";
 
 export type QueueEntry = {
@@ -302,6 +317,23 @@ export type ScenarioName = {
 export type ScenarioText = {
   "name"?: string | null;
   "text": string;
+};
+
+export type ScheduleListed = {
+  "cron": string;
+  "is_paused": boolean;
+  "load": Record<string, unknown>;
+  "missed": number;
+  "name": string;
+  "next_unix_ms"?: number | null;
+  "occurrences": Array<OccurrenceListed>;
+  "owner": string;
+  "scenario": string;
+  "timezone": string;
+};
+
+export type ScheduleName = {
+  "name": string;
 };
 
 export type SessionListed = {

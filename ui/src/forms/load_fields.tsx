@@ -10,7 +10,7 @@ interface Props {
 }
 
 /** Users or arrivals per second. */
-const LEAST_RATE = 0.001;
+export const LEAST_RATE = 0.001;
 
 const LABELS = {
   closed: ["Number of users (peak)", "Ramp up (users per second)"],

@@ -8,6 +8,7 @@ interface FieldProps {
   name: string;
   type?: "text" | "number" | "url";
   value?: string | number;
+  required?: boolean;
   min?: number;
   step?: string;
   pattern?: string;
@@ -17,7 +18,7 @@ interface FieldProps {
   list?: string;
 }
 
-/** A field of a form with its label. Numbers are required. */
+/** A field of a form with its label. Numbers are required by default. */
 export function Field({ label, name, type = "text", value, ...rest }: FieldProps) {
   return (
     <label>
