@@ -10,6 +10,7 @@ mod paper;
 mod returning;
 mod runs;
 mod scenario;
+mod schedules;
 mod sessions;
 mod sharing;
 mod troubles;

@@ -10,16 +10,17 @@ use crate::support::raw_http::send;
 use crate::system::ui::{PAGES, SHOWN, Site, shows_status, sign_in, write_scenario};
 
 /// The credentials of bob, a tester.
-const BOB: [(&str, &str); 2] = [("authorization", "Basic Ym9iOm9mLWJvYg=="), ("content-type", "application/json")];
+pub(super) const BOB: [(&str, &str); 2] =
+    [("authorization", "Basic Ym9iOm9mLWJvYg=="), ("content-type", "application/json")];
 
 /// Two workers, the operator ann and the tester bob.
-fn shared_site(masters: usize) -> Site {
+pub(super) fn shared_site(masters: usize) -> Site {
     let people = "{ name: ann, password: of-ann }, { name: bob, password: of-bob, role: tester }".to_owned();
     let login = Some("ann:of-ann".to_owned());
     Site::start_on(&["worker-1", "worker-2"], &[], Options { masters, people, login, ..Options::default() })
 }
 
-fn get(site: &Site, path: &str) -> Value {
+pub(super) fn get(site: &Site, path: &str) -> Value {
     site.cluster.try_get(site.cluster.leader(), path).expect("a response").json()
 }
 
