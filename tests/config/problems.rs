@@ -20,7 +20,7 @@ master:
   workers: { expect_workers: 0, heartbeat_interval: 3 parsecs, heartbeat_liveness: 1.5 }
   load_distribution: { strategy: round_robbin }
   fault_tolerance: { on_loss: stop, worker_timeout: 1s }
-  resources: { max_memory_usage: 4 apples, max_cpu_usage: 80, max_connections: 1 }
+  resources: { max_memory_usage: 4 apples, max_cpu_usage: 80, max_connections: 0 }
   cluster: { tls: { ca: ca.pem } }
   logging: [a]
   data_dir: ""
@@ -56,7 +56,7 @@ master:
         "17:34: master.resources.max_memory_usage: invalid size \"4 apples\", expected a size such as `4GB`, `2Gi` \
          or `512MiB`",
         "17:59: master.resources.max_cpu_usage: invalid percentage \"80\", expected a percentage from `1%` to `100%`",
-        "17:80: master.resources.max_connections: found the number 1, expected a whole number from 16 to 1000000",
+        "17:80: master.resources.max_connections: found the number 0, expected a whole number from 1 to 1000000",
         "18:19: master.cluster.tls: `certificate` is missing; allowed: all of ca, certificate, key",
         "18:19: master.cluster.tls: `key` is missing; allowed: all of ca, certificate, key",
         "19:12: master.logging: found a list, expected an object with the keys level, format, file, max_size, backup_count",

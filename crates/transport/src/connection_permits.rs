@@ -1,4 +1,4 @@
-//! The places for connections of workers: as many as are allowed, less those that other masters need.
+//! The places for connections of workers: those of other masters do not count.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -33,10 +33,9 @@ impl ConnectionPermits {
         Self { taken: Arc::default(), connections_max }
     }
 
-    /// Takes a place for a worker, if one is left beside those reserved for other masters.
-    pub(super) fn take(&self, reserved: usize) -> Result<ConnectionPermit, Refusal> {
-        let workers_max = self.connections_max.saturating_sub(reserved);
-        let take = |taken| (taken < workers_max).then_some(taken + 1);
+    /// Takes a place for a worker, if one is left.
+    pub(super) fn take(&self) -> Result<ConnectionPermit, Refusal> {
+        let take = |taken| (taken < self.connections_max).then_some(taken + 1);
         match self.taken.fetch_update(Ordering::AcqRel, Ordering::Acquire, take) {
             Ok(_) => Ok(ConnectionPermit(Arc::clone(&self.taken))),
             Err(_) => Err(Refusal::Full { connections_max: self.connections_max as u64 }),
@@ -55,13 +54,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_given_back_and_some_are_reserved() {
-        let places = ConnectionPermits::new(3);
-        let first = places.take(1).expect("free");
-        let _second = places.take(1).expect("free");
-        assert_eq!(places.take(1).err(), Some(Refusal::Full { connections_max: 3 }));
+    fn places_are_given_back() {
+        let places = ConnectionPermits::new(2);
+        let first = places.take().expect("free");
+        let _second = places.take().expect("free");
+        assert_eq!(places.take().err(), Some(Refusal::Full { connections_max: 2 }));
         drop(first);
-        assert!(places.take(1).is_ok());
-        assert!(places.take(9).is_err(), "more reserved than there are");
+        assert!(places.take().is_ok());
     }
 }

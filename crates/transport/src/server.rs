@@ -294,10 +294,7 @@ impl Admission {
 
     fn admit(&self, role: Role, certificate: Option<&CertificateDer<'_>>) -> Result<Admitted, Refusal> {
         match (role, &self.peers) {
-            (Role::Worker(worker), peers) => {
-                let reserved = peers.as_ref().map_or(0, Peers::places);
-                Ok(Admitted::Worker(worker, self.places.take(reserved)?))
-            }
+            (Role::Worker(worker), _) => Ok(Admitted::Worker(worker, self.places.take()?)),
             (Role::Peer(peer), Some(peers)) => {
                 peers.admit(&peer, certificate)?;
                 Ok(Admitted::Peer(peer, peers.clone()))

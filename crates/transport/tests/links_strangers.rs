@@ -146,7 +146,7 @@ fn peers(runtime: &LinkRuntime, secrets: Secrets) -> (Peers, Arc<Inbox>) {
 async fn a_full_master_refuses_workers_and_takes_masters() {
     let runtime = LinkRuntime::start().unwrap();
     let (peers, _) = peers(&runtime, Secrets::default());
-    let connections_max = limits::PEER_CONNECTIONS_MAX + 1;
+    let connections_max = 1;
     let options = ServerOptions { connections_max, ..local("a") };
     let mut master = Master::with_peers(options, &runtime, Some(peers));
     let mut first = Raw::connect(master.address()).await;

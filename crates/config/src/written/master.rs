@@ -23,9 +23,6 @@ const LOSS_POLICIES: &[(&str, LossPolicy)] =
 
 const LISTEN_HOST: &str = "an address to listen on, such as `0.0.0.0` for all";
 
-/// Connections that a master needs at least: for its peers, a worker and a browser.
-const CONNECTIONS_MIN: u32 = 16;
-
 /// Reads the whole file.
 pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
     let cluster = file.get("master_cluster").map(|cursor| cluster::decode(reader, &cursor)).unwrap_or_default();
@@ -112,8 +109,7 @@ fn resources(reader: &mut Reader<'_>, parent: &Object<'_>, master: &mut MasterFi
     let Some(object) = reader.section(parent, "resources", &keys::RESOURCES) else { return };
     master.max_memory_bytes = reader.parsed(&object, "max_memory_usage", SIZE, bytes_of);
     master.max_cpu_percent = reader.parsed(&object, "max_cpu_usage", PERCENT, percent_of);
-    master.max_connections =
-        reader.whole_u32(&object, "max_connections", CONNECTIONS_MIN, CONFIGURED_CONNECTIONS_MAX as u32);
+    master.max_connections = reader.whole_u32(&object, "max_connections", 1, CONFIGURED_CONNECTIONS_MAX as u32);
 }
 
 /// The word for a strategy in a file.

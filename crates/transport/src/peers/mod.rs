@@ -203,11 +203,6 @@ impl Peers {
         self.0.peers().keys().cloned().collect()
     }
 
-    /// Places for connections that are reserved for other masters.
-    pub(super) fn places(&self) -> usize {
-        self.0.peers().len() * limits::PEER_CONNECTIONS_MAX
-    }
-
     /// Whether a master that calls may come in.
     pub(super) fn admit(&self, hello: &PeerHello, certificate: Option<&CertificateDer<'_>>) -> Result<(), Refusal> {
         let host = self.0.peers().get(&hello.name).map(|peer| Arc::clone(&peer.address.host));
