@@ -1,6 +1,6 @@
 //! Sends chunks that this master has on disk to the other voters, until a majority has all of them.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::chunks::ChunkHash;
@@ -70,7 +70,12 @@ impl Replication {
             sending: 0,
             failure: None,
         };
-        Self { chunks, targets: others(group).filter(|member| member.is_voter).map(name).map(target).collect() }
+        // While a master is being replaced, two voters have its name, and one disk answers for both.
+        let own = group.and_then(|group| group.members.iter().find(|member| member.id == group.id)?.name.clone());
+        let mut seen = BTreeSet::from_iter(own);
+        let voters =
+            others(group).filter(|member| member.is_voter && member.name.clone().is_none_or(|name| seen.insert(name)));
+        Self { chunks, targets: voters.map(name).map(target).collect() }
     }
 
     /// The next request that may be sent now.
@@ -148,11 +153,11 @@ mod tests {
 
     /// Replicates one chunk to voters that store it (`s`), are full (`f`), are down (`d`) or have yet to answer (`?`).
     fn replicate(others: &str) -> Option<Result<(), ReplicationError>> {
-        let voters = (2..).zip(others.chars()).map(|(id, kind)| voter(&kind.to_string(), id));
+        let voters = (2..).zip(others.chars()).map(|(id, kind)| voter(&format!("{kind}{id}"), id));
         let group = leader_of([voter("own", 1), learner("s", 99)].into_iter().chain(voters).collect());
         let mut replication = Replication::new(hashes(1), Some(&group));
         while let Some(Request { target, master, query }) = replication.next_request() {
-            match (&*master, query) {
+            match (&master[..1], query) {
                 ("?", _) => {}
                 ("d", _) => replication.receive(target, None),
                 ("s", Query::Store(_)) => replication.receive(target, Some(ChunkContent::Lacking(Vec::new()))),
@@ -172,6 +177,19 @@ mod tests {
     fn a_failure_is_final_only_if_full_disks_rule_out_a_majority() {
         assert_eq!(["d", "fd", "sffd"].map(replicate), [Some(Err(ReplicationError::Unreachable)); 3]);
         assert_eq!(["f", "ff", "sfff"].map(replicate), [Some(Err(ReplicationError::NoRoom)); 3]);
+    }
+
+    #[test]
+    fn a_master_with_two_votes_holds_one_copy() {
+        let group = leader_of(
+            ["a", "a", "b", "b", "c", "d", "e"].into_iter().zip(1..).map(|(name, id)| voter(name, id)).collect(),
+        );
+        let mut replication = Replication::new(hashes(1), Some(&group));
+        while let Some(request) = replication.next_request() {
+            let answers = ["a", "b"].contains(&&*request.master);
+            replication.receive(request.target, answers.then(|| ChunkContent::Lacking(Vec::new())));
+        }
+        assert_eq!(replication.outcome(), Some(Err(ReplicationError::Unreachable)));
     }
 
     #[test]
