@@ -35,6 +35,15 @@ pub enum ChangeRefused {
     /// It changes nothing, contradicts itself, or leaves nobody.
     #[error("invalid membership change: {0}")]
     Senseless(&'static str),
+    /// The masters that would be left could not elect a leader.
+    #[error("this change would lose the quorum: {} of the {voters} masters must respond, and {silent} cannot; restart or \
+         remove a master that is down first", voters / 2 + 1)]
+    LosesQuorum {
+        /// The voters after the change.
+        voters: usize,
+        /// The names of those that are down.
+        silent: String,
+    },
 }
 
 impl Replica {
@@ -53,6 +62,11 @@ impl Replica {
             return Err(ChangeRefused::UnderWay);
         }
         makes_sense(&change, &conf)?;
+        if let Err(refused) = self.check_quorum(&change, &conf, |id| self.is_healthy(id)) {
+            // A new leader has not heard from everybody yet.
+            let is_new = self.ticks - self.leadership.elected_tick <= self.config.election_ticks as u64;
+            return Err(if is_new { ChangeRefused::UnderWay } else { refused });
+        }
         if change.remove.contains(&self.config.id) {
             let heir = self.voters().find(|voter| !change.remove.contains(&RaftId(*voter)) && self.is_healthy(*voter));
             let heir = heir.ok_or(ChangeRefused::Senseless("no other healthy voter would be left"))?;
@@ -61,6 +75,8 @@ impl Replica {
             return Err(ChangeRefused::RemovesLeader);
         }
         self.change = Some(change);
+        self.answered.clear();
+        self.node.ping();
         self.go_on_with_change();
         self.proceed();
         Ok(())
@@ -103,10 +119,31 @@ impl Replica {
             return;
         }
         let swap = swap(&change, &conf);
-        if swap.is_empty() {
+        if swap.is_empty() || self.check_quorum(&change, &conf, |id| self.is_healthy(id)).is_err() {
             self.change = None;
-        } else {
+        } else if self.check_quorum(&change, &conf, |id| self.is_healthy(id) && self.answered.contains(&id)).is_ok() {
+            // Health alone would count a master that died just before the request.
+
             self.propose_members(with_names(swap, &change.add));
+        }
+    }
+
+    /// New members count as live: they get no vote before they are.
+    fn check_quorum(
+        &self,
+        change: &MemberChange,
+        conf: &ConfState,
+        is_live: impl Fn(u64) -> bool,
+    ) -> Result<(), ChangeRefused> {
+        let staying = || conf.voters.iter().copied().filter(|id| !change.remove.contains(&RaftId(*id)));
+        let voters = staying().count() + change.add.iter().filter(|new| !conf.voters.contains(&new.id.0)).count();
+        let silent = staying().filter(|id| *id != self.config.id.0 && !is_live(*id)).map(RaftId);
+        let silent: Vec<_> =
+            silent.map(|id| self.name_of(id).map_or_else(|| id.to_string(), ToString::to_string)).collect();
+        if 2 * silent.len() < voters {
+            Ok(())
+        } else {
+            Err(ChangeRefused::LosesQuorum { voters, silent: silent.join(", ") })
         }
     }
 

@@ -1,6 +1,6 @@
 //! The inputs of a replica: ticks, messages, proposals and finished writes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
@@ -18,6 +18,7 @@ use crate::leadership::{Leadership, PeerReport, TransferReason};
 use crate::members::{Members, contains};
 use crate::mirror::Mirror;
 use crate::output::{Output, Write};
+use crate::reach::Reach;
 use crate::ready::Writes;
 use crate::removal_notice::RemovalNotice;
 use crate::screen::{Refused, screen};
@@ -42,6 +43,9 @@ pub struct Replica {
     pub(super) fail_back: FailBack,
     /// Whether the applied state has an active run.
     pub(super) is_run_active: bool,
+    pub(super) reach: Reach,
+    /// Members that have answered since the last membership change was requested.
+    pub(super) answered: BTreeSet<u64>,
     pub(super) fast_election: FastElection,
     /// Members that were removed and may not know it.
     pub(super) farewells: Vec<RemovalNotice>,
@@ -98,6 +102,8 @@ impl Replica {
             change: None,
             fail_back: FailBack::default(),
             is_run_active: false,
+            reach: Reach::default(),
+            answered: BTreeSet::new(),
             fast_election: FastElection::default(),
             farewells: Vec::new(),
             heard: BTreeMap::new(),
@@ -168,6 +174,7 @@ impl Replica {
             return Ok(from);
         }
         self.hear(&message);
+        self.compare_reach(&message);
         let election = (message.get_msg_type() == MessageType::MsgRequestVote).then_some(message.term);
         // Whoever is given the lead gets every vote, also from better masters.
         if message.context == raft::CAMPAIGN_TRANSFER || self.is_behind(&message) {

@@ -24,6 +24,7 @@ pub(super) struct Leadership {
     /// A term in which this replica leads because an operator wants it.
     held: Option<u64>,
     contenders: Option<Contenders>,
+    pub(super) elected_tick: u64,
 }
 
 /// The masters that were present when this replica began a fast election.
@@ -72,6 +73,7 @@ impl Replica {
         if self.is_leader() {
             if self.leadership.own_first.is_none_or(|(of, _)| of != term) {
                 self.leadership.own_first = Some((term, raft.raft_log.last_index()));
+                self.leadership.elected_tick = self.ticks;
             }
             return;
         }
@@ -117,6 +119,7 @@ impl Replica {
 
     /// Adds what raft-rs does not know to a message that leaves.
     pub(super) fn mark(&self, message: &mut Message) {
+        self.report_reach(message);
         match message.get_msg_type() {
             MessageType::MsgTimeoutNow if self.leadership.transfer == Some(TransferReason::Operator) => {
                 message.context = OPERATOR.into();
@@ -142,6 +145,7 @@ impl Replica {
             return;
         }
         let answers = matches!(kind, MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse);
+        self.answered.extend(answers.then_some(message.from));
         let before = self.heard.get(&message.from).and_then(|heard| heard.priority);
         let priority = if answers { Some(message.priority) } else { before };
         self.heard.insert(message.from, PeerReport { tick: self.ticks, priority });

@@ -30,6 +30,7 @@ mod log_growth;
 mod members;
 mod mirror;
 pub mod output;
+pub mod reach;
 mod ready;
 mod removal_notice;
 pub mod screen;

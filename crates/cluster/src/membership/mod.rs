@@ -110,6 +110,14 @@ impl Change {
     /// # Panics
     /// When `completion` does not fit the last step.
     pub fn advance(&mut self, completion: Completion, group: &Group<'_>) -> Result<Step, ChangeError> {
+        let step = self.next_step(completion, group)?;
+        // Without this record, a retry could not tell a change that was cut short from one that was undone since.
+        let unrecorded = self.key.take_if(|_| step == Step::Finish);
+        Ok(unrecorded
+            .map_or(step, |key| Step::Propose(Box::new(Command::NoteRequest), Some(step::completion_key(&key)))))
+    }
+
+    fn next_step(&mut self, completion: Completion, group: &Group<'_>) -> Next {
         match (std::mem::replace(&mut self.phase, Phase::Finishing), completion) {
             (Phase::AwaitingJoiner(member), completion) => {
                 match group.joiner(&member.name).filter(|_| matches!(completion, Completion::Done)) {
@@ -154,6 +162,10 @@ impl Change {
     fn record_key(&mut self, state: StateExcerpt, group: &Group<'_>) -> Next {
         if let Some(outcome) = state.outcome {
             outcome.map_err(ChangeError::Refused)?;
+            if state.is_complete {
+                self.key = None;
+                return Ok(Step::Finish);
+            }
             self.is_retry = true;
             return self.dispatch(group);
         }

@@ -63,6 +63,8 @@ pub struct StateExcerpt {
     pub(super) cluster_version: u32,
     /// The result of an earlier request with the same key.
     pub(super) outcome: Option<Result<Reply, Refusal>>,
+    /// Whether the change of that key was carried out to its end.
+    pub(super) is_complete: bool,
 }
 
 impl StateExcerpt {
@@ -70,7 +72,8 @@ impl StateExcerpt {
     #[must_use]
     pub fn new(state: &ClusterState, key: Option<&RequestKey>) -> Self {
         let outcome = key.and_then(|key| state.outcome_of(key));
-        Self { members: state.members().to_vec(), cluster_version: state.cluster_version(), outcome }
+        let is_complete = key.is_some_and(|key| matches!(state.outcome_of(&completion_key(key)), Some(Ok(_))));
+        Self { members: state.members().to_vec(), cluster_version: state.cluster_version(), outcome, is_complete }
     }
 }
 
@@ -94,7 +97,7 @@ impl From<ChangeRefused> for ChangeError {
         match refused {
             ChangeRefused::NotLeader | ChangeRefused::RemovesLeader => Self::NotLeader,
             ChangeRefused::UnderWay => Self::Unavailable,
-            ChangeRefused::Senseless(_) => Self::Impossible(refused.to_string()),
+            ChangeRefused::Senseless(_) | ChangeRefused::LosesQuorum { .. } => Self::Impossible(refused.to_string()),
         }
     }
 }
@@ -107,4 +110,9 @@ impl From<CommandError> for ChangeError {
             CommandError::Unknown => Self::Unavailable,
         }
     }
+}
+
+/// The key under which the end of a change is recorded. No client's key has a space.
+pub(super) fn completion_key(key: &RequestKey) -> RequestKey {
+    RequestKey { key: format!("{} done", key.key).into(), fingerprint: key.fingerprint, author: None }
 }

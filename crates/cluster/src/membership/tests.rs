@@ -45,6 +45,10 @@ fn look_up(request: Request, is_retry: bool, group: &Group<'_>) -> (Change, Next
     (change, next)
 }
 
+fn record_end() -> Next {
+    Ok(Step::Propose(Box::new(Command::NoteRequest), key().as_ref().map(step::completion_key)))
+}
+
 fn reason(next: Next) -> String {
     match next {
         Err(ChangeError::Impossible(reason)) => reason,
@@ -76,6 +80,7 @@ fn a_master_is_listed_then_awaited_then_given_a_vote() {
     assert_eq!(advance(Completion::Done), Ok(Step::ReadState(None)));
     assert_eq!(advance(listing(&both)), Ok(Step::ChangeGroup(MemberChange { add: joiners.to_vec(), remove: vec![] })));
     assert_eq!(advance(Completion::Done), Ok(Step::Await(Goal::Voter(RaftId(4)))));
+    assert_eq!(advance(Completion::Done), record_end());
     assert_eq!(advance(Completion::Done), Ok(Step::Finish));
 }
 
@@ -108,10 +113,10 @@ fn what_holds_already_rejects_a_first_attempt_and_completes_a_retry() {
     let status = leader_of_three();
     let group = group(&status);
     assert_eq!(reason(look_up(add("b"), false, &group).1), "b is a master already");
-    assert_eq!(look_up(add("b"), true, &group).1, Ok(Step::Finish));
+    assert_eq!(look_up(add("b"), true, &group).1, record_end());
     let remove = || Request::Remove("d".into());
     assert_eq!(reason(look_up(remove(), false, &group).1), "unknown master d; there are a, b, c");
-    assert_eq!(look_up(remove(), true, &group).0.advance(listing(&[]), &group), Ok(Step::Finish));
+    assert_eq!(look_up(remove(), true, &group).0.advance(listing(&[]), &group), record_end());
 }
 
 #[test]
@@ -127,7 +132,7 @@ fn a_replacement_without_a_joiner_succeeds_only_as_a_retry_whose_master_answers(
         assert_eq!(change.advance(listing(&[]), &group), Ok(Step::Replace("c".into())));
         change.advance(Completion::NoJoiner("nobody".to_owned()), &group)
     };
-    assert_eq!(replace(true, true), Ok(Step::Finish));
+    assert_eq!(replace(true, true), record_end());
     assert_eq!([reason(replace(true, false)), reason(replace(false, true))], ["nobody"; 2]);
 }
 
@@ -176,4 +181,17 @@ fn the_state_names_those_of_the_group_and_those_that_are_awaited() {
     let second = roster::reconcile(&group, &configured, &first);
     assert_eq!(second, [member("a", RaftId(11)), member("b", RaftId(99)), member("d", RaftId(14))]);
     assert_eq!(roster::reconcile(&group, &configured, &second), second, "nothing is left to change");
+}
+
+#[test]
+fn a_retry_of_a_completed_change_does_nothing_even_if_it_could() {
+    let (status, joiners) = (leader_of_three(), [named("c", 9)]);
+    let group = Group { joiners: &joiners, ..group(&status) };
+    for request in [Request::Replace("c".into()), Request::Remove("c".into()), Request::Transfer("c".into()), add("d")]
+    {
+        let (mut change, _) = Change::begin(request, key(), &group).unwrap();
+        change.advance(Completion::Done, &group).unwrap();
+        let state = StateExcerpt { outcome: Some(Ok(Reply::Done)), is_complete: true, ..StateExcerpt::default() };
+        assert_eq!(change.advance(Completion::State(state), &group), Ok(Step::Finish));
+    }
 }

@@ -233,3 +233,22 @@ fn senseless_changes_are_refused() {
     }
     assert_eq!(voters(&mut world, leader), [1, 2, 3]);
 }
+
+#[test]
+fn a_healthy_master_is_not_removed_while_another_is_down_however_briefly() {
+    let mut world = World::new(1, &THREE);
+    let leader = world.await_leader();
+    world.commit(leader, 1);
+    let (down, healthy) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    world.crash(down);
+    world.run(3);
+    assert_eq!(change(&mut world, leader, &[], &[healthy]), Ok(()), "nobody knows yet");
+    world.run(100);
+    assert_eq!(voters(&mut world, leader), [1, 2, 3]);
+    for removed in [healthy, leader] {
+        let answer = change(&mut world, leader, &[], &[removed]);
+        assert!(matches!(answer, Err(ChangeRefused::LosesQuorum { voters: 2, .. })), "{answer:?}");
+    }
+    assert_eq!(change(&mut world, leader, &[], &[down]), Ok(()));
+    world.run_until("it is removed", 100, |world| voters(world, leader).len() == 2);
+}
