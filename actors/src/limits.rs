@@ -12,7 +12,10 @@ pub const ARRIVALS_PER_TURN_MAX: usize = 1_000;
 pub const WORKER_LOG_EVERY: Duration = Duration::from_secs(5);
 
 /// How often a worker looks whether it has memory for more users.
-pub const WORKER_MEMORY_EVERY: Duration = Duration::from_secs(1);
+pub const WORKER_MEMORY_EVERY: Duration = Duration::from_millis(100);
+
+/// The interval over which a worker measures its CPU use.
+pub const WORKER_CPU_EVERY: Duration = Duration::from_secs(2);
 
 /// Messages that wait for a worker.
 pub const WORKER_MAILBOX: usize = 256;

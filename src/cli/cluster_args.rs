@@ -199,6 +199,9 @@ pub enum RunsCommand {
         /// The scenario, as 'list' shows it
         #[arg(value_name = "SCENARIO")]
         scenario: String,
+        /// A run of it, if several owners use that file name [default: your last one]
+        #[arg(long, value_name = "RUN")]
+        run: Option<String>,
         /// Print JSON
         #[arg(long)]
         json: bool,
@@ -212,6 +215,12 @@ pub enum RunsCommand {
     /// Make a baseline an ordinary run
     Unpin {
         /// Id of the run, latest or previous
+        #[arg(value_name = "RUN")]
+        run: String,
+    },
+    /// Delete a run that has ended, with its samples
+    Delete {
+        /// Id of the run
         #[arg(value_name = "RUN")]
         run: String,
     },

@@ -27,6 +27,7 @@ mod role_help;
 pub mod roles;
 mod scenario_args;
 pub mod scenario_source;
+mod schedule_args;
 mod start_mode;
 mod subcommand;
 mod target_args;
@@ -57,6 +58,7 @@ use locustfile_options::{Claims, OfLocustfile};
 use roles::Role;
 pub use scenario_args::{ScenariosCommand, StartChanges, TurnArgs};
 use scenario_source::Source;
+pub use schedule_args::{AddScheduleArgs, SchedulesCommand};
 pub use target_args::TargetArgs;
 
 /// What the program was asked to do.
@@ -106,6 +108,13 @@ pub enum Invocation {
         masters: Vec<MasterUrl>,
         /// What.
         command: ScenariosCommand,
+    },
+    /// Do something about the schedules of a cluster.
+    Schedules {
+        /// The masters; at least one.
+        masters: Vec<MasterUrl>,
+        /// What.
+        command: SchedulesCommand,
     },
     /// Do something about a cluster.
     Cluster {

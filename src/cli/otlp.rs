@@ -1,12 +1,11 @@
-//! `--otlp`: exports the metrics of the runs that this process follows.
+//! `--otlp`: exports the metrics of the runs that this process follows, and on a master those of detached runs.
 
 use akrida_kind::option_problem::{Origin, Problem};
-use akrida_kind::options::StartMode;
 use akrida_push::otlp::{InvalidVariable, Otlp};
 
+use super::Environment;
 use super::flags::Flags;
 use super::roles::Role;
-use super::{Environment, start_mode};
 
 /// The configuration of the export, and a notice if this process follows no run.
 ///
@@ -18,9 +17,7 @@ pub(super) fn decide(flags: &Flags, environment: &Environment, role: Role) -> Re
     match role {
         _ if !flags.output.otlp => Ok((Otlp::Off, None)),
         Role::Worker => ignored("on a worker"),
-        Role::Master if start_mode::decide(&flags.load).0 == StartMode::WebUi => {
-            ignored("on a master without --headless or --autostart: pass it to 'akrida run'")
-        }
+
         Role::Master | Role::Alone => match Otlp::from_variables(&lookup) {
             Ok(otlp) => Ok((otlp, None)),
             Err(InvalidVariable { name, message }) => Err(Problem::new(Origin::Variable(name), "otlp", message)),

@@ -1,5 +1,6 @@
 //! Decides whether the process is a master or a worker, and with which configuration.
 
+use std::num::NonZeroUsize;
 use std::path::Path;
 
 use akrida_config::limits::CONFIG_BYTES_MAX;
@@ -210,11 +211,19 @@ pub(super) fn with_role(
                 Some(ConfigFile::Worker(file)) => *file,
                 Some(ConfigFile::Master(_)) | None => WorkerFile::default(),
             };
-            let config = file
+            let cores = file.cpu_millis.and_then(|millis| NonZeroUsize::new(millis.div_ceil(1_000) as usize));
+            let mut config = file
                 .resolve(worker_overrides(flags, effective), surroundings)
                 .map_err(|error| Problem::on_command_line(error.to_string()))?;
             let project = ProjectOptions { data_dir: Some(config.data_dir.clone()), ..options.project.clone() };
-            let options = RunOptions { log: log(&config.logging, flags), project, ..options };
+            let mut options = RunOptions { log: log(&config.logging, flags), project, ..options };
+            if let Some(cores) = cores {
+                if options.locust.processes > cores {
+                    config.warnings.push(format!("cpu_limit reduces --processes to {cores}"));
+                }
+                options.processes = options.processes.min(cores);
+                options.locust.processes = options.locust.processes.min(cores);
+            }
             let listen = flags.cluster.listen.clone();
             Ok(Invocation::Worker(Box::new(WorkerRole { config, scenario, listen, options })))
         }

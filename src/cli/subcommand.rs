@@ -85,6 +85,10 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         Some(Subcommand::Runs { masters, command }) => {
             Ok(Invocation::Runs { masters: masters.named_or_local(environment).map_err(on_command_line)?, command })
         }
+        Some(Subcommand::Schedules { masters, command }) => Ok(Invocation::Schedules {
+            masters: masters.named_or_local(environment).map_err(on_command_line)?,
+            command,
+        }),
         Some(Subcommand::Scenarios { masters, command }) => Ok(Invocation::Scenarios {
             masters: masters.named_or_local(environment).map_err(on_command_line)?,
             command,

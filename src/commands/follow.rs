@@ -18,7 +18,7 @@ use crate::cli::FollowArgs;
 
 /// Follows a run from the queue to its end. It never changes the run, and does not keep its place in the queue.
 pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &FollowArgs) -> anyhow::Result<Exit> {
-    match await_turn(run, async || client.queue_status(run).await).await {
+    match await_turn(client, run, async || client.queue_status(run).await).await {
         Ok(Err(reason)) => return Ok(fail(&format!("run {run} was not started: {reason}"))),
         // Older masters have no queue.
         Err(error @ ClientError::Refused { status: 404, .. }) if !error.is_no_such_run() => {}

@@ -19,6 +19,7 @@ mod run;
 mod runs;
 mod runs_text;
 mod scenarios;
+mod schedules;
 mod status_text;
 mod submission;
 mod target;
@@ -58,6 +59,7 @@ pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow:
         Invocation::RunOnCluster { cluster, options } => return run::run(test, &cluster, &options),
         Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),
         Invocation::Scenarios { masters, command } => return scenarios::carry_out(masters, &command),
+        Invocation::Schedules { masters, command } => return schedules::carry_out(masters, &command),
         Invocation::Cluster { masters, command } => return cluster::carry_out(masters, command),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),

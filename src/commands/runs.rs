@@ -64,8 +64,12 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
                 return Ok(Exit::Failed { code: 1 });
             }
         }
-        RunsCommand::Trend { scenario, json } => {
-            let trend = client.trend(scenario).await?;
+        RunsCommand::Trend { scenario, run, json } => {
+            let run = match run {
+                Some(name) => Some(named(client, name).await?),
+                None => None,
+            };
+            let trend = client.trend(scenario, run).await?;
             ensure!(!trend.runs.is_empty(), "no run of {scenario:?} has ended; 'akrida runs list' shows the scenarios");
             print_all(if *json {
                 format!("{:#}\n", serde_json::to_value(&trend)?)
@@ -84,6 +88,12 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
                 may_be_stopped: false,
             };
             return attend(client, client.repeat(named(client, run).await?, &repeat), *turn).await;
+        }
+        RunsCommand::Delete { run } => {
+            // Not `latest`, which may be another team's by now.
+            let id =
+                run_id(run).with_context(|| format!("invalid run {run:?}: expected an id from 'akrida runs list'"))?;
+            client.delete_run(id).await?;
         }
         RunsCommand::Pin { run } => client.set_baseline(named(client, run).await?, true).await?,
         RunsCommand::Unpin { run } => client.set_baseline(named(client, run).await?, false).await?,
@@ -129,9 +139,8 @@ async fn to_be_stopped(client: &ClusterClient, name: Option<&str>) -> anyhow::Re
 /// The baseline of a run's scenario.
 async fn baseline(client: &ClusterClient, run: &RunView) -> anyhow::Result<RunView> {
     let scenario = &run.run.scenario;
-    let pinned = client.runs().await?.into_iter().find(|listed| listed.is_baseline && *listed.scenario == **scenario);
-    view(client, &pinned.with_context(|| format!("{scenario} has no baseline; 'akrida runs pin RUN' sets one"))?.id)
-        .await
+    let pinned = client.baseline_for(run.run.id).await?;
+    view(client, &pinned.with_context(|| format!("{scenario} has no baseline; 'akrida runs pin RUN' sets one"))?).await
 }
 
 /// The run of this id, or the newest or the one before it.

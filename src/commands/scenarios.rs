@@ -12,7 +12,7 @@ use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::table::render_with_headers;
 use akrida_state::provenance::short_version;
 use anyhow::bail;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::attend::attend;
 use super::runs_text::utc;
@@ -34,7 +34,8 @@ async fn execute(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyh
         }
         ScenariosCommand::Show { name, json: false } => print_all(details(&client.scenario(name).await?))?,
         ScenariosCommand::Start { name, changes, turn } => {
-            let keys = start_keys(name, changes, *turn);
+            let mut keys = Value::from(load_keys(changes, *turn));
+            (keys["name"], keys["user"], keys["detach"]) = (json!(name), json!(local_user()), turn.detach.into());
             return attend(client, client.start_scenario(&keys), *turn).await;
         }
         ScenariosCommand::Delete { name } => {
@@ -46,10 +47,8 @@ async fn execute(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyh
 }
 
 /// The keys of a start by name: only those that were given, since the others are as saved.
-fn start_keys(name: &str, changes: &StartChanges, turn: TurnArgs) -> Value {
-    let mut keys = json!({
-        "name": name,
-        "user": local_user(),
+pub(super) fn load_keys(changes: &StartChanges, turn: TurnArgs) -> Map<String, Value> {
+    let keys = json!({
         "users": changes.users,
         "spawn_rate_per_s": changes.spawn_rate,
         "run_time_ms": changes.run_time.map(|time| time.as_millis() as u64),
@@ -58,14 +57,10 @@ fn start_keys(name: &str, changes: &StartChanges, turn: TurnArgs) -> Value {
         "workers": changes.workers,
         "select_tags": changes.select_workers,
         "wait_for_turn_ms": turn.wait_for_turn.map(|time| time.as_millis() as u64),
-        "detach": turn.detach,
         "fail_on_invalid": turn.fail_on_invalid.then_some(true),
         "strict": turn.strict.then_some(true),
     });
-    if let Some(keys) = keys.as_object_mut() {
-        keys.retain(|_, value| !value.is_null());
-    }
-    keys
+    keys.as_object().cloned().into_iter().flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
 fn table(scenarios: &[ScenarioListed]) -> String {

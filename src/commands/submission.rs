@@ -74,7 +74,7 @@ pub(super) async fn await_start(
     interrupt: &Interrupt,
 ) -> Result<RunId, SubmitError> {
     tokio::select! {
-        turn = await_turn(run, async || client.renew_queued(run).await) => turn?.map(|()| run).map_err(SubmitError::Other),
+        turn = await_turn(client, run, async || client.renew_queued(run).await) => turn?.map(|()| run).map_err(SubmitError::Other),
         () = interrupt.notify.notified() => match client.cancel(run).await {
             Ok(()) => Err(SubmitError::Other("it was taken out of the queue".to_owned())),
             Err(error) if error.is_run_started() => Ok(run),

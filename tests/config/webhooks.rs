@@ -12,7 +12,7 @@ fn urls_and_secrets_are_never_shown() {
     let machine = Machine::default().variable("SECRET", &format!("{SIGNING_SECRET}\n"));
     let config = machine.master(&file("{ name: ci, url: 'https://ci.test/hidden', secret: '${SECRET}' }"), "");
     let [webhook] = &config.webhooks[..] else { panic!("{config:?}") };
-    assert_eq!((webhook.url.expose(), webhook.events.len(), webhook.max_attempts), ("https://ci.test/hidden", 2, 8));
+    assert_eq!((webhook.url.expose(), webhook.events.len(), webhook.max_attempts), ("https://ci.test/hidden", 4, 8));
     let shown = format!("{config:?}{}", config.settings_text());
     assert!(!shown.contains("hidden") && !shown.contains(&SIGNING_SECRET[6..]), "{shown}");
 }

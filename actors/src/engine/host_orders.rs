@@ -93,10 +93,12 @@ impl Handler<Launch> for UserHost {
 }
 
 impl Handler<StartUsers> for UserHost {
-    type Result = ();
+    type Result = ResponseFuture<()>;
 
-    fn handle(&mut self, order: StartUsers, context: &mut Context<Self>) {
+    fn handle(&mut self, order: StartUsers, context: &mut Context<Self>) -> Self::Result {
         order.0.into_iter().for_each(|spec| self.start_user(spec, context));
+        // The answer is a task behind theirs. So they have taken their memory before the worker starts more.
+        Box::pin(std::future::ready(()))
     }
 }
 

@@ -1,5 +1,7 @@
 //! The worker actor: gives the core its messages and its time, and carries its decisions to the engine and the leader.
 
+mod vitals;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -8,7 +10,6 @@ use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::container::cpu::QuotaMeter;
-use akrida_os::memory;
 use akrida_samples::capture::RunCapture;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_users::shared::permit::SendPermit;
@@ -135,15 +136,10 @@ impl WorkerActor {
             vitals: self.vitals(),
             unsafe_deltas: self.core.unsafe_deltas(),
             may_give_up: self.core.may_give_up(),
+            is_idle: self.core.is_idle(),
             run: self.load.as_ref().map(|load| load.run),
             measured: Arc::clone(&self.measured),
         }
-    }
-
-    fn vitals(&self) -> Vitals {
-        let of_users = self.load.as_ref().map_or(0, Load::memory_bytes);
-        let memory_bytes = memory::resident_bytes().saturating_add(of_users);
-        Vitals { memory_bytes, memory_limit_bytes: self.memory_limit_bytes, ..self.vitals }
     }
 
     pub(super) fn step_all(&mut self, inputs: Vec<Input>, context: &mut Context<Self>) {
@@ -199,24 +195,6 @@ impl WorkerActor {
         if let Some(news) = self.log.news_for(term) {
             self.masters.say(&self.id, self.incarnation, news);
         }
-    }
-
-    /// Lets no more users start while memory is short: at the whole of it the kernel would kill the process, and its users
-    /// would move to the next one.
-    fn look_at_memory(&mut self, context: &mut Context<Self>) {
-        let vitals = self.vitals();
-        let may_start = !vitals.is_short_of_memory();
-        if may_start == self.permit.may_start() {
-            return;
-        }
-        let (used, limit) = (vitals.memory_bytes, vitals.memory_limit_bytes.unwrap_or(0));
-        if may_start {
-            tracing::info!("memory is available for more users again: {used} bytes used, limit {limit}");
-        } else {
-            tracing::warn!("no memory left for more users: {used} bytes used, limit {limit}");
-        }
-        self.permit.set_may_start(may_start);
-        self.step(Input::MayStart(may_start), context);
     }
 
     fn of_run(&mut self, run: RunId, event: RunEvent, context: &mut Context<Self>) {
@@ -421,7 +399,7 @@ impl WorkerActor {
         }
         self.engine.forget_hooks();
         self.capture = None;
-        self.vitals = Vitals::default();
+        self.vitals = Vitals { is_draining: self.vitals.is_draining, ..Vitals::default() };
         self.load.take()
     }
 
@@ -445,6 +423,10 @@ impl WorkerActor {
         let delay = Duration::from_micros(next_us.saturating_sub(self.now_us()));
         self.timer = Some(context.run_later(delay, |actor, context| {
             actor.timer = None;
+            // A tick may start users.
+            if actor.memory_limit_bytes.is_some() {
+                actor.look_at_memory(context);
+            }
             actor.step(Input::Tick, context);
         }));
     }
@@ -464,9 +446,7 @@ impl Actor for WorkerActor {
         context.set_mailbox_capacity(limits::WORKER_MAILBOX);
         context.run_interval(limits::WORKER_LOG_EVERY, |actor, _| actor.tell_log());
         context.run_interval(limits::WORKER_WARNINGS_EVERY, |actor, _| actor.repeat_warnings());
-        if self.memory_limit_bytes.is_some() {
-            context.run_interval(limits::WORKER_MEMORY_EVERY, Self::look_at_memory);
-        }
+        self.watch_vitals(context);
     }
 }
 

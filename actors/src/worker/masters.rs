@@ -128,6 +128,15 @@ impl Masters {
         }
     }
 
+    /// Sends to every connected master what is repeated anyway.
+    pub(super) fn broadcast(&self, message: &FromWorker) {
+        for link in self.links.values() {
+            if let Some(Way::Link(uplink)) = &link.way {
+                let _ = uplink.try_send(SendToMaster(message.clone()));
+            }
+        }
+    }
+
     fn leads(&mut self, link: LinkId, term: Option<u64>) -> Vec<Input> {
         self.links.entry(link).or_default().leads = term;
         self.settle()

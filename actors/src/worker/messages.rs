@@ -23,6 +23,11 @@ pub struct Connect(pub Recipient<Uplink>);
 #[rtype(result = "()")]
 pub struct Retire;
 
+/// Asks the leader to give the worker no further run, and to retire it after its present one.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct Drain;
+
 /// Asks the worker to end because no master is to be reached, which it does only if nothing is lost by it; answered with
 /// whether it does. [`AwaitEnd`] tells when that is done.
 #[derive(Clone, Debug, Message)]
@@ -100,6 +105,14 @@ impl Handler<AskRows> for WorkerActor {
 
     fn handle(&mut self, AskRows { run, event }: AskRows, context: &mut Context<Self>) {
         self.step(Input::OfRun { run, event }, context);
+    }
+}
+
+impl Handler<Drain> for WorkerActor {
+    type Result = ();
+
+    fn handle(&mut self, _: Drain, _: &mut Context<Self>) {
+        self.drain();
     }
 }
 

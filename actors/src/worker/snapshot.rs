@@ -34,6 +34,8 @@ pub struct WorkerSnapshot {
     pub run: Option<RunId>,
     /// What it has measured since it started.
     pub measured: Arc<Measured>,
+    /// Whether it has neither a run nor a hook.
+    pub is_idle: bool,
 }
 
 impl Handler<Inspect> for WorkerActor {

@@ -20,6 +20,7 @@ mod requested_bundle;
 mod run_params;
 pub mod runs;
 pub mod scenarios;
+pub mod schedules;
 pub mod series;
 mod start_run;
 mod worker_policy;

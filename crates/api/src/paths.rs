@@ -99,6 +99,21 @@ pub const RUN_PIN: &str = "/api/v1/runs/{id}/pin";
 /// Makes a baseline an ordinary run.
 pub const RUN_UNPIN: &str = "/api/v1/runs/{id}/unpin";
 
+/// Deletes a run that has ended.
+pub const RUN_DELETE: &str = "/api/v1/runs/{id}/delete";
+
+/// Lists the schedules, or adds one.
+pub const SCHEDULES: &str = "/api/v1/schedules";
+
+/// Pauses a schedule.
+pub const SCHEDULES_PAUSE: &str = "/api/v1/schedules/pause";
+
+/// Resumes a schedule.
+pub const SCHEDULES_RESUME: &str = "/api/v1/schedules/resume";
+
+/// Deletes a schedule.
+pub const SCHEDULES_DELETE: &str = "/api/v1/schedules/delete";
+
 /// The ended runs of one scenario.
 pub const TREND: &str = "/api/v1/trend";
 

@@ -94,7 +94,8 @@ impl QueueStatus {
                 reason => ("expired", None, Some(reason)),
             },
         };
-        let reason = reason.map(|reason| reason.to_string());
+        let detailed = state.find_unstarted(run).map(|run| run.reason.to_string());
+        let reason = reason.map(|reason| detailed.unwrap_or_else(|| reason.to_string()));
         Some(Self { id: run.to_string(), status: status.to_owned(), position, reason })
     }
 }

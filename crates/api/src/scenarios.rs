@@ -5,11 +5,11 @@ use std::sync::Arc;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::document::Format;
 use akrida_model::ids::RunId;
-use akrida_state::library::NamedScenario;
+use akrida_state::library::{NamedScenario, SavedScenario};
 use akrida_state::provenance::Source;
 use akrida_state::view::trend::TrendPoint;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use crate::limits::SCENARIO_NAME_CHARS_MAX;
@@ -24,13 +24,17 @@ pub const BASELINE: &str = "baseline";
 /// # Errors
 /// What is allowed.
 pub fn scenario_name(text: &str) -> Result<String, String> {
+    checked_name("scenario", text)
+}
+
+pub(crate) fn checked_name(what: &str, text: &str) -> Result<String, String> {
     let is_allowed = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     let starts_well = text.starts_with(|first: char| first.is_ascii_alphanumeric());
     if starts_well && text.len() <= SCENARIO_NAME_CHARS_MAX && text.chars().all(is_allowed) {
         return Ok(text.to_owned());
     }
     Err(format!(
-        "invalid scenario name: expected 1 to {SCENARIO_NAME_CHARS_MAX} of the characters A-Z, a-z, 0-9, '.', '_' and \
+        "invalid {what} name: expected 1 to {SCENARIO_NAME_CHARS_MAX} of the characters A-Z, a-z, 0-9, '.', '_' and \
          '-', beginning with a letter or a digit"
     ))
 }
@@ -237,6 +241,27 @@ impl TrendRun {
             p99_us,
         }
     }
+}
+
+/// The start of a named scenario; `keys` replace those of its saved load.
+///
+/// # Errors
+/// What is wrong with the keys.
+pub fn start_of(name: &Arc<str>, saved: SavedScenario, keys: Map<String, Value>) -> Result<StartRun, String> {
+    let mut merged = saved_load(&saved);
+    merged.extend(keys);
+    let start: StartRun = serde_json::from_value(merged.into()).map_err(|error| error.to_string())?;
+    // Another text is another test, and stays out of the scenario's trend.
+    let is_edited = start.text.as_deref().is_some_and(|text| *text != *saved.bundle.text);
+    let scenario = if is_edited { format!("{name} (edited)").into() } else { Arc::clone(name) };
+    let basis = StartBasis { source: Source::Named(Arc::clone(name)), scenario: Some(scenario), needs_host: false };
+    Ok(StartRun { bundle: Some(saved.bundle), basis, ..start })
+}
+
+/// The saved load, as keys of a start.
+#[must_use]
+pub fn saved_load(saved: &SavedScenario) -> Map<String, Value> {
+    serde_json::from_str(&saved.params).unwrap_or_default()
 }
 
 #[cfg(test)]

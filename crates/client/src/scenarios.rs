@@ -1,6 +1,7 @@
-//! Requests about named scenarios, repeats, trends and baselines.
+//! Requests about named scenarios, schedules, repeats, trends and baselines.
 
-use akrida_api::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, Trend};
+use akrida_api::scenarios::{BASELINE, RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, Trend};
+use akrida_api::schedules::{AddSchedule, ScheduleListed, ScheduleName};
 use akrida_api::{ApiError, Done, MSGPACK, Started, paths};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -77,8 +78,53 @@ impl ClusterClient {
     ///
     /// # Errors
     /// As [`Self::scenarios`].
-    pub async fn trend(&self, scenario: &str) -> Result<Trend, ClientError> {
-        self.call(get(&format!("{}?scenario={}", paths::TREND, percent_encode(scenario)))).await
+    pub async fn trend(&self, scenario: &str, run: Option<RunId>) -> Result<Trend, ClientError> {
+        let run = run.map(|run| format!("&run={run}")).unwrap_or_default();
+        self.call(get(&format!("{}?scenario={}{run}", paths::TREND, percent_encode(scenario)))).await
+    }
+
+    /// The id of the baseline that a run is compared with.
+    ///
+    /// # Errors
+    /// When the cluster refuses, or does not answer.
+    pub async fn baseline_for(&self, run: RunId) -> Result<Option<String>, ClientError> {
+        let path = format!("{}?base={BASELINE}", paths::of_run(paths::RUN_COMPARE, &run.to_string()));
+        match self.call::<Value>(get(&path)).await {
+            Err(ClientError::Refused { status: 404, .. }) => Ok(None),
+            comparison => Ok(comparison?["base"].as_str().map(str::to_owned)),
+        }
+    }
+
+    /// Deletes a run.
+    ///
+    /// # Errors
+    /// When the cluster refuses, or does not answer.
+    pub async fn delete_run(&self, run: RunId) -> Result<(), ClientError> {
+        self.call::<Done>(post(&paths::of_run(paths::RUN_DELETE, &run.to_string()), &Value::Null)).await.map(drop)
+    }
+
+    /// The schedules.
+    ///
+    /// # Errors
+    /// When the cluster refuses, or does not answer.
+    pub async fn schedules(&self) -> Result<Vec<ScheduleListed>, ClientError> {
+        self.call(get(paths::SCHEDULES)).await
+    }
+
+    /// Adds a schedule.
+    ///
+    /// # Errors
+    /// When the cluster refuses, or does not answer.
+    pub async fn add_schedule(&self, schedule: &AddSchedule) -> Result<(), ClientError> {
+        self.call::<Done>(post(paths::SCHEDULES, schedule)).await.map(drop)
+    }
+
+    /// Pauses, resumes or deletes a schedule, as the path says.
+    ///
+    /// # Errors
+    /// When the cluster refuses, or does not answer.
+    pub async fn change_schedule(&self, path: &str, name: &str) -> Result<(), ClientError> {
+        self.call::<Done>(post(path, &ScheduleName { name: name.to_owned() })).await.map(drop)
     }
 
     /// A chunk of a data file; `None` if no master has it.

@@ -24,5 +24,6 @@ pub mod limits;
 pub mod master;
 pub mod master_side;
 pub mod membership;
+pub mod schedules;
 pub mod wiring;
 pub mod worker;

@@ -44,6 +44,9 @@ pub const OUTBOX_DELTAS_MAX: usize = 600;
 /// Users that a worker starts or stops at once; more follow at the next tick.
 pub const USERS_CHANGED_PER_TICK_MAX: u64 = 2_000;
 
+/// Of those, the users that it starts between two checks of its memory.
+pub const USERS_STARTED_PER_TICK_MAX: usize = 500;
+
 /// How old a launch may be when a worker takes plan time from it. One that may be older, because the worker or the network
 /// stood still, is answered with a heartbeat, whose answer tells plan time anew.
 pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
@@ -261,3 +264,21 @@ pub const QUEUE_CHECK_EVERY: Duration = Duration::from_millis(250);
 
 /// How recently the client of a queued run must have renewed it for the run to start, unless it is detached.
 pub const QUEUE_RENEWAL_RECENT: Duration = Duration::from_secs(3);
+
+/// How late a heartbeat, or the answer to it, may be before its sender counts as unresponsive.
+pub const HEARTBEAT_GRACE: Duration = Duration::from_secs(2);
+
+/// How often a worker that no leader answers tells the masters that it can reach.
+pub const NO_LEADER_EVERY: Duration = Duration::from_millis(500);
+
+/// How long it must have done so under one leader to count, and how long one such message counts.
+pub const NO_LEADER_FOR: Duration = Duration::from_secs(2);
+
+/// How late an occurrence of a schedule may be queued. Load that is meant for the night must not come by day.
+pub const OCCURRENCE_DELAY_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// Missed occurrences that one entry settles.
+pub const OCCURRENCES_SETTLED_MAX: usize = 10_000;
+
+/// Length of a cron expression, and of the name of a time zone.
+pub const CRON_BYTES_MAX: usize = 200;

@@ -50,7 +50,10 @@ fn the_library_keeps_its_bytes() {
     let provenance = Provenance { owner, source: Source::Masters, version: content.version(), recipe };
     let author = Author { who: "ann".into(), from: "10.0.0.1".into(), what: "POST /stop".into(), is_restricted: true };
     let samples = [
-        samples_of("change", &[save(), LibraryChange::Delete { name: "shop".into() }, pin]),
+        samples_of(
+            "change",
+            &[save(), LibraryChange::Delete { name: "shop".into() }, pin, LibraryChange::DeleteRun { run: RunId(7) }],
+        ),
         samples_of("source", &[Source::Request, Source::Masters, Source::Named("shop".into())]),
         vec![sample_of("content", &content), sample_of("provenance", &provenance), sample_of("author", &author)],
         vec![sample_of("library", state_after([Command::Library(save())]).library())],

@@ -14,6 +14,7 @@ mod queue_formats;
 mod resolution_formats;
 mod row_formats;
 mod sample_formats;
+mod schedule_formats;
 mod search_formats;
 mod series_formats;
 mod state_formats;

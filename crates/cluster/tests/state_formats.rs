@@ -315,6 +315,7 @@ fn an_earlier_log_gives_the_same_state() {
             crate::class_load_formats::new_commands(),
             vec![Command::Library(crate::library_formats::save())],
             crate::queue_formats::commands(),
+            crate::schedule_formats::commands(),
             vec![crate::row_formats::command(0)],
             vec![crate::webhook_formats::command()],
         ]

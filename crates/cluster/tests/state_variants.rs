@@ -194,6 +194,15 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::HostIsBusy,
         Refusal::QueueIsFull,
         Refusal::SeveralRuns { runs: "1, 2".to_owned() },
+        Refusal::TooFewFitting { needed: 2, fitting: 1, others: ", 1 low on memory".into() },
+        Refusal::WorkersTooSmall { users: 9 },
+        Refusal::RunIsNotOver,
+        Refusal::RunIsBaseline,
+        Refusal::ScenarioIsScheduled { schedule: "nightly".into() },
+        Refusal::NoSuchSchedule { name: "nightly".into() },
+        Refusal::ScheduleExists { name: "nightly".into() },
+        Refusal::TooManySchedules,
+        Refusal::OccurrenceIsSettled,
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }

@@ -22,7 +22,15 @@ fn webhooks_keep_their_bytes_in_the_log_and_in_snapshots() {
     let delivery = Delivery { subscription: subscription(), run: RunId(7), failed_attempts: 2 };
     let changes = [WebhookChange::Subscribe([subscription()].into()), WebhookChange::Record(delivery, Failed)];
     let samples = [
-        samples_of("event", &[WebhookEvent::ThresholdMissed, WebhookEvent::RunEnded]),
+        samples_of(
+            "event",
+            &[
+                WebhookEvent::ThresholdMissed,
+                WebhookEvent::RunEnded,
+                WebhookEvent::RunNotStarted,
+                WebhookEvent::ScheduleMissed,
+            ],
+        ),
         samples_of("outcome", &[Delivered, Failed, Abandoned, Skipped]),
         samples_of("change", &changes),
         vec![sample_of("state", &state_after([command()]))],

@@ -217,12 +217,14 @@ impl Draw {
             version: self.text(),
             is_supervised: self.flag,
             processes: None,
+            ..WorkerProfile::default()
         };
         let vitals = Vitals {
             users: self.numbers[1],
             cpu_permille: self.small,
             memory_bytes: self.numbers[2],
             memory_limit_bytes: Some(self.numbers[2] / 2),
+            ..Vitals::default()
         };
         vec![
             FromWorker::Hello(Greeting {
@@ -280,6 +282,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::StopRun { .. }
         | FromWorker::LeaseRows { .. }
         | FromWorker::CloseRows { .. }
+        | FromWorker::NoLeader
         | FromWorker::ExchangeRows { .. }
         | FromWorker::Log { .. }
         | FromWorker::Hook(_)
@@ -353,7 +356,7 @@ fn understand<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned>(file:
 #[test]
 fn messages_of_an_earlier_build_are_understood() {
     understand("to-worker", &a_draw().messages_to(), &[crate::row_formats::to_worker()]);
-    understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker()]);
+    understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker(), FromWorker::NoLeader]);
 }
 
 #[test]

@@ -43,6 +43,7 @@ sections! {
     WEBHOOK = "master.webhooks[]" ["name" "url" "format" "secret" "events" "timeout" "max_attempts" "ca"];
     WORKER = "worker" [
         "master" "identity" "resources" "performance" "data_dir" "monitoring" "logging" "cluster" "drills"
+        "drain_on_shutdown"
     ];
     WORKER_MASTER = "worker.master" [
         "host" "hosts" "port" "connection_timeout" "reconnect_interval" "max_reconnect_attempts"

@@ -140,6 +140,9 @@ impl WorkerConfig {
             yaml.trust(&[("secret", &self.secret)], self.tls.as_ref());
             yaml.monitoring(&self.monitoring, false);
             yaml.logging(&self.logging);
+            if self.drains_on_shutdown {
+                yaml.plain("drain_on_shutdown", true);
+            }
             if let Some(is_supervised) = self.is_supervised {
                 yaml.section("drills", |yaml| yaml.plain("supervised", is_supervised));
             }

@@ -62,6 +62,8 @@ pub struct WorkerConfig {
     pub is_supervised: Option<bool>,
     /// What is allowed but should be known.
     pub warnings: Vec<String>,
+    /// Whether a signal lets it finish its run first.
+    pub drains_on_shutdown: bool,
 }
 
 /// What the users of a worker may use; as much as the program has if `None`.
@@ -143,6 +145,7 @@ impl WorkerFile {
             secret: self.trust.secret,
             tls: self.trust.tls,
             is_supervised: self.is_supervised,
+            drains_on_shutdown: self.drains_on_shutdown.unwrap_or(false),
             warnings: Vec::new(),
         };
         config.warnings = warnings(&config, self.gevent_pool_size.filter(|size| self.max_users > Some(*size)));

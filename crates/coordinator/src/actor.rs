@@ -6,7 +6,7 @@ use std::sync::Arc;
 use actix::{Actor, AsyncContext, Context, Recipient};
 use akrida_cluster::coordinator::{Now, Settings};
 use akrida_cluster::master::Master;
-use akrida_cluster::wiring::Wiring;
+use akrida_cluster::wiring::{Host, Wiring};
 use akrida_model::ids::WorkerId;
 use akrida_transport::Downlink;
 
@@ -73,6 +73,8 @@ impl CoordinatorActor {
 
     fn tick(&mut self, _: &mut Context<Self>) {
         self.act(Master::tick);
+        let reach = self.master().reach(self.host.now());
+        self.host.log().set_reach(reach);
         self.host.publish(self.wiring.master().state());
     }
 }

@@ -62,7 +62,7 @@ impl ProcessHost {
         }
     }
 
-    fn log(&mut self) -> &mut dyn ReplicatedLog {
+    pub(super) fn log(&mut self) -> &mut dyn ReplicatedLog {
         match &mut self.log {
             Log::Open(log) => log.as_mut(),
             Log::Closed(_) => unreachable!("the log opens before the first message is handled"),

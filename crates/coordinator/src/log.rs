@@ -3,6 +3,7 @@
 use actix::Message;
 use akrida_model::ids::{LogIndex, ProposalId};
 pub use akrida_replica::event::{Committed, LogEvent};
+use akrida_replica::reach::Reach;
 use bytes::Bytes;
 
 /// A log that masters agree on. Nothing here waits; what comes of it arrives as [`LogEvent`]s.
@@ -17,6 +18,9 @@ pub trait ReplicatedLog: Send {
     /// Whether a run is active in the state that [`applied`](Self::applied) reports next. A log that can move the
     /// leadership to a better master waits with that.
     fn set_run_active(&mut self, _is_active: bool) {}
+
+    /// How many workers this master serves, or would serve as the leader.
+    fn set_reach(&mut self, _: Reach) {}
 
     /// Everything up to here is applied.
     fn applied(&mut self, index: LogIndex);

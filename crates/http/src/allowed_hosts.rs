@@ -11,9 +11,10 @@ use crate::target::Target;
 /// A host, perhaps with one port alone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AllowedHost {
-    /// As URLs have it: lower case, IPv6 addresses in brackets.
-    host: Box<str>,
-    port: Option<u16>,
+    /// As in a URL: lower case, and an IPv6 address in brackets.
+    pub host: Box<str>,
+    /// Any port if `None`.
+    pub port: Option<u16>,
 }
 
 impl AllowedHost {

@@ -15,6 +15,7 @@ pub mod http_setup;
 pub mod logging;
 pub mod option_problem;
 pub mod options;
+pub mod requirements;
 mod test;
 mod test_kind;
 

@@ -7,6 +7,7 @@ use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_model::bundle::Bundle;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::{Selected, select};
+use akrida_state::requirements::Support;
 use akrida_users::native::registry::NativeUsers;
 use anyhow::Context;
 use serde_json::Value;
@@ -14,6 +15,7 @@ use serde_json::Value;
 use crate::bundle_file::{Packed, ReadLarge};
 use crate::host::HostProcess;
 use crate::options::RunOptions;
+use crate::requirements::{SCENARIO, describe_worker};
 use crate::{Features, TestKind};
 
 /// A kind of test that `-f` can name.
@@ -102,6 +104,11 @@ pub enum Purpose {
 
 /// How a worker gets the users of its runs.
 pub trait UserSource: Send + Sync {
+    /// Which runs the worker can take.
+    fn describe_support(&self, options: &RunOptions) -> Support {
+        describe_worker(&[SCENARIO], options)
+    }
+
     /// The code of users in Rust.
     fn natives(&self) -> Arc<NativeUsers> {
         Arc::default()

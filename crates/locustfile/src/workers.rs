@@ -7,6 +7,7 @@ use std::sync::Arc;
 use actix::Addr;
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_kind::options::RunOptions;
+use akrida_kind::requirements::{LOCUSTFILE, SCENARIO, describe_worker};
 use akrida_kind::{UserSource, Users, WorkerRun};
 use akrida_locust::bridge::Bridge;
 use akrida_locust::external_runner::{self, LocustRunner, Processes};
@@ -15,6 +16,7 @@ use akrida_locust::python::outline::Outline;
 use akrida_locust::python::worker::Launch;
 use akrida_model::bundle::{BundleKind, BundleSelection};
 use akrida_os::transient_error::TransientError;
+use akrida_state::requirements::Support;
 use anyhow::{Context, bail, ensure};
 
 use crate::project::{self, OwnCopy, Workspace};
@@ -22,6 +24,13 @@ use crate::test::Locustfile;
 use crate::{classes, client, files, is_one, is_sent, loading, outline_in, settings};
 
 impl UserSource for Locustfile {
+    fn describe_support(&self, options: &RunOptions) -> Support {
+        let has_own_copy = !is_sent(&options.scenario);
+        let kinds: &[_] =
+            if has_own_copy && !options.locust.is_default_file { &[LOCUSTFILE] } else { &[LOCUSTFILE, SCENARIO] };
+        Support { has_own_copy, ..describe_worker(kinds, options) }
+    }
+
     fn cores_max(&self, options: &RunOptions) -> Option<u32> {
         self.count_processes(options).filter(|_| !options.locust.is_default_file)
     }
@@ -123,6 +132,10 @@ pub async fn open_bridge(address: &str, options: &RunOptions) -> anyhow::Result<
 }
 
 impl UserSource for BridgeWorker {
+    fn describe_support(&self, _: &RunOptions) -> Support {
+        Support { kinds: vec![LOCUSTFILE.into()], has_own_copy: true, allowed_servers: Vec::new() }
+    }
+
     fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
         let (name, selection) = (&run.bundle.name, &run.bundle.selection);
         ensure!(

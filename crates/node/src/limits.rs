@@ -19,3 +19,6 @@ pub const FAULT_MAX: Duration = Duration::from_secs(60);
 
 /// How long `/stop` waits for the end of the run. Balancers wait as long as this and `WEB_HOLD` together.
 pub const WEB_END_WAIT: Duration = Duration::from_secs(3);
+
+/// How long a draining worker without a run waits for the leader to retire it.
+pub const DRAIN_IDLE_MAX: Duration = Duration::from_secs(15);

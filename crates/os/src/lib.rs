@@ -3,6 +3,7 @@
 //! What a process needs of the operating system: signals, standard streams, files, limits and clocks.
 
 pub mod container;
+pub mod cpu;
 pub mod durable_folder;
 pub mod file;
 mod interrupts;

@@ -10,6 +10,7 @@ use akrida_criteria::threshold::Threshold;
 use akrida_kind::Features;
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::options::{RunOptions, SPAN_MAX};
+use akrida_kind::requirements::describe_test;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::plan::classes::{self, ClassShare};
@@ -191,6 +192,8 @@ pub fn from_request(
         bundle.name
     );
     let bundle = kind.apply_request(bundle, start, master_side.is_some())?;
+    ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
+    let scenario = kind.unpack(&bundle, read_large)?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
         on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
@@ -199,9 +202,10 @@ pub fn from_request(
         master_side,
         workers: start.workers,
         queue: start.queue_policy(),
+        requirements: Some(describe_test(bundle.kind, &scenario)),
+        is_detached: start.detach,
     };
-    ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
-    let scenario = kind.unpack(&bundle, read_large)?;
+
     let mut spec = for_cluster(&scenario, params, bundle, distribution)?;
     recipe::record_basis(&mut spec, start);
     Ok(spec)

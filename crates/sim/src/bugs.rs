@@ -73,11 +73,19 @@ pub enum Bug {
     ForgetDetach,
     /// A queued run reserves only one group of the workers that it waits for, so later runs overtake it.
     NarrowReservation,
+    /// A worker that was unresponsive once never becomes available again.
+    StayUnavailable,
+    /// The leader submits the last occurrence of a schedule again.
+    RepeatOccurrence,
+    /// After an outage, one run stands for all overdue occurrences.
+    HideMissed,
+    /// Old messages of a dead master count as new contact.
+    StaleContact,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 35] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -109,6 +117,10 @@ impl Bug {
         Self::SharedBatch,
         Self::ForgetDetach,
         Self::NarrowReservation,
+        Self::StayUnavailable,
+        Self::RepeatOccurrence,
+        Self::HideMissed,
+        Self::StaleContact,
     ];
 
     /// Its name on the command line.
@@ -146,6 +158,10 @@ impl Bug {
             Self::SharedBatch => "shared-batch",
             Self::ForgetDetach => "forget-detach",
             Self::NarrowReservation => "narrow-reservation",
+            Self::StayUnavailable => "stay-unavailable",
+            Self::RepeatOccurrence => "repeat-occurrence",
+            Self::HideMissed => "hide-missed",
+            Self::StaleContact => "stale-contact",
         }
     }
 
@@ -176,6 +192,9 @@ impl Bug {
             Self::BeginEverywhere => &[Invariant::T],
             Self::SharedBatch => &[Invariant::U],
             Self::ForgetDetach | Self::NarrowReservation => &[Invariant::V],
+            Self::StayUnavailable => &[Invariant::W],
+            Self::RepeatOccurrence | Self::HideMissed => &[Invariant::X],
+            Self::StaleContact => &[Invariant::Y],
         }
     }
 }

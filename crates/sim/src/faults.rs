@@ -15,6 +15,8 @@ pub(crate) enum Fault {
     Lag(usize),
     Loss,
     SlowNetwork,
+    /// The operator waits, and then removes this master.
+    Removal(usize),
 }
 
 /// Kinds of faults.
@@ -45,9 +47,15 @@ enum Kind {
     ClockJump,
     Members,
     Nothing,
+    /// One direction between all workers and one master is cut.
+    CutAllWorkers,
+    /// A healthy master is to be removed while two others are down.
+    RemoveInOutage,
 }
 
-const KINDS: [Kind; 21] = [
+const KINDS: [Kind; 23] = [
+    Kind::CutAllWorkers,
+    Kind::RemoveInOutage,
     Kind::Split,
     Kind::SplitMasters,
     Kind::CutWorker,
@@ -151,6 +159,21 @@ impl World {
                 self.masters[master].clock.wall_ahead_ms += jump_ms;
             }
             Kind::Members => self.change_members(),
+            Kind::CutAllWorkers => {
+                let (master, is_outgoing) = (Node::Master(master), self.random.bool());
+                let direction = |worker| if is_outgoing { (master, worker) } else { (worker, master) };
+                let cut: Vec<_> = (0..self.workers.len()).map(Node::Worker).map(direction).collect();
+                self.network.cut(&cut);
+                self.end_fault_later(Fault::Cut(cut), 20 * SECOND);
+            }
+            Kind::RemoveInOutage => {
+                let awake: Vec<_> = (0..self.masters.len()).filter(|at| self.masters[*at].is_awake()).collect();
+                if let [first, second, healthy, _, _] = awake[..] {
+                    self.crash(Node::Master(first));
+                    self.crash(Node::Master(second));
+                    self.schedule.after(3 * SECOND, Event::FaultOver(Fault::Removal(healthy)));
+                }
+            }
         }
     }
 
@@ -221,6 +244,7 @@ impl World {
         self.note(format_args!("over: {}", fault.name()));
         match fault {
             Fault::Cut(cut) => self.network.mend(&cut),
+            Fault::Removal(at) => self.remove(at),
             Fault::SlowDisk(at) => self.masters[at].disk.write_us = GOOD_WRITE_US,
             Fault::Lag(at) => self.masters[at].lag_us = MS,
             Fault::Loss => (self.network.loss_permille, self.network.double_permille) = (0, 0),
@@ -256,6 +280,7 @@ impl World {
             Node::Master(at) if self.masters[at].life == life => {
                 let frozen = self.masters[at].process.as_mut().and_then(|process| process.frozen.take());
                 let Some(frozen) = frozen else { return };
+                self.masters[at].changed_us = self.schedule.now_us();
                 self.note(format_args!("{node:?} goes on"));
                 let (timers, others): (Vec<_>, Vec<_>) = frozen.into_iter().partition(|what| what.is_timer());
                 others.into_iter().chain(timers).for_each(|what| self.happen_at_master(at, life, what));
@@ -300,6 +325,7 @@ impl Fault {
             Self::SlowDisk(_) => "slow disk",
             Self::Lag(_) => "lag",
             Self::Loss => "loss",
+            Self::Removal(_) => "wait before a removal",
             Self::SlowNetwork => "slow network",
         }
     }

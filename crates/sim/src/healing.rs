@@ -99,6 +99,7 @@ impl World {
             return self.oracle.fail(Invariant::G, what);
         }
         let next = self.next_stage(now_us);
+        self.check_free_workers_are_used();
         if let Some(next) = next {
             self.note(format_args!("stage: {next:?}"));
             self.stage = next;
@@ -182,7 +183,7 @@ impl World {
     }
 
     /// The state of the leader.
-    fn state(&self) -> Option<&ClusterState> {
+    pub(crate) fn state(&self) -> Option<&ClusterState> {
         self.leader().map(|process| process.wiring.master().state())
     }
 
@@ -250,6 +251,10 @@ impl World {
             return run.plan().loads()[1..].iter().all(|load| load.is_over_at(run.stats().until_us));
         }
         if run.spec().distribution.on_loss != LossPolicy::Replace || run.plan().ends_at_us().is_some() {
+            return true;
+        }
+        if run.live().all(|(_, known)| known.users_max.is_some()) && run.idle_users_max() > 0 {
+            // Its workers are too small for all of its users, and it says so.
             return true;
         }
         if run.plan().arrivals().is_some() {

@@ -240,6 +240,7 @@ impl World {
         }
         at_master.into_iter().for_each(|id| self.close_at_master(id, true));
         at_worker.into_iter().for_each(|id| self.close_at_worker(id, true));
+        (0..self.workers.len()).for_each(|at| self.report_lack_of_leader(at));
     }
 
     /// All connections of a process that has died. Whether the others hear of it is up to chance, but the same for all.

@@ -82,10 +82,7 @@ impl World {
         match self.random.u32(..3) {
             0 => self.replace(at),
             1 if members < MEMBERS_MAX => self.add(),
-            _ if members > MEMBERS_MIN => {
-                self.oracle.chunks.note_group_size(members - 1);
-                self.remove(at);
-            }
+            _ if members > MEMBERS_MIN => self.remove(at),
             _ => self.replace(at),
         }
     }
@@ -120,7 +117,12 @@ impl World {
         self.operator.begin(Change { request, at, add: Some(id), remove: None });
     }
 
-    fn remove(&mut self, at: usize) {
+    pub(crate) fn remove(&mut self, at: usize) {
+        let members = self.masters.iter().filter(|master| master.is_in_use).count();
+        if members <= MEMBERS_MIN || !self.operator.is_idle() || !self.masters[at].is_in_use {
+            return;
+        }
+        self.oracle.chunks.note_group_size(members - 1);
         let request = Request::Remove(Arc::clone(&self.masters[at].name));
         self.operator.begin(Change { request, at, add: None, remove: Some(self.masters[at].id) });
     }

@@ -20,6 +20,7 @@ const TAGS: [&str; 2] = ["even", "odd"];
 impl World {
     /// Puts the workers into groups. It must precede their start.
     pub(crate) fn start_sharing(&mut self) {
+        self.vary_workers();
         for (worker, tag) in self.workers.iter_mut().zip(TAGS.into_iter().cycle()) {
             worker.profile.tags = vec![tag.into()];
         }
@@ -85,7 +86,9 @@ impl World {
 
     /// What the known bugs of a shared cluster make of a proposal.
     pub(crate) fn plant_in_proposal(&mut self, bytes: Bytes) -> Bytes {
-        let Some(bug @ (Bug::SharedBatch | Bug::ForgetDetach | Bug::NarrowReservation)) = self.bug else {
+        let Some(bug @ (Bug::SharedBatch | Bug::ForgetDetach | Bug::NarrowReservation | Bug::StayUnavailable)) =
+            self.bug
+        else {
             return bytes;
         };
         let mut record = Record::from_bytes(&bytes).expect("written a moment ago");
@@ -98,6 +101,9 @@ impl World {
                 if policy.queue.is_some() && policy.select_tags.is_empty() {
                     policy.select_tags = vec![TAGS[0].into()];
                 }
+            }
+            (Bug::StayUnavailable, Command::SetAvailability(changes)) => {
+                changes.retain(|change| change.unavailability.is_some())
             }
             (Bug::SharedBatch, Command::MergeDeltas(batch)) => {
                 let last = self.last_batch.replace(batch.clone());

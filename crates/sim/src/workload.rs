@@ -140,6 +140,7 @@ impl World {
         if self.features.is_shared {
             self.share_workers(&mut spec.distribution);
         }
+        self.add_requirements(&mut spec.distribution);
         OperatorRequest::Start(Box::new(spec))
     }
 

@@ -6,11 +6,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::Author;
+use crate::cluster_version::RELEASE_0_3;
 use crate::command::Refusal;
 use crate::{ClusterState, limits};
+
+/// Precedes the name of a token where that of an account could stand.
+pub const TOKEN_PREFIX: &str = "token:";
 
 /// What somebody may do. The greater may do all that the lesser may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -52,7 +57,7 @@ pub struct Session {
 }
 
 /// What a program signs in with.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct ApiToken {
     /// What it may do.
     pub role: Role,
@@ -64,7 +69,12 @@ pub struct ApiToken {
     pub made_ms: u64,
     /// From when on it is worth nothing; never if `None`.
     pub expires_ms: Option<u64>,
+    /// The account behind the token that made it, which may be revoked first.
+    #[serde(default)]
+    pub account: Option<Arc<str>>,
 }
+
+layout!(ApiToken { role, hash, made_by, made_ms, expires_ms } since 6 { account });
 
 /// Everything about who may do what that is not in the configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -145,6 +155,18 @@ impl Access {
         self.tokens.iter().find(|(_, token)| token.hash == *hash)
     }
 
+    /// The account that made a token, itself or through other tokens, if that is known.
+    #[must_use]
+    pub fn account_of<'a>(&'a self, token: &'a ApiToken) -> Option<&'a Arc<str>> {
+        let makers = std::iter::successors(Some(token), |token| self.find_by_author(&token.made_by));
+        let mut names = makers.take(self.tokens.len()).map(|token| token.account.as_ref().unwrap_or(&token.made_by));
+        names.find(|name| !name.starts_with(TOKEN_PREFIX))
+    }
+
+    fn find_by_author(&self, who: &str) -> Option<&ApiToken> {
+        self.tokens.get(who.strip_prefix(TOKEN_PREFIX)?)
+    }
+
     /// All API tokens by name.
     #[must_use]
     pub fn tokens(&self) -> &BTreeMap<Arc<str>, ApiToken> {
@@ -163,7 +185,7 @@ impl Access {
         self.tokens.retain(|_, token| !token.is_over(time_ms));
     }
 
-    fn change(&mut self, change: &AccessChange, author: &Author, time_ms: u64) -> Result<(), Refusal> {
+    fn change(&mut self, change: &AccessChange, author: &Author, time_ms: u64, version: u32) -> Result<(), Refusal> {
         match change {
             AccessChange::SetRelayKey(key) => {
                 self.relay_key.get_or_insert_with(|| key.clone());
@@ -188,7 +210,9 @@ impl Access {
                 }
                 let expires_ms = lives_ms.map(|lives_ms| time_ms.saturating_add(lives_ms));
                 let made_by = Arc::clone(&author.who);
-                let token = ApiToken { role: *role, hash: *hash, made_by, made_ms: time_ms, expires_ms };
+                let maker = self.find_by_author(&made_by).filter(|_| version >= RELEASE_0_3);
+                let account = maker.and_then(|maker| self.account_of(maker)).cloned();
+                let token = ApiToken { role: *role, hash: *hash, made_by, made_ms: time_ms, expires_ms, account };
                 self.tokens.insert(Arc::clone(name), token);
             }
             AccessChange::RevokeToken { name } => {
@@ -247,6 +271,6 @@ impl ClusterState {
     }
 
     pub(super) fn change_access(&mut self, change: &AccessChange, author: &Author) -> Result<(), Refusal> {
-        Arc::make_mut(&mut self.access).change(change, author, self.clock_ms)
+        Arc::make_mut(&mut self.access).change(change, author, self.clock_ms, self.cluster_version)
     }
 }

@@ -1,22 +1,27 @@
-//! Decides whether a run starts, waits or is refused, and which workers it gets.
+//! Decides whether a run starts, waits or is refused.
 //!
 //! A queued run reserves every worker that it could use against all later runs. So smaller runs do not overtake a larger
 //! one, and runs on separate groups of workers do not wait for each other.
 
-use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::ids::RunId;
 
 use crate::cluster_version::RELEASE_0_2;
 use crate::command::{Refusal, RunSpec};
 use crate::master_side::HostKind;
 use crate::participant::{Participant, ParticipantState};
+use crate::placement::{Candidate, Placement, place};
 use crate::queue::QueuedRun;
-use crate::worker::Worker;
 use crate::{ClusterState, Effect, limits};
+
+enum Admission {
+    Start(Vec<Participant>),
+    Queue { is_on_demand: bool },
+}
 
 /// What is left for a run after the active ones, and after the queued ones ahead of it.
 struct Capacity<'a> {
     state: &'a ClusterState,
-    free: Vec<(&'a WorkerId, &'a Worker)>,
+    candidates: Vec<Candidate<'a>>,
     ahead: Vec<&'a RunSpec>,
 }
 
@@ -24,45 +29,46 @@ impl<'a> Capacity<'a> {
     /// For the run behind so many queued ones.
     fn behind(state: &'a ClusterState, queued: usize) -> Self {
         let occupancy = state.occupancy();
-        let free = state.select_workers(&[]).filter(|(id, worker)| occupancy.is_free(id, worker)).collect();
-        let mut capacity = Self { state, free, ahead: state.active_runs().map(|run| run.spec()).collect() };
-        state.queue().take(queued).for_each(|entry| capacity.reserve(&entry.spec));
+        let candidate =
+            |(id, worker)| Candidate { id, worker, is_busy: !occupancy.is_free(id, worker), is_reserved: false };
+        let candidates = state.select_workers(&[]).map(candidate).collect();
+        let mut capacity = Self { state, candidates, ahead: state.active_runs().map(|run| run.spec()).collect() };
+        state.queue().take(queued).for_each(|entry| _ = capacity.reserve(entry));
         capacity
     }
 
-    fn reserve(&mut self, spec: &'a RunSpec) {
-        self.free.retain(|(_, worker)| !spec.distribution.selects(worker));
-        self.ahead.push(spec);
+    /// Returns why the run cannot start now.
+    fn reserve(&mut self, entry: &'a QueuedRun) -> Option<Refusal> {
+        let Placement { eligible, chosen } = place(&entry.spec, &self.candidates);
+        let obstacle = self.check_limits(&entry.spec, chosen).err();
+        // Workers that may never come must not hold up the others.
+        if !entry.is_on_demand || obstacle.as_ref().is_none_or(Refusal::is_busy) {
+            eligible.into_iter().for_each(|at| self.candidates[at].is_reserved = true);
+            self.ahead.push(&entry.spec);
+        }
+        obstacle
     }
 
     /// The participants that a run gets now.
     fn allocate(&self, spec: &RunSpec) -> Result<Vec<Participant>, Refusal> {
-        let policy = &spec.distribution;
-        let connected = self.state.select_workers(&policy.select_tags).count() as u64;
-        let needed = policy.workers.map_or(connected, |workers| workers.max(1).into());
-        let mut chosen: Vec<_> = self.free.iter().filter(|(_, worker)| policy.selects(worker)).collect();
-        let free = chosen.len() as u64;
-        if connected == 0 {
-            return Err(Refusal::NoWorkers);
+        let mut chosen = self.check_limits(spec, place(spec, &self.candidates).chosen)?;
+        chosen.truncate(limits::PARTICIPANTS_MAX);
+        chosen.sort_unstable();
+        let chosen = chosen.into_iter().map(|at| self.candidates[at]);
+        Ok(chosen.map(|one| Participant::new(one.id, one.worker, ParticipantState::Live)).collect())
+    }
+
+    fn check_limits(&self, spec: &RunSpec, chosen: Result<Vec<usize>, Refusal>) -> Result<Vec<usize>, Refusal> {
+        match chosen {
+            Err(Refusal::WorkersBusy { free: 0, .. })
+                if spec.distribution.workers.is_none() && self.state.has_active_run() =>
+            {
+                Err(Refusal::RunIsActive)
+            }
+            Ok(_) if self.state.active_runs().count() >= limits::ACTIVE_RUNS_MAX => Err(Refusal::TooManyRuns),
+            Ok(_) if self.ahead.iter().any(|other| needs_host_of(spec, other)) => Err(Refusal::HostIsBusy),
+            chosen => chosen,
         }
-        if needed > connected {
-            return Err(Refusal::TooFewWorkers { needed, connected });
-        }
-        if needed > free {
-            let is_plain = free == 0 && policy.workers.is_none() && self.state.has_active_run();
-            return Err(if is_plain { Refusal::RunIsActive } else { Refusal::WorkersBusy { needed, free } });
-        }
-        if self.state.active_runs().count() >= limits::ACTIVE_RUNS_MAX {
-            return Err(Refusal::TooManyRuns);
-        }
-        if self.ahead.iter().any(|other| needs_host_of(spec, other)) {
-            return Err(Refusal::HostIsBusy);
-        }
-        // Workers with further tags are left to the runs that select them.
-        chosen.sort_by_key(|(_, worker)| worker.profile.tags.len());
-        chosen.truncate((needed as usize).min(limits::PARTICIPANTS_MAX));
-        chosen.sort_by_key(|(id, _)| *id);
-        Ok(chosen.into_iter().map(|(id, worker)| Participant::new(id, worker, ParticipantState::Live)).collect())
     }
 }
 
@@ -96,21 +102,16 @@ impl ClusterState {
             return Vec::new();
         }
         let mut capacity = Capacity::behind(self, 0);
-        let checked = self.queue().map(|entry| {
-            let obstacle = capacity.allocate(&entry.spec).err();
-            capacity.reserve(&entry.spec);
-            (entry, obstacle)
-        });
-        checked.collect()
+        self.queue().map(|entry| (entry, capacity.reserve(entry))).collect()
     }
 
     pub(super) fn start_run(&mut self, id: RunId, spec: &RunSpec) -> Result<Vec<Effect>, Refusal> {
         self.refuse_second_run()?;
         self.may_start_intended(id)?;
         Ok(match self.allocate_or_queue(spec)? {
-            Some(participants) => self.begin_run(id, spec.clone(), participants),
-            None => {
-                self.enqueue(id, spec);
+            Admission::Start(participants) => self.begin_run(id, spec.clone(), participants),
+            Admission::Queue { is_on_demand } => {
+                self.enqueue(id, spec, is_on_demand);
                 Vec::new()
             }
         })
@@ -129,13 +130,17 @@ impl ClusterState {
         if self.cluster_version < RELEASE_0_2 && self.has_active_run() { Err(Refusal::RunIsActive) } else { Ok(()) }
     }
 
-    /// The participants of a new run; `None` if it joins the queue.
-    fn allocate_or_queue(&self, spec: &RunSpec) -> Result<Option<Vec<Participant>>, Refusal> {
-        match Capacity::behind(self, usize::MAX).allocate(spec) {
-            Err(refusal) if refusal.is_busy() && spec.distribution.queue.is_some() => {
-                if self.sharing.queue.has_room_for(spec) { Ok(None) } else { Err(Refusal::QueueIsFull) }
-            }
-            allocated => allocated.map(Some),
+    fn allocate_or_queue(&self, spec: &RunSpec) -> Result<Admission, Refusal> {
+        let allocated = Capacity::behind(self, usize::MAX).allocate(spec);
+        let is_on_demand = matches!(allocated, Err(Refusal::TooFewFitting { .. }));
+        match allocated {
+            Err(refusal) if (is_on_demand || refusal.is_busy()) && spec.distribution.queue.is_some() => self
+                .sharing
+                .queue
+                .has_room_for(spec)
+                .then_some(Admission::Queue { is_on_demand })
+                .ok_or(Refusal::QueueIsFull),
+            allocated => allocated.map(Admission::Start),
         }
     }
 }

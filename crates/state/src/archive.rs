@@ -3,7 +3,10 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use akrida_model::ids::RunId;
+
 use crate::cluster_version::RELEASE_0_2;
+use crate::command::Refusal;
 use crate::master_side::MasterSide;
 use crate::participant::ParticipantState;
 use crate::run::Run;
@@ -32,11 +35,26 @@ impl Run {
 impl ClusterState {
     /// Adds the newest run.
     pub(super) fn push_run(&mut self, run: Run) {
-        let Some(last) = self.run.replace(Arc::new(run)) else { return };
-        self.history.push_front(last);
-        self.sharing.open_in_history += 1;
+        if let Some(last) = self.run.replace(Arc::new(run)) {
+            self.history.push_front(last);
+            self.sharing.open_in_history += 1;
+        }
         self.archive_ended_runs();
         self.forget_old_runs();
+    }
+
+    pub(super) fn delete_run(&mut self, id: RunId) -> Result<(), Refusal> {
+        self.spec_of(id).ok_or(Refusal::NoSuchRun)?;
+        let run = self.find_run(id).filter(|run| run.is_judged()).ok_or(Refusal::RunIsNotOver)?;
+        if run.is_baseline() {
+            return Err(Refusal::RunIsBaseline);
+        }
+        let is_open = !run.is_archived();
+        if self.run.take_if(|newest| newest.id == id).is_none() {
+            self.history.retain(|run| run.id != id);
+            self.sharing.open_in_history -= usize::from(is_open);
+        }
+        Ok(())
     }
 
     fn archive_ended_runs(&mut self) {

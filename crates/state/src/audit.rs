@@ -124,7 +124,8 @@ fn detail_of(command: &Command) -> String {
             run.to_string()
         }
         Command::Library(LibraryChange::Save { name, .. } | LibraryChange::Delete { name }) => name.to_string(),
-        Command::Library(LibraryChange::SetBaseline { run, .. }) => run.to_string(),
+        Command::Library(LibraryChange::SetBaseline { run, .. } | LibraryChange::DeleteRun { run }) => run.to_string(),
+        Command::Schedule { name, .. } => name.to_string(),
         Command::ReadmitWorker { worker } => worker.to_string(),
         Command::Access { change, .. } => match change {
             AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),

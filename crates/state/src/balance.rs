@@ -1,12 +1,12 @@
 //! Balances the slots of a run between its workers: at its start, when workers join, and when loads differ.
 
-use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
 
 use crate::command::{LossPolicy, Refusal, Strategy};
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
 use crate::slots::{AdoptionPolicy, Moves, Share};
-use crate::{ClusterState, Effect, limits};
+use crate::{ClusterState, Effect};
 
 /// CPU use of all workers together, in thousandths, below which nobody counts as busier than the others.
 const IDLE_PERMILLE: u64 = 200;
@@ -15,36 +15,14 @@ impl ClusterState {
     /// Whether a rebalance would change anything that is worth it.
     #[must_use]
     pub fn needs_rebalance(&self, run: &Run) -> bool {
-        run.phase() == RunPhase::Active && (!self.joiners(run).is_empty() || run.uneven().are_worth_it())
-    }
-
-    /// Whether a run has lost all of its workers but one, or that one too, and another could join it. It would end with the
-    /// last one, so it is not to wait for the next rebalance.
-    #[must_use]
-    pub fn hangs_on_one_worker(&self, run: &Run) -> bool {
-        let has_lost_any = run.phase() == RunPhase::Active && !run.losses().is_empty();
-        has_lost_any && run.live().count() <= 1 && !self.joiners(run).is_empty()
+        run.phase() == RunPhase::Active && (!self.find_joiners(run, 0).is_empty() || run.uneven().are_worth_it())
     }
 
     pub(super) fn rebalance(&mut self, run: RunId) -> Result<Vec<Effect>, Refusal> {
         self.launched_run(run)?;
-        let joiners = self.open_run(run).map(|run| self.joiners(run)).unwrap_or_default();
-        let joined: Vec<Participant> = joiners
-            .iter()
-            .filter_map(|id| {
-                let worker = self.workers.get_mut(id)?;
-                worker.last_seq = Seq::default();
-                Some(Participant::new(id, worker, ParticipantState::Joining))
-            })
-            .collect();
+        let mut effects = Vec::from_iter(self.add_joiners(run, None));
         let active = self.launched_run(run)?;
-        let first = active.participants.len();
-        active.participants.extend(joined);
         let moves = active.uneven();
-        let mut effects = Vec::new();
-        if active.participants.len() > first {
-            effects.push(Effect::BeginRun(run, (first..active.participants.len()).collect()));
-        }
         if moves.are_worth_it() {
             effects.extend(active.begin_moves(&moves));
         }
@@ -78,21 +56,6 @@ impl ClusterState {
         let position = active.position_of(worker, incarnation, Participant::is_live)?;
         let concerned = active.slots.release(position, epoch);
         Ok(active.slots_changed(concerned))
-    }
-
-    /// Workers that could take part in a run and do not. A run with a number of workers only replaces those that it lost.
-    fn joiners(&self, run: &Run) -> Vec<WorkerId> {
-        let takes_part = |id: &WorkerId, incarnation| {
-            let known = run.participant(id, incarnation).map(|(_, participant)| &participant.state);
-            known.is_some_and(|state| !matches!(state, ParticipantState::Lost(_)))
-        };
-        let occupancy = self.occupancy();
-        let selected = self.select_workers(&run.spec.distribution.select_tags);
-        let free = selected.filter(|(id, worker)| occupancy.is_available_to(run, id, worker));
-        let held = run.participants.iter().filter(|known| known.is_held()).count();
-        let lacking = run.spec.distribution.workers.map_or(usize::MAX, |wanted| (wanted as usize).saturating_sub(held));
-        let room = limits::PARTICIPANTS_MAX.saturating_sub(run.participants.len()).min(lacking);
-        free.filter(|(id, worker)| !takes_part(id, worker.incarnation)).map(|(id, _)| id.clone()).take(room).collect()
     }
 
     fn launched_run(&mut self, run: RunId) -> Result<&mut Run, Refusal> {

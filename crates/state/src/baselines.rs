@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_model::ids::RunId;
 
-use crate::command::Refusal;
+use crate::command::{Refusal, RunSpec};
 use crate::packed_size::packed_size;
 use crate::run::Run;
 use crate::{ClusterState, limits};
@@ -17,8 +17,32 @@ impl Run {
     }
 }
 
+impl RunSpec {
+    /// Whether two runs share a baseline and a trend. The name of a file is not enough: every team has a `locustfile.py`.
+    #[must_use]
+    pub fn is_comparable_to(&self, other: &Self) -> bool {
+        // Runs from before cluster version 6 have no gate.
+        let goes_by_name = |spec: &Self| spec.scenario_name().is_some() || spec.gate.is_none();
+        let is_same_test = self.version() == other.version() && self.host == other.host;
+        self.scenario == other.scenario
+            && (goes_by_name(self) || goes_by_name(other) || self.has_owner_of(other) || is_same_test)
+    }
+
+    /// Without the address, which differs between the machines of a pipeline.
+    fn has_owner_of(&self, other: &Self) -> bool {
+        self.owner().map(|owner| &owner.name) == other.owner().map(|owner| &owner.name)
+    }
+}
+
 impl ClusterState {
-    /// The baseline of a scenario.
+    /// The baseline that a run is compared with.
+    #[must_use]
+    pub fn baseline_for(&self, spec: &RunSpec) -> Option<RunId> {
+        let comparable = self.baselines().filter(|run| run.spec.is_comparable_to(spec));
+        comparable.min_by_key(|run| !run.spec.has_owner_of(spec)).map(|run| run.id)
+    }
+
+    /// The baseline of a named scenario.
     #[must_use]
     pub fn baseline_of(&self, scenario: &str) -> Option<RunId> {
         self.baselines().find(|run| *run.spec.scenario == *scenario).map(|run| run.id)
@@ -34,7 +58,7 @@ impl ClusterState {
         if run.is_baseline() == is_baseline {
             return Ok(());
         }
-        let replaced = self.baseline_of(&run.spec.scenario).filter(|_| is_baseline);
+        let replaced = self.baseline_for(&run.spec).filter(|_| is_baseline);
         if is_baseline {
             if !run.is_over() {
                 return Err(Refusal::BaselineIsActive);

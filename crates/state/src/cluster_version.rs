@@ -8,6 +8,9 @@ use akrida_model::layout::Versioned;
 use crate::ClusterState;
 use crate::command::{Command, RunSpec, StopReason};
 use crate::hooks::HookChange;
+use crate::library::LibraryChange;
+use crate::schedules::ScheduleChange;
+use crate::webhooks::WebhookChange;
 
 /// The highest version that this build knows.
 pub const NEWEST: u32 = RELEASE_0_3;
@@ -40,6 +43,15 @@ impl Command {
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
             Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
+            Self::SetAvailability(_) => since(RELEASE_0_3, "placement"),
+            Self::Schedule { change: ScheduleChange::Settle { start: Ok(spec), .. }, .. } => {
+                spec.find_unsupported(version)
+            }
+            Self::Schedule { .. } => since(RELEASE_0_3, "schedules"),
+            Self::Library(LibraryChange::DeleteRun { .. }) => since(RELEASE_0_3, "deleting runs"),
+            Self::Webhook(WebhookChange::Subscribe(wanted)) => {
+                wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
+            }
             Self::RegisterWorker { profile, .. } => profile.find_newer(version),
             Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }

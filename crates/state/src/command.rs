@@ -21,8 +21,9 @@ use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
 use crate::rows::exchange::RowExchange;
 pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
+use crate::schedules::ScheduleChange;
 use crate::webhooks::WebhookChange;
-use crate::worker::{LossReason, WorkerProfile};
+use crate::worker::{AvailabilityChange, LossReason, WorkerProfile};
 
 /// One change of the state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -327,6 +328,15 @@ pub enum Command {
         run: RunId,
         /// Why.
         reason: DequeueReason,
+    },
+    /// Notes which workers can take further runs.
+    SetAvailability(Vec<AvailabilityChange>),
+    /// Changes a schedule.
+    Schedule {
+        /// Its name.
+        name: Arc<str>,
+        /// The change.
+        change: ScheduleChange,
     },
 }
 

@@ -23,18 +23,32 @@ impl ClusterState {
             return Err(Refusal::UnknownWorker { worker: worker.clone() });
         };
         known.is_present = false;
+        self.remove_from_run(worker, incarnation, reason)
+    }
+
+    pub(super) fn remove_from_run(
+        &mut self,
+        worker: &WorkerId,
+        incarnation: Incarnation,
+        reason: LossReason,
+    ) -> Result<Vec<Effect>, Refusal> {
         self.lose_hook_worker(worker, incarnation, reason);
         let time_ms = self.clock_ms;
         let position = |run: &Run| run.position_of(worker, incarnation, Participant::is_in).ok();
-        let its_run = self.open_runs_mut(|run| run.phase() != RunPhase::Ended && position(run).is_some()).next();
-        let Some((position, run)) = its_run.and_then(|run| Some((position(run)?, run))) else {
+        let found = self
+            .open_runs()
+            .filter(|run| run.phase() != RunPhase::Ended)
+            .find_map(|run| Some((position(run)?, run.id)));
+        let Some((position, id)) = found else {
             if reason == LossReason::Goodbye {
                 self.forget_leaver(worker);
             }
             return Ok(Vec::new());
         };
+        let mut effects = Vec::from_iter(self.add_spares(id, position));
+        let run = self.active_run(id)?;
         let was_under_load = run.was_launched() && run.participants[position].is_live();
-        let (id, effects) = (run.id, run.lose(position, reason, time_ms));
+        effects.extend(run.lose(position, reason, time_ms));
         if was_under_load && reason != LossReason::Goodbye {
             self.workers.entry(worker.clone()).and_modify(|known| known.losses = known.losses.saturating_add(1));
         }
@@ -54,7 +68,8 @@ impl ClusterState {
         let found = active.participants.iter().enumerate().rev().find(is_it).map(|(position, _)| position);
         let position = found.ok_or_else(|| Refusal::UnknownWorker { worker: worker.clone() })?;
         let mut effects = vec![Effect::Leave { run, worker: worker.clone() }];
-        effects.extend(active.depart(position, ParticipantState::Excluded(Arc::clone(reason)), time_ms));
+        effects.extend(self.add_spares(run, position));
+        effects.extend(self.active_run(run)?.depart(position, ParticipantState::Excluded(Arc::clone(reason)), time_ms));
         self.honour_the_finished(run);
         Ok(effects)
     }

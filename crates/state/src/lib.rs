@@ -18,6 +18,7 @@ pub mod command;
 mod delivery;
 mod delta_batch;
 mod deltas;
+mod demand;
 mod departures;
 pub mod drill;
 pub mod elections;
@@ -36,21 +37,26 @@ pub mod ownership;
 pub mod packed_size;
 pub mod participant;
 mod participants;
+mod placement;
 pub mod provenance;
 pub mod queue;
 pub mod record;
 mod refusal;
 mod registry;
 pub mod request;
+pub mod requirements;
 mod restore;
 pub mod rows;
 pub mod run;
 mod run_course;
 mod run_spec;
 mod runs;
+pub mod schedules;
 mod search;
 pub mod slots;
 pub mod snapshot;
+mod spares;
+pub mod unstarted;
 pub mod verdict;
 pub mod view;
 pub mod warning;
@@ -125,6 +131,11 @@ pub struct ClusterState {
     /// Named scenarios, and the content of past runs. From version 5 on.
     #[serde(default)]
     library: Library,
+    #[serde(default)]
+    schedules: BTreeMap<Arc<str>, schedules::Schedule>,
+    /// Newest first.
+    #[serde(default)]
+    unstarted: VecDeque<unstarted::UnstartedRun>,
 }
 
 layout!(ClusterState {
@@ -132,6 +143,8 @@ layout!(ClusterState {
     elections, access, audit
 } optional {
     sharing, webhooks, library
+} since 6 {
+    schedules, unstarted
 });
 
 /// A command at its place in the log.
@@ -322,6 +335,8 @@ impl ClusterState {
             }
             Command::NoteLeader { term, leader } => Ok(self.note_leader(*term, leader)),
             Command::DescribeRun { run, words } => self.describe_run(*run, words),
+            Command::SetAvailability(changes) => Ok(self.set_availability(changes)),
+            Command::Schedule { name, change } => self.change_schedule(name, change),
             Command::NoteRequest => Ok(Vec::new()),
             Command::ChangeMembers { seen, .. } if self.members != *seen => Err(Refusal::MembersHaveChanged),
             Command::ChangeMembers { wanted, .. } => {

@@ -49,7 +49,7 @@ pub struct SavedScenario {
     pub saved_by: Owner,
 }
 
-/// A change of the named scenarios or their baselines.
+/// A change of the named scenarios or the past runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LibraryChange {
     /// Creates or replaces a named scenario.
@@ -70,6 +70,11 @@ pub enum LibraryChange {
         run: RunId,
         /// Whether it is pinned.
         is_baseline: bool,
+    },
+    /// Deletes a run that has ended, with its samples.
+    DeleteRun {
+        /// The run.
+        run: RunId,
     },
 }
 
@@ -146,7 +151,16 @@ impl ClusterState {
     pub(super) fn change_library(&mut self, change: &LibraryChange) -> Result<(), Refusal> {
         match change {
             LibraryChange::Save { name, scenario } => self.library.save(name, scenario, self.clock_ms),
+            LibraryChange::DeleteRun { run } => {
+                self.delete_run(*run)?;
+                self.evict_unused_contents();
+                Ok(())
+            }
             LibraryChange::Delete { name } => {
+                if let Some((schedule, _)) = self.schedules.iter().find(|(_, schedule)| schedule.spec.scenario == *name)
+                {
+                    return Err(Refusal::ScenarioIsScheduled { schedule: schedule.to_string() });
+                }
                 if let Some(entry) = self.queue().find(|entry| entry.spec.scenario_name() == Some(name)) {
                     return Err(Refusal::ScenarioIsQueued { name: name.to_string(), run: entry.id });
                 }
@@ -165,8 +179,8 @@ impl ClusterState {
         let content =
             self.spec_of(run).and_then(|spec| Some((spec.version()?, Content::from_bundle(spec.bundle.as_ref()?))));
         let Some((version, content)) = content else { return };
-        let used: BTreeSet<_> = self.runs().filter_map(|run| run.spec().version()).collect();
-        self.library.contents.retain(|(known, _)| *known != version && used.contains(known));
+        self.evict_unused_contents();
+        self.library.contents.retain(|(known, _)| *known != version);
         self.library.contents.push_front((version, content));
         let (mut kept, mut left_bytes) = (BTreeSet::new(), limits::PAST_CONTENTS_BYTES_MAX);
         for (version, content) in self.contents_by_priority() {
@@ -176,6 +190,11 @@ impl ClusterState {
             }
         }
         self.library.contents.retain(|(known, _)| kept.contains(known));
+    }
+
+    fn evict_unused_contents(&mut self) {
+        let used: BTreeSet<_> = self.runs().filter_map(|run| run.spec().version()).collect();
+        self.library.contents.retain(|(known, _)| used.contains(known));
     }
 
     /// The contents of baselines, then the others; of each the most recently started first.

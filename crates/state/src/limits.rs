@@ -162,3 +162,15 @@ pub const HOST_CLAIM_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long before the end of a run the last event of any stream may have come, for its target to count as answering.
 pub const STREAM_SILENCE_MAX: Duration = Duration::from_secs(10);
+
+/// Spares that a run tries for each worker that it wants, when its workers fail to prepare it.
+pub const SPARES_PER_WORKER_MAX: usize = 5;
+
+/// Schedules of a cluster.
+pub const SCHEDULES_MAX: usize = 200;
+
+/// Occurrences that are kept of each schedule.
+pub const OCCURRENCES_KEPT_MAX: usize = 20;
+
+/// How long a run is exported after its end, so that its last figures are collected.
+pub const EXPORT_AFTER_END: Duration = Duration::from_secs(60);

@@ -11,7 +11,7 @@ use crate::worker::Worker;
 /// The workers of the active runs.
 ///
 /// A run *holds* its participants until it is over, and the worker of its hook. A run without a number of workers also
-/// *claims* every other worker with its tags, which will join it.
+/// *claims* every other worker that it selects, which will join it.
 #[derive(Debug)]
 pub struct Occupancy<'a> {
     holders: BTreeMap<(&'a WorkerId, Incarnation), RunId>,
@@ -49,11 +49,12 @@ impl Occupancy<'_> {
         self.holder(id, worker).is_none() && !self.claimants.iter().any(|run| run.spec.distribution.selects(worker))
     }
 
-    /// Whether an active run may use a worker that has its tags.
+    /// Whether an active run may use a worker.
     #[must_use]
     pub fn is_available_to(&self, run: &Run, id: &WorkerId, worker: &Worker) -> bool {
         match self.holder(id, worker) {
             Some(holder) => holder == run.id,
+            None if !run.spec.distribution.selects(worker) => false,
             None => run.spec.distribution.workers.is_none() || self.is_free(id, worker),
         }
     }

@@ -74,14 +74,22 @@ impl ClusterState {
             | Command::Dequeue { run, .. }
             | Command::EditRun { run, .. }
             | Command::ResetStatistics { run, .. }
+            | Command::Library(LibraryChange::DeleteRun { run })
             | Command::DescribeRun { run, .. } => [of_run(*run), None],
             Command::Library(LibraryChange::Save { name, .. } | LibraryChange::Delete { name }) => {
                 [of_name(name), None]
             }
             Command::Library(LibraryChange::SetBaseline { run, is_baseline }) => {
-                let scenario = &self.find_run(*run)?.spec().scenario;
-                let replaced = self.baseline_of(scenario).filter(|_| *is_baseline);
-                of_name(scenario).map_or_else(|| [of_run(*run), replaced.and_then(of_run)], |named| [Some(named), None])
+                let spec = self.find_run(*run)?.spec();
+                let replaced = self.baseline_for(spec).filter(|_| *is_baseline);
+                of_name(&spec.scenario)
+                    .map_or_else(|| [of_run(*run), replaced.and_then(of_run)], |named| [Some(named), None])
+            }
+            Command::Schedule { name, .. } => {
+                let spec = &self.schedules.get(name)?.spec;
+                // So may the owner of its scenario, who could not delete that otherwise.
+                self.library.scenario(&spec.scenario).filter(|named| !named.owner.is(author))?;
+                [Some((format!("schedule {name}"), Some(&spec.owner))), None]
             }
             _ => return None,
         };

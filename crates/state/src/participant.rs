@@ -27,9 +27,12 @@ pub struct Participant {
     /// The processes in which it runs users, if it has said so.
     #[serde(default)]
     pub processes: Option<u32>,
+    /// The position of the participant whose place it took before the launch.
+    #[serde(default)]
+    pub replaces: Option<usize>,
 }
 
-layout!(Participant { worker, incarnation, state, cpu_millis, users_max, exchanges } since 6 { processes });
+layout!(Participant { worker, incarnation, state, cpu_millis, users_max, exchanges } since 6 { processes, replaces });
 
 /// Where a participant stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +60,7 @@ impl Participant {
             cpu_millis: worker.profile.cpu_millis,
             users_max: worker.profile.users_max,
             exchanges: 0,
+            replaces: None,
             processes: worker.profile.processes,
         }
     }

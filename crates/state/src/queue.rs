@@ -5,8 +5,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use akrida_model::ids::RunId;
+use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_version::RELEASE_0_3;
 use crate::command::{QueuePolicy, Refusal, RunSpec};
 use crate::packed_size::packed_size;
 use crate::{ClusterState, Effect, limits};
@@ -20,7 +22,7 @@ pub(super) struct Queue {
 }
 
 /// A run that waits for workers.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct QueuedRun {
     /// The id that it keeps when it starts.
     pub id: RunId,
@@ -30,7 +32,12 @@ pub struct QueuedRun {
     pub queued_unix_ms: u64,
     /// The size of `spec` in a snapshot.
     bytes: u64,
+    /// Whether the cluster had too few workers for it when it was queued.
+    #[serde(default)]
+    pub is_on_demand: bool,
 }
+
+layout!(QueuedRun { id, spec, queued_unix_ms, bytes } since 6 { is_on_demand });
 
 /// Why a queued run will not start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,21 +126,32 @@ impl ClusterState {
         })
     }
 
-    pub(super) fn enqueue(&mut self, id: RunId, spec: &RunSpec) {
+    pub(super) fn enqueue(&mut self, id: RunId, spec: &RunSpec, is_on_demand: bool) {
         let (bytes, spec) = (packed_size(spec), Arc::new(spec.clone()));
-        self.sharing.queue.entries.push_back(QueuedRun { id, spec, queued_unix_ms: self.clock_ms, bytes });
+        self.sharing.queue.entries.push_back(QueuedRun {
+            id,
+            spec,
+            queued_unix_ms: self.clock_ms,
+            bytes,
+            is_on_demand,
+        });
     }
 
     pub(super) fn dequeue(&mut self, id: RunId, reason: DequeueReason) -> Result<Vec<Effect>, Refusal> {
-        let (position, _) = self.find_queued(id)?;
+        let (position, entry) = self.find_queued(id)?;
+        if reason != DequeueReason::Cancelled && self.cluster_version >= RELEASE_0_3 {
+            let obstacle = self.queue_with_obstacles().swap_remove(position).1;
+            let text = obstacle.map_or_else(|| reason.to_string(), |obstacle| format!("{reason} ({obstacle})"));
+            self.note_expiry(id, &Arc::clone(&entry.spec), text.into());
+        }
         self.sharing.queue.remove(position);
         self.sharing.queue.record(id, reason);
         Ok(Vec::new())
     }
 
     pub(super) fn clear_queue(&mut self, reason: DequeueReason) {
-        for entry in std::mem::take(&mut self.sharing.queue.entries) {
-            self.sharing.queue.record(entry.id, reason);
+        while let Some(id) = self.sharing.queue.entries.front().map(|entry| entry.id) {
+            self.dequeue(id, reason).expect("it is queued");
         }
     }
 }

@@ -190,6 +190,52 @@ pub enum Refusal {
         /// Their ids.
         runs: String,
     },
+    /// A queued run waits for workers that the cluster does not have.
+    #[error("waiting for workers: {fitting} of {needed} found{others}")]
+    TooFewFitting {
+        /// Workers that the run needs.
+        needed: u64,
+        /// Those that it could use, busy or not.
+        fitting: u64,
+        /// Why it cannot use the others, each reason after a comma.
+        others: String,
+    },
+    /// The workers that are large enough are busy.
+    #[error("the workers whose max_users has room for {users} users are busy")]
+    WorkersTooSmall {
+        /// The peak of the run's plan.
+        users: u64,
+    },
+    /// A run without a verdict was to be deleted.
+    #[error("a run that is active or queued cannot be deleted; stop it first")]
+    RunIsNotOver,
+    /// A baseline was to be deleted.
+    #[error("a baseline cannot be deleted; unpin it first")]
+    RunIsBaseline,
+    /// A schedule still needs the scenario.
+    #[error("the scenario cannot be deleted while schedule {schedule} starts it; delete that schedule first")]
+    ScenarioIsScheduled {
+        /// Its name.
+        schedule: String,
+    },
+    /// No schedule has that name.
+    #[error("there is no schedule named {name}")]
+    NoSuchSchedule {
+        /// The name.
+        name: String,
+    },
+    /// A schedule has that name.
+    #[error("a schedule named {name} exists already; delete it first")]
+    ScheduleExists {
+        /// The name.
+        name: String,
+    },
+    /// The limit of schedules is reached.
+    #[error("a cluster has at most {} schedules; delete one first", limits::SCHEDULES_MAX)]
+    TooManySchedules,
+    /// The schedule has changed since the leader looked at it.
+    #[error("the occurrence is settled already")]
+    OccurrenceIsSettled,
 }
 
 impl Refusal {
@@ -201,6 +247,13 @@ impl Refusal {
     /// Whether a start is refused only because of other runs, so that it could wait for them.
     #[must_use]
     pub fn is_busy(&self) -> bool {
-        matches!(self, Self::RunIsActive | Self::WorkersBusy { .. } | Self::TooManyRuns | Self::HostIsBusy)
+        matches!(
+            self,
+            Self::RunIsActive
+                | Self::WorkersBusy { .. }
+                | Self::WorkersTooSmall { .. }
+                | Self::TooManyRuns
+                | Self::HostIsBusy
+        )
     }
 }

@@ -6,7 +6,7 @@ use akrida_model::ids::{Incarnation, Seq, WorkerId};
 
 use crate::command::Refusal;
 use crate::participant::Participant;
-use crate::worker::{LossReason, Worker, WorkerProfile};
+use crate::worker::{AvailabilityChange, LossReason, Worker, WorkerProfile};
 use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
@@ -19,9 +19,12 @@ impl ClusterState {
     ) -> Result<Vec<Effect>, Refusal> {
         let mut effects = Vec::new();
         let before = self.workers.get(worker).map(|known| (known.incarnation, known.is_present));
-        if let Some((earlier, true)) = before.filter(|(earlier, _)| *earlier != incarnation) {
-            effects.extend(self.lose_worker(worker, earlier, LossReason::Died)?);
-        }
+
+        let unavailability = self
+            .workers
+            .get(worker)
+            .filter(|_| before == Some((incarnation, true)))
+            .and_then(|known| known.unavailability);
         let losses = self.workers.get(worker).map_or(0, |known| known.losses);
         let last_seq = match before {
             Some((earlier, true)) if earlier == incarnation => {
@@ -29,11 +32,25 @@ impl ClusterState {
             }
             Some(_) | None => Seq::default(),
         };
-        let known = Worker { incarnation, profile: profile.clone(), last_seq, is_present: true, losses };
+        let known =
+            Worker { incarnation, profile: profile.clone(), last_seq, is_present: true, losses, unavailability };
         self.workers.insert(worker.clone(), known);
+        // After that, so that it can be its own spare.
+        if let Some((earlier, true)) = before.filter(|(earlier, _)| *earlier != incarnation) {
+            effects.extend(self.remove_from_run(worker, earlier, LossReason::Died)?);
+        }
         self.forget_one_too_many(worker);
         effects.push(Effect::Welcome { worker: worker.clone(), last_seq });
         Ok(effects)
+    }
+
+    pub(super) fn set_availability(&mut self, changes: &[AvailabilityChange]) -> Vec<Effect> {
+        for AvailabilityChange { worker, incarnation, unavailability } in changes {
+            if let Some(known) = self.workers.get_mut(worker).filter(|known| known.incarnation == *incarnation) {
+                known.unavailability = *unavailability;
+            }
+        }
+        Vec::new()
     }
 
     /// A worker is trusted again, however often it was lost.

@@ -98,6 +98,12 @@ pub(super) struct Extension {
     /// From version 6 on, in a run with feeders.
     #[serde(default)]
     pub(super) row_sharing: Option<RowSharing>,
+    /// From version 6 on.
+    #[serde(default)]
+    pub(super) is_concurrent: bool,
+    /// How many workers it started with, if it has requirements.
+    #[serde(default)]
+    pub(super) placed_workers: u64,
 }
 
 layout!(Extension {
@@ -105,7 +111,7 @@ layout!(Extension {
 } optional {
     delivery, search, hooks, loads, archive_number, breakdown, is_baseline
 } since 6 {
-    row_sharing
+    row_sharing, is_concurrent, placed_workers
 });
 
 impl Extension {
@@ -163,6 +169,9 @@ impl Run {
             extension: Extension { master_side, hooks, loads, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);
+        if run.spec.distribution.requirements.is_some() {
+            run.extension.placed_workers = run.participants.len() as u64;
+        }
         run.deal_afresh();
         run
     }
@@ -307,6 +316,12 @@ impl Run {
         let arrivals = self.stats.total.arrivals;
         let waiting = if self.phase() == RunPhase::Ended { 0 } else { arrivals.late };
         self.arrivals_due().saturating_sub(arrivals.started).saturating_sub(arrivals.dropped).saturating_sub(waiting)
+    }
+
+    /// Whether it started while another run was active.
+    #[must_use]
+    pub fn is_concurrent(&self) -> bool {
+        self.extension.is_concurrent
     }
 
     /// What people wrote about it.

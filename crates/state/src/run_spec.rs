@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::master_side::HostKind;
 use crate::provenance::Provenance;
+use crate::requirements::Requirements;
 use crate::verdict::Gate;
-use crate::worker::Worker;
 
 /// The specification of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -164,12 +164,20 @@ pub struct WorkerPolicy {
     /// How it waits for busy workers; it is refused then if `None`. From version 5 on.
     #[serde(default)]
     pub queue: Option<QueuePolicy>,
+    /// What its workers must support. Without them it is placed as in 0.2.0.
+    #[serde(default)]
+    pub requirements: Option<Requirements>,
+    /// Whether no client follows it.
+    #[serde(default)]
+    pub is_detached: bool,
 }
 
 layout!(WorkerPolicy {
     strategy, on_loss, select_tags, unique_rows
 } optional {
     master_side, workers, queue
+} since 6 {
+    requirements, is_detached
 });
 
 impl WorkerPolicy {
@@ -177,12 +185,6 @@ impl WorkerPolicy {
     #[must_use]
     pub fn shares_cluster(&self) -> bool {
         self.workers.is_some() || self.queue.is_some()
-    }
-
-    /// Whether a worker has all of its tags.
-    #[must_use]
-    pub fn selects(&self, worker: &Worker) -> bool {
-        worker.profile.has_tags(&self.select_tags)
     }
 }
 

@@ -18,7 +18,7 @@ use crate::participant::{Participant, ParticipantState};
 use crate::queue::Queue;
 use crate::rows::sharing::RowSharing;
 use crate::run::{Run, RunPhase};
-use crate::{ClusterState, Effect};
+use crate::{ClusterState, Effect, limits};
 
 /// What a shared cluster adds to the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +64,12 @@ impl ClusterState {
         self.run.iter().chain(&self.history)
     }
 
+    /// The runs that are active or have just ended, newest first.
+    pub fn recent_runs(&self, now_unix_ms: u64) -> impl Iterator<Item = &Arc<Run>> {
+        let is_recent = move |ended_ms| now_unix_ms.abs_diff(ended_ms) < limits::EXPORT_AFTER_END.as_millis() as u64;
+        self.runs().filter(move |run| !run.is_over() || run.ended_unix_ms().is_some_and(is_recent))
+    }
+
     /// The run of an id, if it is kept.
     #[must_use]
     pub fn find_run(&self, id: RunId) -> Option<&Arc<Run>> {
@@ -90,6 +96,7 @@ impl ClusterState {
         if self.cluster_version >= RELEASE_0_3 && !run.rows.is_empty() {
             run.extension.row_sharing = Some(RowSharing::default());
         }
+        run.extension.is_concurrent = self.cluster_version >= RELEASE_0_3 && self.has_active_run();
         self.push_run(run);
         self.store_content(id);
         vec![Effect::BeginRun(id, positions)]

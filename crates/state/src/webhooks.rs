@@ -7,6 +7,7 @@ use std::sync::Arc;
 use akrida_model::ids::RunId;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_version::RELEASE_0_3;
 use crate::run::Run;
 use crate::{ClusterState, Effect};
 
@@ -17,6 +18,10 @@ pub enum WebhookEvent {
     ThresholdMissed,
     /// The run is over, teardown included, and has its verdict.
     RunEnded,
+    /// A queued run has expired.
+    RunNotStarted,
+    /// An occurrence of a schedule did not start.
+    ScheduleMissed,
 }
 
 /// One event type of one webhook.
@@ -96,6 +101,17 @@ impl WebhookEvent {
         match self {
             Self::ThresholdMissed => "threshold.missed",
             Self::RunEnded => "run.ended",
+            Self::RunNotStarted => "run.not_started",
+            Self::ScheduleMissed => "schedule.missed",
+        }
+    }
+
+    /// The cluster version from which it can be subscribed to.
+    #[must_use]
+    pub const fn first_version(self) -> u32 {
+        match self {
+            Self::ThresholdMissed | Self::RunEnded => 0,
+            Self::RunNotStarted | Self::ScheduleMissed => RELEASE_0_3,
         }
     }
 
@@ -103,6 +119,7 @@ impl WebhookEvent {
     fn may_have_occurred(self, run: &Run) -> bool {
         match self {
             Self::RunEnded => run.is_judged(),
+            Self::RunNotStarted | Self::ScheduleMissed => false,
             Self::ThresholdMissed if run.is_over() => !run.spec().thresholds.is_empty(),
             // A capacity search violates thresholds on purpose.
             Self::ThresholdMissed => run.watch.has_failure() && !run.is_warming_up() && run.search().is_none(),
@@ -151,14 +168,16 @@ impl ClusterState {
         let ledgers = self.webhooks.iter().filter(|(subscription, _)| &*subscription.webhook == webhook);
         let ledgers: Vec<_> = ledgers.rev().collect();
         let mut pending = Vec::new();
-        for run in self.runs() {
+        let mut add = |run: RunId, has_occurred: &dyn Fn(WebhookEvent) -> bool| {
             for (subscription, ledger) in &ledgers {
-                if !ledger.settled.contains(&run.id()) && subscription.event.may_have_occurred(run) {
-                    let failed_attempts = ledger.failed_attempts.get(&run.id()).copied().unwrap_or_default();
-                    pending.push(Delivery { subscription: (*subscription).clone(), run: run.id(), failed_attempts });
+                if !ledger.settled.contains(&run) && has_occurred(subscription.event) {
+                    let failed_attempts = ledger.failed_attempts.get(&run).copied().unwrap_or_default();
+                    pending.push(Delivery { subscription: (*subscription).clone(), run, failed_attempts });
                 }
             }
-        }
+        };
+        self.unstarted.iter().for_each(|run| add(run.id, &|event| event == run.event()));
+        self.runs().for_each(|run| add(run.id(), &|event| event.may_have_occurred(run)));
         pending.reverse();
         pending
     }
@@ -180,9 +199,10 @@ impl ClusterState {
     }
 
     pub(super) fn change_webhooks(&mut self, change: &WebhookChange) -> Vec<Effect> {
+        let unstarted = self.unstarted.iter().map(|run| run.id);
         match change {
             WebhookChange::Subscribe(wanted) => {
-                let settled = self.runs().filter(|run| run.is_over()).map(|run| run.id()).collect();
+                let settled = self.runs().filter(|run| run.is_over()).map(|run| run.id()).chain(unstarted).collect();
                 let new = Ledger { settled, ..Ledger::default() };
                 self.webhooks.retain(|subscription, _| wanted.contains(subscription));
                 for subscription in wanted {
@@ -190,7 +210,7 @@ impl ClusterState {
                 }
             }
             WebhookChange::Record(delivery, outcome) => {
-                let kept = self.runs().map(|run| run.id()).collect();
+                let kept = self.runs().map(|run| run.id()).chain(unstarted).collect();
                 if let Some(ledger) = self.webhooks.get_mut(&delivery.subscription) {
                     ledger.record(delivery, *outcome);
                     ledger.retain(&kept);

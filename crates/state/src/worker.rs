@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use akrida_model::ids::{Incarnation, Seq};
+use akrida_model::ids::{Incarnation, Seq, WorkerId};
 use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
+use crate::requirements::Support;
+
 /// A worker that has registered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Worker {
     /// Its current life.
     pub incarnation: Incarnation,
@@ -19,6 +21,33 @@ pub struct Worker {
     pub is_present: bool,
     /// How often it was lost in mid-run, other than by a goodbye, since it last ended a run in good order.
     pub losses: u32,
+    /// Why it takes no further run for now.
+    #[serde(default)]
+    pub unavailability: Option<Unavailability>,
+}
+
+layout!(Worker { incarnation, profile, last_seq, is_present, losses } since 6 { unavailability });
+
+/// Why a worker takes no further run for now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Unavailability {
+    /// Its connection has ended, or its heartbeats are overdue.
+    Unresponsive,
+    /// It has less than a tenth of its memory left.
+    LowMemory,
+    /// It exits after its run.
+    Draining,
+}
+
+/// What the leader has observed of a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AvailabilityChange {
+    /// The worker.
+    pub worker: WorkerId,
+    /// Its incarnation.
+    pub incarnation: Incarnation,
+    /// `None` if it is available again.
+    pub unavailability: Option<Unavailability>,
 }
 
 /// What a worker says of itself.
@@ -38,9 +67,21 @@ pub struct WorkerProfile {
     /// The processes in which it runs users, if it starts any.
     #[serde(default)]
     pub processes: Option<u32>,
+    /// What it is set up to run.
+    #[serde(default)]
+    pub support: Option<Box<Support>>,
+    /// Its `cpu_limit`, which may be above its share.
+    #[serde(default)]
+    pub cpu_limit_millis: Option<u32>,
 }
 
-layout!(WorkerProfile { tags, users_max, cpu_millis, version } optional { is_supervised } since 6 { processes });
+layout!(WorkerProfile {
+    tags, users_max, cpu_millis, version
+} optional {
+    is_supervised
+} since 6 {
+    processes, support, cpu_limit_millis
+});
 
 impl WorkerProfile {
     /// Whether it has all of these tags.
@@ -74,7 +115,7 @@ impl LossReason {
 }
 
 /// The condition of a worker, for monitoring.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Vitals {
     /// Users that exist.
     pub users: u64,
@@ -85,9 +126,24 @@ pub struct Vitals {
     /// What it may use, if that is limited.
     #[serde(default)]
     pub memory_limit_bytes: Option<u64>,
+    /// CPU use, in thousandths of a core.
+    #[serde(default)]
+    pub cpu_millis: u32,
+    /// Whether it wants to exit after its run.
+    #[serde(default)]
+    pub is_draining: bool,
 }
 
+layout!(Vitals { users, cpu_permille, memory_bytes, memory_limit_bytes } since 6 { cpu_millis, is_draining });
+
 impl Vitals {
+    /// Why the worker should get no further run.
+    #[must_use]
+    pub fn unavailability(&self) -> Option<Unavailability> {
+        let is_low = self.memory_limit_bytes.is_some_and(|limit| self.memory_bytes > limit / 10 * 9);
+        self.is_draining.then_some(Unavailability::Draining).or(is_low.then_some(Unavailability::LowMemory))
+    }
+
     /// Whether the worker uses more memory than it may.
     #[must_use]
     pub fn is_short_of_memory(&self) -> bool {

@@ -1,9 +1,9 @@
 //! The raft thread of a master that belongs to a cluster.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{RecvTimeoutError, SyncSender};
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
@@ -130,6 +130,7 @@ impl Driver {
         let applied = LogIndex(shared.applied.load(Ordering::Acquire));
         self.replica.set_run_active(shared.is_run_active.load(Ordering::Acquire));
         self.replica.applied(applied);
+        self.replica.set_reach(*shared.reach.lock().unwrap_or_else(PoisonError::into_inner));
         if let Some((index, state)) = shared.take_snapshot() {
             self.replica.snapshot(index, &state);
         }

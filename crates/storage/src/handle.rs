@@ -1,14 +1,15 @@
 //! The handle through which the rest of the program talks to the raft threads.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::SyncSender;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use actix::Recipient;
 use akrida_coordinator::log::{LogEvent, LogMessage, ReplicatedLog};
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
 use akrida_replica::change::{ChangeRefused, MemberChange};
+use akrida_replica::reach::Reach;
 use bytes::Bytes;
 use tokio::sync::{oneshot, watch};
 
@@ -153,6 +154,10 @@ impl ReplicatedLog for RaftHandle {
     fn read(&mut self, read: u64) {
         // Without room nothing comes of it, as without a lead; every read has a time-out.
         let _ = offer(&self.inbox, Inbox::Read(read));
+    }
+
+    fn set_reach(&mut self, reach: Reach) {
+        *self.shared.reach.lock().unwrap_or_else(PoisonError::into_inner) = reach;
     }
 
     fn set_run_active(&mut self, is_active: bool) {

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use akrida_model::ids::{LogIndex, ProposalId, RaftId};
 use akrida_model::limits;
 use akrida_replica::change::{ChangeRefused, MemberChange};
+use akrida_replica::reach::Reach;
 use bytes::Bytes;
 use tokio::sync::oneshot;
 
@@ -49,6 +50,7 @@ pub(super) struct Shared {
     pub(super) applied: AtomicU64,
     /// Whether a run is active. Written before `applied` and read after it, so it is never the older of the two.
     pub(super) is_run_active: AtomicBool,
+    pub(super) reach: Mutex<Reach>,
     snapshot: Mutex<Option<(LogIndex, Bytes)>>,
     born: Instant,
     /// When the raft thread began its last turn, in milliseconds since then.
@@ -66,6 +68,7 @@ impl Shared {
             writes_done: AtomicU64::default(),
             applied: AtomicU64::default(),
             is_run_active: AtomicBool::default(),
+            reach: Mutex::default(),
             snapshot: Mutex::default(),
             born: Instant::now(),
             turned_ms: AtomicU64::default(),

@@ -3,6 +3,9 @@
 //! The port takes a bounded number of them, and keeps idle ones for a while, as balancers like it. A single client could
 //! hold them all that way, without having signed in. So once most of them are taken, each is closed after its next answer.
 
+use std::cell::Cell;
+use std::net::Shutdown;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -11,6 +14,10 @@ use actix_web::body::MessageBody;
 use actix_web::dev::{Extensions, ServiceRequest, ServiceResponse};
 use actix_web::http::{ConnectionType, StatusCode};
 use actix_web::middleware::Next;
+use akrida_config::limits::WEB_HEAD_WAIT;
+use socket2::{SockRef, Socket};
+use tokio::net::TcpStream;
+use tokio::time::sleep;
 
 use crate::limits;
 
@@ -19,13 +26,25 @@ use crate::limits;
 pub(super) struct Connections(Arc<AtomicUsize>);
 
 /// A connection, which counts as long as it is open.
-struct Open(Connections);
+struct Open {
+    connections: Connections,
+    /// A duplicate of its socket, until the first request.
+    unused: Rc<Cell<Option<Socket>>>,
+}
 
 impl Connections {
     /// Counts a new connection until its data is dropped, which is when it ends.
-    pub(super) fn count(&self, data: &mut Extensions) {
+    /// Closes it if no request comes in time. The server would answer 408, which a balancer that has just begun to use the
+    /// connection passes on.
+    pub(super) fn count(&self, stream: Option<&TcpStream>, data: &mut Extensions) {
         self.0.fetch_add(1, Ordering::Relaxed);
-        data.insert(Open(self.clone()));
+        let unused = Rc::new(Cell::new(stream.and_then(|stream| SockRef::from(stream).try_clone().ok())));
+        let watched = Rc::downgrade(&unused);
+        data.insert(Open { connections: self.clone(), unused });
+        actix_rt::spawn(async move {
+            sleep(WEB_HEAD_WAIT).await;
+            watched.upgrade()?.take()?.shutdown(Shutdown::Both).ok()
+        });
     }
 
     fn are_many(&self) -> bool {
@@ -35,8 +54,7 @@ impl Connections {
 
 impl Drop for Open {
     fn drop(&mut self) {
-        let Self(Connections(open)) = self;
-        open.fetch_sub(1, Ordering::Relaxed);
+        self.connections.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -45,8 +63,9 @@ pub(super) async fn make_room(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
+    drop(request.conn_data::<Open>().and_then(|open| open.unused.take()));
     let mut response = next.call(request).await?;
-    let are_many = response.request().conn_data::<Open>().is_some_and(|Open(connections)| connections.are_many());
+    let are_many = response.request().conn_data::<Open>().is_some_and(|open| open.connections.are_many());
     if are_many && response.status() != StatusCode::SWITCHING_PROTOCOLS {
         response.response_mut().head_mut().set_connection_type(ConnectionType::Close);
     }
@@ -72,7 +91,7 @@ mod tests {
         let app =
             || App::new().default_service(web::to(|| async { HttpResponse::Ok().finish() })).wrap(from_fn(make_room));
         let server = HttpServer::new(app).workers(1).disable_signals();
-        let server = server.on_connect(move |_, data| connections.count(data));
+        let server = server.on_connect(move |_, data| connections.count(None, data));
         let server = server.bind(("127.0.0.1", 0)).expect("a free port");
         let address = server.addrs()[0];
         let server = server.run();

@@ -44,6 +44,7 @@ mod routes;
 mod runs;
 mod samples;
 mod scenario;
+mod schedules;
 mod security;
 mod series;
 mod serious_lines;

@@ -7,7 +7,9 @@ use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
-use akrida_api::scenarios::{SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartBasis, scenario_name};
+use akrida_api::scenarios::{
+    SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, saved_load, scenario_name, start_of,
+};
 use akrida_api::{Done, RunParams, StartRun};
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
@@ -16,7 +18,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_state::access::Role;
 use akrida_state::command::Refusal;
 use akrida_state::library::{LibraryChange, SavedScenario};
-use akrida_state::provenance::{Content, Source};
+use akrida_state::provenance::Content;
 use serde_json::{Map, Value, json};
 
 use crate::app_state::AppState;
@@ -83,26 +85,9 @@ pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<App
             return Ok(answer);
         }
         let (named, _) = library.named_scenario(Arc::clone(&name)).await?;
-        site.start_run(&relayed, start_of(&name, named.saved, keys.clone())?).await
+        site.start_run(&relayed, start_of(&name, named.saved, keys.clone()).map_err(Failure::bad_request)?).await
     };
     site.at_leader(&relayed, WEB_START_WAIT, local).await
-}
-
-/// The start of a named scenario, with these keys in place of the saved ones.
-fn start_of(name: &Arc<str>, saved: SavedScenario, keys: Map<String, Value>) -> Result<StartRun, Failure> {
-    let mut merged = saved_load(&saved);
-    merged.extend(keys);
-    let start: StartRun =
-        serde_json::from_value(merged.into()).map_err(|error| Failure::bad_request(error.to_string()))?;
-    // Another text is another test, and stays out of the scenario's trend.
-    let is_edited = start.text.as_deref().is_some_and(|text| *text != *saved.bundle.text);
-    let scenario = if is_edited { format!("{name} (edited)").into() } else { Arc::clone(name) };
-    let basis = StartBasis { source: Source::Named(Arc::clone(name)), scenario: Some(scenario), needs_host: false };
-    Ok(StartRun { bundle: Some(saved.bundle), basis, ..start })
-}
-
-fn saved_load(saved: &SavedScenario) -> Map<String, Value> {
-    serde_json::from_str(&saved.params).unwrap_or_default()
 }
 
 /// The current version of a named scenario; `None` if there is no such scenario.

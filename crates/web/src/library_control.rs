@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 use akrida_api::StartRun;
 use akrida_api::scenarios::{ScenarioListed, Trend};
+use akrida_api::schedules::ScheduleListed;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_state::audit::Author;
 use akrida_state::library::{LibraryChange, NamedScenario};
 use akrida_state::ownership::Owner;
 use akrida_state::request::RequestKey;
+use akrida_state::schedules::ScheduleChange;
 use bytes::Bytes;
 
 use crate::cluster_handle::Answering;
@@ -37,7 +40,14 @@ pub trait LibraryControl: Send + Sync {
     fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>>;
 
     /// The ended runs of a scenario.
-    fn trend(&self, scenario: String) -> Answering<'_, Trend>;
+    /// Of several with that file name, it is that of `run`, or else of the caller's last run, or else of the last one.
+    fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend>;
+
+    /// The schedules, sorted by name.
+    fn schedules(&self) -> Answering<'_, Vec<ScheduleListed>>;
+
+    /// Changes a schedule.
+    fn change_schedule(&self, name: Arc<str>, change: ScheduleChange, key: Option<RequestKey>) -> Answering<'_, ()>;
 
     /// A chunk, from this master's disk or another's; `None` if no master that answers has it.
     fn read_chunk(&self, chunk: ChunkHash) -> Answering<'_, Option<Bytes>>;

@@ -1,4 +1,4 @@
-//! Repeats past runs, pins them as baselines, and serves their trend.
+//! Repeats and deletes past runs, pins them as baselines, and serves their trend.
 
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload, Query};
@@ -52,18 +52,28 @@ pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<Strin
 
 /// Makes a run the baseline of its scenario.
 pub(super) async fn pin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
-    set_baseline(&request, payload, &id, &site, true).await
+    change(&request, payload, &id, &site, |run| LibraryChange::SetBaseline { run, is_baseline: true }).await
 }
 
 /// Makes a baseline an ordinary run.
 pub(super) async fn unpin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
-    set_baseline(&request, payload, &id, &site, false).await
+    change(&request, payload, &id, &site, |run| LibraryChange::SetBaseline { run, is_baseline: false }).await
 }
 
-async fn set_baseline(request: &HttpRequest, payload: Payload, id: &str, site: &AppState, is_baseline: bool) -> Answer {
+pub(super) async fn delete(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+    change(&request, payload, &id, &site, |run| LibraryChange::DeleteRun { run }).await
+}
+
+async fn change(
+    request: &HttpRequest,
+    payload: Payload,
+    id: &str,
+    site: &AppState,
+    change: fn(RunId) -> LibraryChange,
+) -> Answer {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    let changed = site.change_library(&relayed, &LibraryChange::SetBaseline { run, is_baseline }).await;
+    let changed = site.change_library(&relayed, &change(run)).await;
     changed.map_err(|failure| if failure.is("no_such_run") { Failure::no_such_run() } else { failure })
 }
 
@@ -71,14 +81,17 @@ async fn set_baseline(request: &HttpRequest, payload: Payload, id: &str, site: &
 #[derive(Debug, Deserialize)]
 pub(super) struct TrendQuery {
     scenario: String,
+    run: Option<String>,
 }
 
 /// The ended runs of one scenario.
 pub(super) async fn trend(request: HttpRequest, query: Query<TrendQuery>, site: Data<AppState>) -> Answer {
     let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+    let invalid = || Failure::bad_request("invalid run: expected an id");
+    let run = query.run.as_deref().map(|id| run_id(id).ok_or_else(invalid)).transpose()?;
     let local = async || {
         site.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(library.trend(query.scenario.clone()).await?))
+        Ok(HttpResponse::Ok().json(library.trend(query.scenario.clone(), run, relayed.caller.author("")).await?))
     };
     site.at_leader(&relayed, WEB_HOLD, local).await
 }

@@ -7,15 +7,15 @@ use actix_web::web::{self, QueryConfig, ServiceConfig, resource as at};
 use actix_web::{HttpResponse, Resource, Route};
 
 use crate::failure::Failure;
+use crate::schedules;
 use crate::security::{login, tokens};
 #[cfg(feature = "ui")]
 use crate::ui;
-use crate::{library, past_runs};
 use akrida_api::{openapi, paths};
 
 use crate::{
-    audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, locust,
-    metrics, queue, runs, scenario,
+    audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, library,
+    locust, metrics, past_runs, queue, runs, scenario,
 };
 
 /// Registers every path. With a front end of its own the web pages are not served.
@@ -102,6 +102,11 @@ fn of_library(config: &mut ServiceConfig) {
         .service(at(paths::RUN_AGAIN).route(web::post().to(past_runs::again)))
         .service(at(paths::RUN_PIN).route(web::post().to(past_runs::pin)))
         .service(at(paths::RUN_UNPIN).route(web::post().to(past_runs::unpin)))
+        .service(at(paths::RUN_DELETE).route(web::post().to(past_runs::delete)))
+        .service(at(paths::SCHEDULES).route(web::get().to(schedules::list)).route(web::post().to(schedules::add)))
+        .service(at(paths::SCHEDULES_PAUSE).route(web::post().to(schedules::pause)))
+        .service(at(paths::SCHEDULES_RESUME).route(web::post().to(schedules::resume)))
+        .service(at(paths::SCHEDULES_DELETE).route(web::post().to(schedules::delete)))
         .service(at(paths::TREND).route(web::get().to(past_runs::trend)));
 }
 

@@ -81,7 +81,7 @@ impl AppState {
     }
 
     /// The specification of a run. A scenario with its data takes long to read, hence another thread does it.
-    async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, LeaderFailure> {
+    pub(super) async fn spec(&self, relayed: &Relayed, mut start: StartRun) -> Result<RunSpec, LeaderFailure> {
         if start.bundle.is_none() {
             start.bundle = self.cluster().scenario().await?;
             start.basis.source = Source::Masters;

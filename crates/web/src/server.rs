@@ -88,11 +88,11 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
         return Ok((https::listen(listener, app, &https, connections)?, address));
     }
     let server = HttpServer::new(app)
-        .on_connect(move |_, data| connections.count(data))
+        .on_connect(move |stream, data| connections.count(stream.downcast_ref(), data))
         .workers(limits::WEB_THREADS)
         .max_connections(limits::WEB_CONNECTIONS_MAX)
         .keep_alive(limits::WEB_KEEP_ALIVE)
-        .client_request_timeout(WEB_HEAD_WAIT)
+        .client_request_timeout(2 * WEB_HEAD_WAIT)
         .shutdown_timeout(limits::WEB_STOP_GRACE.as_secs())
         .disable_signals()
         .listen(listener)?;

@@ -357,6 +357,8 @@ pub enum FromWorker {
         /// One line.
         text: Arc<str>,
     },
+    /// No leader answers the worker. Sent to every master, and repeated while that lasts.
+    NoLeader,
     /// [`Self::Delta`] as [`Self::from_body`] reads it; the same bytes on the wire.
     #[serde(skip)]
     PackedDelta(PackedDelta),
@@ -418,6 +420,6 @@ impl FromWorker {
     /// Whether a master of this protocol can read it.
     #[must_use]
     pub fn is_in_protocol(&self, protocol: u8) -> bool {
-        protocol >= 6 || !matches!(self, Self::ExchangeRows { .. })
+        protocol >= 6 || !matches!(self, Self::ExchangeRows { .. } | Self::NoLeader)
     }
 }

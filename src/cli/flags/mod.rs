@@ -15,11 +15,11 @@ use std::path::PathBuf;
 use clap::builder::Resettable;
 use clap::{Arg, ArgAction, CommandFactory};
 
-use super::TargetArgs;
 use super::cluster_args::{ClusterCommand, ClusterRunArgs, MastersArgs, RunsCommand};
 use super::drill_args::DrillArgs;
 use super::import_args::ImportArgs;
 use super::scenario_args::ScenariosCommand;
+use super::{SchedulesCommand, TargetArgs};
 
 /// The flags of a run, by topic.
 #[derive(clap::Args, Clone, Debug)]
@@ -91,6 +91,13 @@ pub(crate) enum Subcommand {
         masters: MastersArgs,
         #[command(subcommand)]
         command: ScenariosCommand,
+    },
+    /// Add, list, pause, resume or delete schedules of named scenarios
+    Schedules {
+        #[command(flatten)]
+        masters: MastersArgs,
+        #[command(subcommand)]
+        command: SchedulesCommand,
     },
     /// Show the status of a cluster, or change its masters
     Cluster {

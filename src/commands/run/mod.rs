@@ -79,7 +79,10 @@ async fn detach(
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
     if options.outputs != akrida_kind::options::Outputs::default() {
-        tracing::warn!("report options and --otlp have no effect with --detach: 'akrida runs export' writes reports");
+        tracing::warn!(
+            "report options and --otlp have no effect with --detach: 'akrida runs export' writes reports, and \
+             masters with --otlp export the metrics"
+        );
     }
     let mut signals = Signals::listen()?;
     if let Some(exit) = without_workers(client, start, options, &mut signals).await {

@@ -1,8 +1,9 @@
-//! The operations on named scenarios, repeats, trends and baselines.
+//! The operations on named scenarios, schedules, repeats, trends and baselines.
 
 use super::of_core::bytes;
 use super::writer::Writer;
 use crate::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartScenario, Trend};
+use crate::schedules::{AddSchedule, ScheduleListed, ScheduleName};
 use crate::{BYTES, Done, Started, paths};
 
 pub(super) fn write(api: &mut Writer) {
@@ -27,8 +28,22 @@ pub(super) fn write(api: &mut Writer) {
         .gives::<Started>(201);
     api.post("pinRun", paths::RUN_PIN, "Makes a run the baseline of its scenario.").gives::<Done>(200);
     api.post("unpinRun", paths::RUN_UNPIN, "Makes a baseline an ordinary run.").gives::<Done>(200);
+    api.post("deleteRun", paths::RUN_DELETE, "Deletes a run that has ended, with its samples.").gives::<Done>(200);
+    api.get("listSchedules", paths::SCHEDULES, "Lists the schedules.").fails(&[409]).lists::<ScheduleListed>();
+    api.post("addSchedule", paths::SCHEDULES, "Adds a schedule.")
+        .takes::<AddSchedule>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    for (id, path, summary) in [
+        ("pauseSchedule", paths::SCHEDULES_PAUSE, "Pauses a schedule."),
+        ("resumeSchedule", paths::SCHEDULES_RESUME, "Resumes a schedule."),
+        ("deleteSchedule", paths::SCHEDULES_DELETE, "Deletes a schedule; its runs stay."),
+    ] {
+        api.post(id, path, summary).takes::<ScheduleName>().fails(&[404]).gives::<Done>(200);
+    }
     api.get("getTrend", paths::TREND, "The ended runs of one scenario, the oldest first.")
         .asked::<String>("scenario", "The `scenario` of these runs.")
+        .asked::<String>("run", "A run of it, where several owners use that file name.")
         .fails(&[400, 409])
         .gives::<Trend>(200);
     api.get("getChunk", paths::CHUNK, "Downloads a chunk of a data file, for a backup.").fails(&[400, 409]).gives_as(

@@ -22,7 +22,11 @@ impl Coordinator {
         self.forget_strangers(at);
         self.runs.retain(|run, _| at.state.open_run(*run).is_some());
         let sweeps = self.begin_sweep(at);
-        let mut outputs = if sweeps { self.give_up_the_silent(at) } else { Vec::new() };
+        let mut outputs = Vec::new();
+        if sweeps {
+            outputs.extend(self.give_up_the_silent(at));
+            outputs.extend(self.update_availability(at));
+        }
         for run in at.state.open_runs() {
             outputs.extend(self.tick_run(run, sweeps, at));
         }
@@ -215,7 +219,7 @@ impl Coordinator {
 
     fn even_out(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let balanced_us = self.control(run.id(), at).balanced_us;
-        let is_due = is_over(balanced_us, self.settings.rebalance_every, at) || at.state.hangs_on_one_worker(run);
+        let is_due = is_over(balanced_us, self.settings.rebalance_every, at) || at.state.needs_spare(run);
         if run.phase() != RunPhase::Active || !is_due {
             return Vec::new();
         }

@@ -2,7 +2,7 @@
 
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_state::Effect;
-use akrida_state::run::{Run, RunPhase};
+use akrida_state::run::Run;
 use akrida_wire::ToWorker;
 
 use super::plan_clock::PlanClock;
@@ -48,9 +48,11 @@ impl Coordinator {
 
     fn begin_run(&mut self, id: RunId, positions: &[usize], at: At<'_>) -> Vec<Output> {
         let Some(run) = at.run(id) else { return Vec::new() };
-        if run.phase() == RunPhase::Preparing {
+        if positions.first() == Some(&0) {
             self.runs.insert(id, RunControl::new(self.led_us, at.now));
         }
+        // A spare has as long to get ready as the others had.
+        self.control(id, at).preparing_since_us = at.now.mono_us;
         let place = |position: &usize| run.participants().get(*position).map(|known| (*position, &known.worker));
         let places: Vec<(usize, &WorkerId)> = positions.iter().filter_map(place).collect();
         places.into_iter().flat_map(|(position, worker)| self.begin(worker, run, position, at)).collect()

@@ -228,6 +228,11 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
 /// A worker of 0.2.0 does not tell its processes, and assumes that all workers have equally many.
 fn number_processes(participants: &[Participant], position: usize) -> Option<ProcessNumbers> {
     let own = participants.get(position)?.processes?;
-    let count = |some: &[Participant]| some.iter().map(|one| one.processes.unwrap_or(own) as usize).sum();
-    Some(ProcessNumbers { first: count(&participants[..position]), total: count(participants) })
+    // A spare takes over the numbers of a worker of its own size, so that none is missing.
+    let inherits = |one: &Participant| one.replaces.filter(|at| participants[*at].processes == one.processes);
+    let original = std::iter::successors(Some(position), |at| inherits(&participants[*at])).last()?;
+    let count = |some: &[Participant]| {
+        some.iter().filter(|one| inherits(one).is_none()).map(|one| one.processes.unwrap_or(own) as usize).sum()
+    };
+    Some(ProcessNumbers { first: count(&participants[..original]), total: count(participants) })
 }

@@ -3,6 +3,7 @@
 //! All that must survive is in the replicated state; what a leader keeps beside it can be had again. Messages and
 //! proposals may be lost: whatever is due is derived from the state and said again until it is confirmed.
 
+mod availability;
 mod batch;
 mod deltas;
 mod denial;
@@ -379,7 +380,13 @@ impl Coordinator {
                 self.forget_deltas_of(worker);
                 self.sessions.entry(worker.clone()).and_modify(Session::leave);
             }
-            (Command::StartQueued { .. } | Command::Dequeue { .. } | Command::Hook { .. }, Ok(_)) => {
+            (
+                Command::SetAvailability(_)
+                | Command::StartQueued { .. }
+                | Command::Dequeue { .. }
+                | Command::Hook { .. },
+                Ok(_),
+            ) => {
                 self.queue.checked_us = None;
             }
             _ => {}

@@ -1,5 +1,6 @@
 //! Turns the orders of operators into commands.
 
+use akrida_model::layout::Versioned;
 use akrida_state::command::{Command, Refusal, RunSpec, StopReason};
 use akrida_state::queue::DequeueReason;
 use akrida_state::run::{Run, RunPhase};
@@ -25,6 +26,7 @@ impl Coordinator {
         let at = At { now, state };
         let command = match order {
             OperatorCommand::Start(run, mut spec) => {
+                spec.distribution.downgrade(state.cluster_version());
                 may_start(&spec, at)?;
 
                 if state.cluster_version() < cluster_version::RELEASE_0_3 {
@@ -94,7 +96,7 @@ impl Coordinator {
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
     let tags = &spec.distribution.select_tags;
     match (at.state.check_start(spec), at.state.select_workers(&[]).count() as u64) {
-        (Err(Refusal::NoWorkers), connected @ 1..) => {
+        (Err(Refusal::NoWorkers), connected @ 1..) if !tags.is_empty() => {
             Err(Refusal::NoWorkerHasTags { tags: tags.join(", "), connected })
         }
         (checked, _) => checked,

@@ -79,7 +79,7 @@ impl Coordinator {
         let mut outputs = Vec::new();
         for (entry, obstacle) in at.state.queue_with_obstacles() {
             let timers = self.queue.timers(entry, at);
-            if obstacle.as_ref().is_none_or(Refusal::is_busy) {
+            if entry.is_on_demand || obstacle.as_ref().is_none_or(Refusal::is_busy) {
                 timers.feasible_us = at.now.mono_us;
             }
             if let Some(reason) = timers.expiry(entry, self.led_us, at) {

@@ -9,6 +9,7 @@
 
 mod orders;
 mod proposals;
+mod reach;
 mod reads;
 #[cfg(test)]
 mod tests;
@@ -64,6 +65,7 @@ pub struct Master<A> {
     unconfirmed: PendingConfirmations,
 
     actions: Vec<Action<A>>,
+    cut_off: reach::CutOffWorkers,
 }
 
 /// What this master is in the group.
@@ -126,6 +128,7 @@ impl<A> Master<A> {
             unconfirmed: PendingConfirmations::default(),
 
             actions: Vec::new(),
+            cut_off: reach::CutOffWorkers::default(),
         }
     }
 
@@ -233,6 +236,7 @@ impl<A> Master<A> {
     /// This master does not lead.
     pub fn follow(&mut self, term: u64, leader: Option<RaftId>) {
         self.role = Role::Follows { term, leader };
+        self.cut_off = reach::CutOffWorkers::default();
         for waiting in self.proposals.take_all() {
             self.answer(waiting.asker, Err(CommandError::Unknown));
         }
@@ -266,6 +270,7 @@ impl<A> Master<A> {
         }
         let overdue = self.reads.take_overdue(now.mono_us);
         self.end_reads(overdue, &Err(CommandError::Unknown), now);
+        self.cut_off.expire(now);
         self.step(Input::Tick, now);
         self.retry_held(now);
         self.ask_for_proof(now);
@@ -275,6 +280,7 @@ impl<A> Master<A> {
     pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
         let waits = self.gives_leases() && matches!(message, FromWorker::Hello(_));
         match &mut self.role {
+            _ if matches!(message, FromWorker::NoLeader) => self.cut_off.note(worker, now),
             Role::Leads { core, .. } if waits => {
                 core.hears_of(&worker, incarnation, &message, now, &self.state);
                 self.unconfirmed.keep_hello(worker, incarnation, message, now);

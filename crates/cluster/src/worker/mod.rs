@@ -147,6 +147,18 @@ impl WorkerCore {
         self.session.is_welcomed()
     }
 
+    /// Whether all masters are to be told [`FromWorker::NoLeader`].
+    #[must_use]
+    pub fn lacks_leader(&self, now_us: u64) -> bool {
+        self.session.is_unanswered(now_us)
+    }
+
+    /// Whether it has neither a run nor a hook.
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.run.is_none() && self.hooks.is_idle()
+    }
+
     /// The run that it is in or prepares.
     #[must_use]
     pub fn run(&self) -> Option<RunId> {
@@ -204,6 +216,8 @@ impl WorkerCore {
             }
             Input::MayStart(may_start) => {
                 self.may_start = may_start;
+                // The leader must know before it places the next run.
+                self.session.hasten_heartbeat(self.now_us);
                 self.run.iter_mut().for_each(|run| run.let_start(may_start));
                 Vec::new()
             }
@@ -390,7 +404,7 @@ impl WorkerCore {
         match &self.stay {
             Stay::Retiring { until_us } => {
                 let is_late = self.now_us >= *until_us;
-                let is_done = self.run.is_none() && self.hooks.is_idle();
+                let is_done = self.is_idle();
                 if !is_done && !is_late {
                     return Vec::new();
                 }

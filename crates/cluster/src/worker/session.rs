@@ -137,6 +137,11 @@ impl Session {
         due
     }
 
+    pub(super) fn is_unanswered(&self, now_us: u64) -> bool {
+        let overdue_us = self.heartbeat_every_us + limits::HEARTBEAT_GRACE.as_micros() as u64;
+        self.stage == Stage::Absent || now_us.saturating_sub(self.answered_us) > overdue_us
+    }
+
     /// When the next of these is due.
     pub(super) fn next_us(&self) -> Option<u64> {
         match self.stage {

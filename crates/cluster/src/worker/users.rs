@@ -144,7 +144,9 @@ impl Users {
             self.reached = wanted;
             return None;
         }
+        let wanted = own.clone().nth(limits::USERS_STARTED_PER_TICK_MAX).unwrap_or(wanted);
         let starts: Vec<_> = own
+            .take(limits::USERS_STARTED_PER_TICK_MAX)
             .filter_map(|index| {
                 let class = self.classes.class_of(index)?;
                 Some(UserStart { index, class, intended_start_us: plan.intended_start_us(index, now_us) })
@@ -170,7 +172,7 @@ impl Users {
         }
         let (rate, slots) = (plan.rate_at(now_us), self.slots.len());
         let mut pace = self.pace.unwrap_or(SpawnSchedule { since_us: now_us, rate, slots, started: 0 });
-        let due = pace.due_by(now_us).min(limits::USERS_CHANGED_PER_TICK_MAX);
+        let due = pace.due_by(now_us).min(limits::USERS_STARTED_PER_TICK_MAX as u64);
         let mut starts = Vec::new();
         for _ in 0..due {
             let Some(index) = self.missing.pop_first() else { break };

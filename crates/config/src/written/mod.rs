@@ -166,6 +166,8 @@ pub struct WorkerFile {
     pub trust: WrittenTrust,
     /// `worker.drills.supervised`.
     pub is_supervised: Option<bool>,
+    /// `worker.drain_on_shutdown`.
+    pub drains_on_shutdown: Option<bool>,
 }
 
 /// What masters and workers know each other by.

@@ -19,8 +19,9 @@ const ATTEMPTS_MAX: u32 = 50;
 const DEFAULT_ATTEMPTS: u32 = 8;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(15);
 
-const EVENTS: [WebhookEvent; 2] = [WebhookEvent::RunEnded, WebhookEvent::ThresholdMissed];
-const EVENT_NAMES: &str = "`run.ended` or `threshold.missed`";
+const EVENTS: [WebhookEvent; 4] =
+    [WebhookEvent::RunEnded, WebhookEvent::ThresholdMissed, WebhookEvent::RunNotStarted, WebhookEvent::ScheduleMissed];
+const EVENT_NAMES: &str = "`run.ended`, `run.not_started`, `schedule.missed` or `threshold.missed`";
 
 pub(super) fn decode(reader: &mut Reader<'_>, master: &Object<'_>) -> Vec<WebhookConfig> {
     let Some(cursor) = master.get("webhooks") else { return Vec::new() };

@@ -31,6 +31,7 @@ pub(super) fn decode(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> WorkerFile
         worker.connection_pool_size = reader.whole_u32(&performance, "connection_pool_size", 1, 65_535);
         worker.dns_cache_size = reader.whole_u32(&performance, "dns_cache_size", 1, 10_000_000);
     }
+    worker.drains_on_shutdown = reader.switch(&object, "drain_on_shutdown");
     worker.data_dir = reader.written_path(&object, "data_dir");
     worker.monitoring = reader.monitoring(&object, &keys::WORKER_MONITORING);
     worker.logging = reader.logging(&object, &keys::WORKER_LOGGING);

@@ -24,6 +24,7 @@ use akrida_kind::Test;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
+use akrida_push::otlp::{Exporter, Otlp};
 use akrida_report::live::LogLines;
 use akrida_storage::status::Phase;
 use akrida_storage::store::{Identity, LogStore};
@@ -138,7 +139,7 @@ struct Master {
 impl Master {
     async fn start(role: &MasterRole, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
         check_front_end(&role.config)?;
-        let webhooks = Webhooks::load(&role.config.webhooks)?;
+        let (webhooks, otlp) = (Webhooks::load(&role.config.webhooks)?, otlp_of_detached_runs(role)?);
         let (home, store) = Placement::open(role)?;
         let (config, chunks) = (&home.config, home.files()?);
         let ports = Ports::open(config, role.optional.web_port)?;
@@ -173,21 +174,14 @@ impl Master {
         let (others, rejected_peers, places) = (peers.clone(), links.rejected_peers(), links.places());
         let peer_status =
             PeerStatus { own: own.subscribe(), peers: others, rejected_peers, places, partition_switch, hosts };
-        let control = Control::new(
-            config,
-            coordinator,
-            raft.clone(),
-            published.clone(),
-            peer_status,
-            files,
-            part.brings().cloned(),
-        );
+        let control =
+            Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
         control.await_own_worker(part.runs_users());
-        let control = Arc::new(control);
-        let reconciler = Reconciler::start(Arc::clone(&control), own);
+        let control = Arc::new(control.with_https(https.clone()));
+        let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp);
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
         let webhooks = webhooks.start(Arc::clone(&control));
-        let watching = Watching::start(config, https.clone(), Arc::clone(&control), published);
+        let watching = Watching::start(config, Arc::clone(&control));
         let setup = WebSetup { https, ..web_setup(config, &control, watching.watched(), part) };
         let web = akrida_web::start(ports.web, setup).context(TransientError::new("the web port cannot be used"))?;
         let monitoring = monitoring::start(&config.node.name, &config.monitoring, watching.watched())?;
@@ -315,6 +309,15 @@ fn attachments(coordinator: &Addr<CoordinatorActor>) -> Attachments {
         detach: coordinator.clone().recipient(),
         uplink: coordinator.clone().recipient(),
     }
+}
+
+/// On one machine, every run is exported with the other outputs.
+fn otlp_of_detached_runs(role: &MasterRole) -> anyhow::Result<Otlp> {
+    let otlp = if role.runs_users { Otlp::Off } else { role.options.outputs.otlp.clone() };
+    // A wrong setting must show now, and not at night.
+    Exporter::start(&otlp)?;
+    otlp.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
+    Ok(otlp)
 }
 
 fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Watched>, part: &RunMode) -> WebSetup {

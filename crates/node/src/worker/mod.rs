@@ -6,11 +6,12 @@ mod watched;
 pub(crate) mod within_master;
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use actix::{Actor, Addr, Arbiter};
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_actors::engine::{Compile, EngineOptions, Prepared, RowOrigin};
-use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
+use akrida_actors::worker::{AwaitEnd, Drain, Inspect, Retire, WorkerActor, WorkerEnd};
 use akrida_cluster::exit::Exit;
 use akrida_cluster::limits;
 use akrida_config::WorkerConfig;
@@ -29,9 +30,10 @@ use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use anyhow::{Context, anyhow};
 use tokio::runtime::Handle;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use self::files::WorkerFiles;
+use crate::limits::DRAIN_IDLE_MAX;
 use crate::role::WorkerRole;
 use crate::{hangup, link_security, node_start};
 
@@ -55,8 +57,8 @@ pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
         let end = tokio::select! {
             end = &mut worker_end => end.context("the worker has stopped")?,
             end = reconnect_budget::give_up(&links, &worker, role.config.max_reconnect_attempts) => end,
-            () = signals.next() => {
-                tracing::info!("shutting down gracefully once the last samples are acknowledged; a second signal exits \
+            () = await_shutdown(&mut signals, &worker, role.config.drains_on_shutdown) => {
+tracing::info!("shutting down gracefully once the last samples are acknowledged; a second signal exits \
                      immediately");
                 worker.do_send(Retire);
                 tokio::select! {
@@ -74,6 +76,29 @@ pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
         tracing::info!("this worker has shut down");
         Ok(exit)
     })
+}
+
+/// Returns when the worker is to retire. One that drains is usually retired by the leader before.
+async fn await_shutdown(signals: &mut Signals, worker: &Addr<WorkerActor>, drains: bool) {
+    signals.next().await;
+    if !drains {
+        return;
+    }
+    tracing::info!("shutting down after the present run; a second signal leaves that run");
+    worker.do_send(Drain);
+    let unused = async {
+        let mut busy_at = Instant::now();
+        while busy_at.elapsed() < DRAIN_IDLE_MAX {
+            sleep(Duration::from_secs(1)).await;
+            if worker.send(Inspect).await.is_ok_and(|sight| !sight.is_idle) {
+                busy_at = Instant::now();
+            }
+        }
+    };
+    tokio::select! {
+        () = unused => {}
+        () = signals.next() => {}
+    }
 }
 
 fn exit_of(end: &WorkerEnd) -> Exit {
@@ -125,24 +150,22 @@ pub fn profile(source: &dyn UserSource, role: &WorkerRole) -> WorkerProfile {
         version: env!("CARGO_PKG_VERSION").into(),
         is_supervised: supervisor::is_there(config.is_supervised),
         processes: source.count_processes(options),
+        cpu_limit_millis: Some(config.cpu_millis),
+        support: Some(Box::new(source.describe_support(options))),
     }
 }
 
 /// Every run brings its scenario; how users connect is this worker's matter.
 fn engine(source: Arc<dyn UserSource>, role: &WorkerRole, files: WorkerFiles) -> anyhow::Result<EngineOptions> {
     let (options, kept) = (role.options.clone(), kept(role.config.performance));
-    // Users cannot take more processors than there are threads for them.
-    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let allowed = Some(role.config.cpu_millis.div_ceil(1_000).max(1) as usize).filter(|allowed| *allowed < cores);
-    let asked = role.options.processes.get();
-    let arbiters = allowed.map_or(asked, |allowed| asked.min(allowed));
+
     let (natives, files) = (source.natives(), Arc::new(files));
     Ok(EngineOptions {
         scenario: None,
         external_runner: None,
         natives,
         http: HttpOptions::default(),
-        arbiters,
+        arbiters: role.options.processes.get(),
         compile: Some(Compile(Arc::new(move |bundle| {
             let prepared = prepare(&*source, (bundle, &files.reader()), &options, kept, None);
             files.tidy(bundle);

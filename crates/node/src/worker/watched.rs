@@ -44,6 +44,7 @@ impl Drop for Watching {
 pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow::Result<Watching> {
     let watched = WatchedWorker {
         users_max: config.max_users,
+        cpu_limit_millis: config.cpu_millis,
         kept_max: super::kept(config.performance),
         certificate_expires_unix_s: links_expire_unix_s(config.tls.as_ref()),
         worker,
@@ -81,6 +82,7 @@ fn note_run(last: &mut Option<RunId>, now: Option<RunId>) {
 
 struct WatchedWorker {
     users_max: Option<u64>,
+    cpu_limit_millis: u32,
     kept_max: KeptMax,
     certificate_expires_unix_s: Option<i64>,
     worker: Addr<WorkerActor>,
@@ -102,7 +104,8 @@ impl WatchedWorker {
             limit: Limit { says: "runs {} users", unit: "", name: "max_users", beyond, most: most as f64 },
             used: sight.vitals.users as f64,
         });
-        memory.into_iter().chain(users).chain(kept(self.kept_max, &HttpCounts::now())).collect()
+        let cpu = Use::above_cpu_limit(sight.vitals.cpu_millis, self.cpu_limit_millis);
+        memory.into_iter().chain(users).chain(cpu).chain(kept(self.kept_max, &HttpCounts::now())).collect()
     }
 }
 

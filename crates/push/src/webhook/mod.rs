@@ -7,6 +7,7 @@ mod retry;
 use akrida_config::webhook::{WebhookConfig, WebhookFormat};
 use akrida_model::receiver::{parse_signing_key, parse_url};
 use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::unstarted::UnstartedRun;
 use akrida_state::view::RunView;
 use akrida_state::webhooks::{AttemptOutcome, Delivery};
 use akrida_tls::client::TlsOptions;
@@ -34,6 +35,15 @@ pub struct Attempt {
     pub retry_at: Option<Instant>,
 }
 
+/// What a delivery is about.
+#[derive(Debug)]
+pub enum Subject {
+    /// A run.
+    Run(Box<RunView>),
+    /// One that did not start.
+    Unstarted(UnstartedRun),
+}
+
 impl Webhook {
     /// Reads its certificates.
     ///
@@ -53,14 +63,16 @@ impl Webhook {
     }
 
     /// Sends the event once, and logs the result. Needs an actix runtime.
-    pub async fn attempt(&self, delivery: &Delivery, view: RunView) -> Attempt {
+    pub async fn attempt(&self, delivery: &Delivery, subject: Subject) -> Attempt {
         let event = delivery.subscription.event;
-        if !payload::has_occurred(event, &view) {
-            return Attempt { outcome: AttemptOutcome::Skipped, retry_at: None };
-        }
-        let body = match self.config.format {
-            WebhookFormat::Json => payload::json(event, &view),
-            WebhookFormat::Slack => payload::slack(event, &view),
+        let body = match (&subject, self.config.format) {
+            (Subject::Run(view), _) if !payload::has_occurred(event, view) => {
+                return Attempt { outcome: AttemptOutcome::Skipped, retry_at: None };
+            }
+            (Subject::Run(view), WebhookFormat::Json) => payload::json(event, view),
+            (Subject::Run(view), WebhookFormat::Slack) => payload::slack(event, view),
+            (Subject::Unstarted(run), WebhookFormat::Json) => payload::unstarted_json(run),
+            (Subject::Unstarted(run), WebhookFormat::Slack) => payload::unstarted_slack(run),
         };
         let (body, id) = (body.to_string(), payload::id(event, delivery.run));
         let timestamp = (now_unix_ms() / 1_000).to_string();

@@ -6,6 +6,8 @@ use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_report::numbers::grouped;
 use akrida_report::{summary, utc};
+use akrida_state::ownership::Owner;
+use akrida_state::unstarted::UnstartedRun;
 use akrida_state::view::{RunView, Status};
 use akrida_state::webhooks::WebhookEvent;
 use serde_json::{Value, json};
@@ -63,8 +65,8 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
     let (run, total) = (&view.run, &view.total);
     let result = match event {
         WebhookEvent::ThresholdMissed => "missed a threshold",
-        WebhookEvent::RunEnded if has_passed(event, view) => "passed",
-        WebhookEvent::RunEnded => "failed",
+        _ if has_passed(event, view) => "passed",
+        _ => "failed",
     };
     let profile = run.profile.as_deref().map(|profile| format!(" ({profile})")).unwrap_or_default();
     let owner = run.origin.owner.as_deref().map(|owner| format!(" by {owner}"));
@@ -78,6 +80,21 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
     lines.extend(failure(view).filter(|_| event == WebhookEvent::RunEnded));
     lines.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {warning}")));
     lines.extend(missed(view).take(SLACK_THRESHOLDS_MAX).map(|result| format!("• {result}")));
+    slack_message(&lines)
+}
+
+pub(super) fn unstarted_json(run: &UnstartedRun) -> Value {
+    let about = json!({ "id": run.id.to_string(), "scenario": run.scenario, "owner": run.owner.as_ref().map(Owner::to_string) });
+    let data = json!({ "passed": false, "reason": run.reason, "missed": [], "run": about, "schedule": run.schedule });
+    json!({ "type": run.event().as_str(), "timestamp": utc::to_seconds(run.unix_ms), "data": data })
+}
+
+pub(super) fn unstarted_slack(run: &UnstartedRun) -> Value {
+    let subject = run.schedule.as_ref().map_or_else(|| format!("Run {}", run.id), |name| format!("Schedule {name}"));
+    slack_message(&[format!("Load test did not start: {}", run.scenario), format!("{subject}: {}", run.reason)])
+}
+
+fn slack_message(lines: &[String]) -> Value {
     let text = lines.iter().map(|line| escape_for_slack(line)).collect::<Vec<_>>().join("\n");
     json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false })
 }

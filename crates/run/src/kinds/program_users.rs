@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use akrida_kind::bundle_file::{Files, Packed, ReadLarge, file_in, read_data};
 use akrida_kind::options::RunOptions;
+use akrida_kind::requirements::{PROGRAM, SCENARIO, describe_worker};
 use akrida_kind::{Test, TestKind, UserSource, Users, WorkerRun};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::hooks::{Hook, HookPlan};
@@ -15,6 +16,7 @@ use akrida_scenario::model::Scenario;
 use akrida_scenario::native::{self, NativeClass, Settings};
 use akrida_scenario::select::select;
 use akrida_scenario::{Format, ReadFile, Source};
+use akrida_state::requirements::Support;
 use akrida_users::native::registry::NativeUsers;
 use akrida_users::session::functions;
 use anyhow::{Context, anyhow, bail, ensure};
@@ -69,6 +71,10 @@ impl Test for ProgramUsers {
 }
 
 impl UserSource for ProgramUsers {
+    fn describe_support(&self, options: &RunOptions) -> Support {
+        describe_worker(&[PROGRAM, SCENARIO], options)
+    }
+
     fn natives(&self) -> Arc<NativeUsers> {
         Arc::clone(&self.natives)
     }

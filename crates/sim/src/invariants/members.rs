@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use akrida_model::ids::RaftId;
+use akrida_replica::change::MemberChange;
 use akrida_replica::status::ReplicaStatus;
 
 use super::Invariant;
@@ -41,4 +42,18 @@ pub(crate) fn check_voters(
 
 fn is_voter(status: &ReplicaStatus, id: RaftId) -> bool {
     status.members.iter().any(|member| member.id == id && member.is_voter)
+}
+
+/// Y: a change that was accepted leaves a majority that is not down.
+pub(crate) fn check_quorum(
+    status: &ReplicaStatus,
+    change: &MemberChange,
+    is_down: impl Fn(RaftId) -> bool,
+) -> Result<(), (Invariant, String)> {
+    let staying = status.members.iter().filter(|member| member.is_voter && !change.remove.contains(&member.id));
+    let (down, up): (Vec<_>, Vec<_>) = staying.map(|member| member.id).partition(|id| is_down(*id));
+    if up.len() + change.add.len() > down.len() {
+        return Ok(());
+    }
+    Err((Invariant::Y, format!("{change:?} is accepted while {down:?} are down")))
 }

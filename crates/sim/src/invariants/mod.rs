@@ -12,6 +12,7 @@ pub(crate) mod ledger;
 pub(crate) mod load;
 pub(crate) mod log;
 pub(crate) mod members;
+pub(crate) mod occurrences;
 pub(crate) mod rows;
 pub(crate) mod series;
 pub(crate) mod sharing;
@@ -29,6 +30,7 @@ use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
+use akrida_state::schedules::ScheduleChange;
 use akrida_wire::ToWorker;
 use arrivals::ArrivalWatch;
 use autostart::AutostartWatch;
@@ -96,6 +98,12 @@ pub enum Invariant {
     U,
     /// A queued run starts once and in its turn, unless it is cancelled or expires.
     V,
+    /// A queued run for which fitting workers are free starts.
+    W,
+    /// An occurrence of a schedule starts at most once, and is otherwise reported.
+    X,
+    /// No accepted membership change loses the quorum.
+    Y,
 }
 
 /// A rule was broken.
@@ -273,6 +281,9 @@ pub(crate) struct Oracle {
     pub(crate) timestamps: timestamps::TimestampWatch,
     pub(crate) iterations: IterationWatch,
     pub(crate) sharing: SharingWatch,
+    occurrences: occurrences::OccurrenceWatch,
+    /// Since when the first queued run could have started.
+    pub(crate) startable_since_us: Option<u64>,
 }
 
 impl Oracle {
@@ -308,7 +319,12 @@ impl Oracle {
                 self.check(merged);
             }
             (Command::MergeDeltas(_), Err(_)) => self.counts.refused_batches += 1,
-            (Command::StartRun { run, .. } | Command::StartQueued { run }, Ok(_)) if !done.is_repeated => {
+            (
+                Command::StartRun { run, .. }
+                | Command::StartQueued { run }
+                | Command::Schedule { change: ScheduleChange::Settle { run, .. }, .. },
+                Ok(_),
+            ) if !done.is_repeated => {
                 state.open_run(*run).into_iter().for_each(|run| self.started(run.id(), run.spec()));
             }
             (Command::LoseWorker { .. }, Ok(_)) => self.counts.losses += 1,
@@ -317,6 +333,8 @@ impl Oracle {
         if done.applied.reply.is_ok() {
             let shared = self.sharing.applied(done, state, &mut self.counts);
             self.check(shared);
+            let settled = self.occurrences.applied(&done.command, state);
+            self.check(settled);
         }
         for run in state.open_runs().filter(|_| done.applied.reply.is_ok()) {
             let hosted = self.hosts.applied(&done.command, run, &mut self.counts);

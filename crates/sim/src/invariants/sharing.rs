@@ -11,6 +11,8 @@ use akrida_state::ClusterState;
 use akrida_state::command::{Command, WorkerPolicy};
 use akrida_state::queue::DequeueReason;
 use akrida_state::run::{Run, RunPhase};
+use akrida_state::schedules::ScheduleChange;
+use akrida_state::worker::Worker;
 
 use super::{Counts, Invariant};
 use crate::master::host::Asker;
@@ -79,7 +81,11 @@ impl SharingWatch {
 
     fn follow_queue(&mut self, command: &Command, state: &ClusterState, counts: &mut Counts) -> Result<(), String> {
         match *command {
-            Command::StartRun { run, .. } | Command::StartQueued { run } => match state.open_run(run) {
+            Command::Schedule { change: ScheduleChange::Settle { run, .. }, .. }
+                if state.find_unstarted(run).is_some() => {}
+            Command::StartRun { run, .. }
+            | Command::StartQueued { run }
+            | Command::Schedule { change: ScheduleChange::Settle { run, .. }, .. } => match state.open_run(run) {
                 Some(started) => return self.start(started, state, counts),
                 None => self.queue.push(run),
             },
@@ -102,8 +108,12 @@ impl SharingWatch {
             return Err(format!("run {id} starts twice"));
         }
         let workers = || run.participants().iter().filter_map(|known| state.worker(&known.worker));
-        let mut ahead = self.queue.iter().take_while(|queued| **queued != id);
-        if let Some(earlier) = ahead.find(|earlier| workers().any(|worker| self.requested[earlier].selects(worker))) {
+        let ahead = self.queue.iter().take_while(|queued| **queued != id);
+        let mut ahead = ahead.filter(|earlier| state.queued(**earlier).is_some_and(|entry| !entry.is_on_demand));
+        let is_of_use = |worker: &Worker| worker.unavailability.is_none() && worker.profile.users_max.is_none();
+        if let Some(earlier) =
+            ahead.find(|earlier| workers().any(|worker| is_of_use(worker) && self.requested[earlier].selects(worker)))
+        {
             return Err(format!("run {id} takes a worker that run {earlier} has waited for longer"));
         }
         counts.queued_starts += u64::from(self.queue.contains(&id));

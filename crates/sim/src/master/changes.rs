@@ -3,6 +3,7 @@
 use akrida_cluster::membership::{
     CHANGE_WAIT, Change, ChangeError, Completion, Goal, Group, Request, StateExcerpt, Step, plan_replacement, roster,
 };
+use akrida_model::ids::RaftId;
 use akrida_replica::change::MemberChange;
 use akrida_replica::status::ReplicaStatus;
 use akrida_replica::stored::NamedMember;
@@ -12,6 +13,8 @@ use akrida_state::request::RequestKey;
 use super::Master;
 use super::host::Asker;
 use crate::bugs::Bug;
+use crate::clock::SECOND;
+use crate::invariants::members;
 use crate::world::World;
 
 /// A request that a master is serving.
@@ -79,7 +82,13 @@ impl World {
                 process.replica.transfer(to);
                 Completion::Done
             }
-            Step::ChangeGroup(change) => process.replica.change(change).into(),
+            Step::ChangeGroup(change) => {
+                let accepted = process.replica.change(change.clone());
+                if accepted.is_ok() {
+                    self.oracle.check(members::check_quorum(&view.status, &change, |id| self.is_plainly_down(id, at)));
+                }
+                accepted.into()
+            }
             Step::Replace(name) => {
                 let joiner = view.joiners.iter().find(|joiner| joiner.name == name).map(|joiner| joiner.id);
                 match plan_replacement(&name, joiner, &view.status.members) {
@@ -139,6 +148,12 @@ impl World {
             let command = Command::ChangeMembers { seen, wanted };
             self.with_master(at, |master, now| master.command(command, None, Asker::Nobody, now));
         }
+    }
+
+    /// Whether a master has been down for so long that the one at `observer` must know.
+    fn is_plainly_down(&self, id: RaftId, observer: usize) -> bool {
+        let has_lasted = |at: usize| self.schedule.now_us() - self.masters[at].changed_us > 3 * SECOND;
+        has_lasted(observer) && self.place_of(id).is_some_and(|at| self.masters[at].process.is_none() && has_lasted(at))
     }
 
     fn task(&mut self, at: usize, number: u64) -> Option<&mut Task> {

@@ -19,6 +19,7 @@ use akrida_cluster::membership::roster::NOT_JOINED;
 use akrida_cluster::wiring::Wiring;
 use akrida_model::ids::{RaftId, RunId};
 use akrida_replica::event::LogEvent;
+use akrida_replica::output::Send;
 use akrida_replica::stored::{NamedMember, Stored};
 use akrida_replica::ticks::TickClock;
 use akrida_replica::{Replica, ReplicaConfig, limits};
@@ -60,6 +61,10 @@ pub(crate) struct Master {
     pub(crate) dies_after_vote: bool,
     /// The longest that the coordinator usually takes to hear of something.
     pub(crate) lag_us: u64,
+    /// When it last died, or resumed after a pause.
+    pub(crate) changed_us: u64,
+    /// Its last message to each master, for a planted bug.
+    last_sent: BTreeMap<usize, Send>,
 }
 
 /// The process of a master.
@@ -108,6 +113,8 @@ impl Master {
             is_in_use: false,
             process: None,
             dies_after_vote: false,
+            changed_us: 0,
+            last_sent: BTreeMap::new(),
             lag_us: MS,
         }
     }
@@ -210,6 +217,7 @@ impl World {
         if master.process.take().is_none() {
             return;
         }
+        master.changed_us = now_us;
         master.disk.crash(now_us, &mut self.random);
         if self.bug == Some(Bug::ForgetVote) {
             master.disk.forget_vote();
@@ -257,6 +265,8 @@ impl World {
                 self.plan_at_master(at, COORDINATOR_TICK_US, MasterEvent::CoordinatorTick);
                 self.with_master(at, |master, now| master.tick(now));
                 self.poll_changes(at);
+                self.report_reach(at);
+                self.follow_schedule(at);
             }
             MasterEvent::AutostartTick => self.poll_autostart(at),
             MasterEvent::ChunkTick => self.reconcile_chunks(at),

@@ -35,6 +35,16 @@ impl World {
         let (next_us, life) = (process.mono.when(process.ticks.next_us()), self.masters[at].life);
         self.schedule.at(next_us, Event::Master { at, life, what: MasterEvent::RaftTick });
         self.carry_out_raft(at);
+        let dead = self.masters.iter().filter(|master| master.process.is_none());
+        let stale: Vec<_> = dead.filter_map(|master| master.last_sent.get(&at).cloned()).collect();
+        stale.iter().for_each(|send| self.raft_receive(at, send));
+    }
+
+    pub(super) fn report_reach(&mut self, at: usize) {
+        let now = self.masters[at].now(self.schedule.now_us());
+        if let Some(process) = &mut self.masters[at].process {
+            process.replica.set_reach(process.wiring.master().reach(now));
+        }
     }
 
     pub(super) fn raft_receive(&mut self, at: usize, send: &Send) {
@@ -149,6 +159,9 @@ impl World {
         };
         if !passes(to) {
             return;
+        }
+        if self.bug == Some(Bug::StaleContact) {
+            self.masters[from].last_sent.insert(to, send.clone());
         }
         for _ in 0..self.network.copies(&mut self.random) {
             let delay_us = self.network.delay(&mut self.random);

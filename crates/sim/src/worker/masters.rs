@@ -78,6 +78,10 @@ impl Masters {
         self.links.get(&leader).filter(|link| link.is_up).and_then(|link| link.connection)
     }
 
+    pub(crate) fn connections(&self) -> Vec<ConnectionId> {
+        self.links.values().filter(|link| link.is_up).filter_map(|link| link.connection).collect()
+    }
+
     fn settle(&mut self) -> Vec<Input> {
         let there = self.links.iter().filter(|(_, link)| link.is_up);
         self.leader.choose(there.map(|(at, link)| (*at, link.leads)))

@@ -214,14 +214,26 @@ impl World {
         self.arm_timer(at);
     }
 
+    pub(crate) fn report_lack_of_leader(&mut self, at: usize) {
+        let Some(process) = self.workers[at].process.as_ref().filter(|process| process.frozen.is_none()) else {
+            return;
+        };
+        if process.core.lacks_leader(process.mono.at(self.schedule.now_us())) {
+            process
+                .masters
+                .connections()
+                .into_iter()
+                .for_each(|link| self.send_up(link, Up::Message(FromWorker::NoLeader)));
+        }
+    }
+
     fn carry_out_of_worker(&mut self, at: usize, output: Output) {
         match output {
             Output::Send(message) => self.worker_says(at, message),
             Output::Heartbeat { sent_us, running } => {
                 let users =
                     self.workers[at].process.iter().flat_map(|process| &process.loads).map(Load::len).sum::<usize>();
-                let vitals =
-                    Vitals { users: users as u64, cpu_permille: 100, memory_bytes: 1, memory_limit_bytes: None };
+                let vitals = Vitals { users: users as u64, cpu_permille: 100, memory_bytes: 1, ..Vitals::default() };
                 self.worker_says(at, FromWorker::Heartbeat { sent_us, running, vitals });
             }
             Output::Retired { .. } => self.worker_leaves(at),

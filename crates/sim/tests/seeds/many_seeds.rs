@@ -233,3 +233,23 @@ fn a_worker_that_hides_an_outage_is_caught() {
 fn a_worker_that_runs_returned_iterations_is_caught() {
     is_caught(Bug::KeepReturnedIterations);
 }
+
+#[test]
+fn a_run_that_waits_for_free_workers_is_caught() {
+    is_caught(Bug::StayUnavailable);
+}
+
+#[test]
+fn a_repeated_occurrence_is_caught() {
+    is_caught(Bug::RepeatOccurrence);
+}
+
+#[test]
+fn an_unreported_missed_occurrence_is_caught() {
+    is_caught(Bug::HideMissed);
+}
+
+#[test]
+fn a_removal_that_loses_the_quorum_is_caught() {
+    is_caught(Bug::StaleContact);
+}

@@ -14,36 +14,36 @@ impl Log {
         log
     }
 
-    fn submit(&mut self, run: u64, spec: RunSpec) -> Result<Vec<Effect>, Refusal> {
+    pub(super) fn submit(&mut self, run: u64, spec: RunSpec) -> Result<Vec<Effect>, Refusal> {
         self.apply(Command::StartRun { run: RunId(run), spec: Box::new(spec) })
     }
 
-    fn launch(&mut self, run: u64, spec: RunSpec) {
+    pub(super) fn launch(&mut self, run: u64, spec: RunSpec) {
         self.submit(run, spec).expect("starts");
         self.apply(Command::LaunchRun { run: RunId(run) }).expect("launches");
     }
 
-    fn end(&mut self, run: u64) {
+    pub(super) fn end(&mut self, run: u64) {
         self.apply(Command::EndRun { run: RunId(run), missing: Vec::new() }).expect("is active");
     }
 
-    fn start_queued(&mut self, run: u64) -> Result<Vec<Effect>, Refusal> {
+    pub(super) fn start_queued(&mut self, run: u64) -> Result<Vec<Effect>, Refusal> {
         self.apply(Command::StartQueued { run: RunId(run) })
     }
 
-    fn workers_of(&self, run: u64) -> Vec<&str> {
+    pub(super) fn workers_of(&self, run: u64) -> Vec<&str> {
         let participants = self.state.open_run(RunId(run)).expect("is open").participants().iter();
         participants.filter(|known| known.is_in()).map(|known| &*known.worker.0).collect()
     }
 }
 
-fn sized(workers: u32) -> RunSpec {
+pub(super) fn sized(workers: u32) -> RunSpec {
     let mut spec = spec(LossPolicy::Replace);
     spec.distribution.workers = Some(workers);
     spec
 }
 
-fn waiting(mut spec: RunSpec) -> RunSpec {
+pub(super) fn waiting(mut spec: RunSpec) -> RunSpec {
     spec.distribution.queue = Some(QueuePolicy { max_wait_ms: 1_000, is_detached: true });
     spec
 }

@@ -206,7 +206,11 @@ pub(super) fn incidents(run: &Run) -> Incidents {
     });
     Incidents {
         lost_workers: lost.collect(),
-        excluded_workers: run.excluded().map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
+        excluded_workers: run
+            .excluded()
+            .take(if run.has_replaced_excluded() { 0 } else { usize::MAX })
+            .map(|(worker, reason)| (worker.clone(), Arc::clone(reason)))
+            .collect(),
         leader_changes_s: run.elections_us().iter().map(|us| seconds(*us)).collect(),
         idle_users_max: run.idle_users_max(),
         burnt_rows: run.burnt_rows(),

@@ -5,8 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::RunView;
+use akrida_state::ClusterState;
+use akrida_state::view::{RunView, Status};
 use akrida_state::webhooks::WebhookStatus;
+
+use super::exported_runs::ExportedRun;
 
 /// The figures of a master or worker.
 #[derive(Clone, Debug)]
@@ -82,10 +85,6 @@ pub struct LeaderMetrics {
     pub workers: Vec<WorkerObservation>,
     /// The other masters.
     pub peers: Vec<PeerObservation>,
-    /// The oldest active run, or else the one that ended last.
-    pub run: Option<Arc<RunView>>,
-    /// All active runs.
-    pub active_runs: Vec<Arc<RunView>>,
     /// How many runs wait in the queue.
     pub queued_runs: u64,
     /// Entries that it has proposed and that are not applied yet.
@@ -100,6 +99,12 @@ pub struct LeaderMetrics {
     pub audited: u64,
     /// The webhooks, by name.
     pub webhooks: BTreeMap<Arc<str>, WebhookStatus>,
+    /// The runs.
+    pub runs: Vec<ExportedRun>,
+    /// The workers that runs want, by group.
+    pub workers_wanted: BTreeMap<String, u64>,
+    /// The missed occurrences of each schedule.
+    pub missed_occurrences: BTreeMap<Arc<str>, u64>,
 }
 
 /// A worker as its leader sees it.
@@ -167,4 +172,22 @@ pub struct WorkerMetrics {
     pub connections_idle: u64,
     /// What its process uses and may use.
     pub process: ProcessMetrics,
+}
+
+impl LeaderMetrics {
+    /// Those about the queue, schedules and webhooks.
+    #[must_use]
+    pub fn from_state(state: &ClusterState) -> Self {
+        Self {
+            queued_runs: state.queue().count() as u64,
+            workers_wanted: state.workers_wanted(),
+            webhooks: state.webhook_statuses(),
+            missed_occurrences: state.schedules().iter().map(|(name, one)| (Arc::clone(name), one.missed)).collect(),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn active_runs(&self) -> impl Iterator<Item = &RunView> {
+        self.runs.iter().map(|one| &*one.run).filter(|view| view.status != Status::Stopped)
+    }
 }

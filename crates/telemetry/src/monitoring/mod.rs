@@ -8,6 +8,7 @@
 //! - [`resources`]: what a process uses, held against what it may use
 //! - [`ServiceReports`]: what systemd hears
 
+pub mod exported_runs;
 mod exposition;
 pub mod metrics;
 pub mod resources;

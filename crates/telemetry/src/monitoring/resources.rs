@@ -44,6 +44,14 @@ impl Limit {
 }
 
 impl Use {
+    /// A worker's CPU use, if it is clearly above its limit. To use all of it is normal.
+    #[must_use]
+    pub fn above_cpu_limit(used_millis: u32, limit_millis: u32) -> Option<Self> {
+        let beyond = "give it less load, or raise the limit";
+        let limit = Limit { says: "uses {}m of CPU", unit: "m", name: "cpu_limit", beyond, most: limit_millis.into() };
+        Some(Self { limit, used: used_millis.into() }).filter(|one| one.used * NEAR > one.limit.most)
+    }
+
     /// Whether it is more than there may be.
     #[must_use]
     pub fn is_beyond(&self) -> bool {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use actix_http::{HttpService, Request, Response};
 use actix_rt::net::TcpStream;
 use actix_service::{IntoServiceFactory, ServiceFactory, ServiceFactoryExt, fn_service, map_config};
+use actix_tls::accept::rustls_0_23::TlsStream;
 use actix_web::body::MessageBody;
 use actix_web::dev::{AppConfig, Server};
 use actix_web::http::Uri;
@@ -65,8 +66,10 @@ where
             let (ending, connections) = (ending.clone(), connections.clone());
             let speaks_tls = HttpService::build()
                 .keep_alive(limits::WEB_KEEP_ALIVE)
-                .client_request_timeout(WEB_HEAD_WAIT)
-                .on_connect_ext(move |_, data| connections.count(data))
+                .client_request_timeout(2 * WEB_HEAD_WAIT)
+                .on_connect_ext(move |stream: &TlsStream<TcpStream>, data| {
+                    connections.count(Some(stream.get_ref().0), data)
+                })
                 // As in a server of actix-web: idle connections end when it does.
                 .graceful_shutdown_signal(move || {
                     let ending = ending.clone();

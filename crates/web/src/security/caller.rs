@@ -13,7 +13,7 @@ use super::client_address::{Client, WORD_OF_MASTER};
 use super::credential::Credential;
 
 /// The name of everybody, as long as nobody has to sign in.
-const ANYBODY: &str = "anonymous";
+pub(super) const ANYBODY: &str = "anonymous";
 
 /// Length of what the audit says of a request.
 const WHAT_CHARS_MAX: usize = 200;

@@ -9,9 +9,10 @@ use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, ResponseErro
 use akrida_api::{FORWARDED_BY, Identity, paths};
 use akrida_config::limits;
 use akrida_os::wall_clock::now_unix_ms;
-use akrida_state::access::{AccessChange, Role, SecretHash};
+use akrida_state::access::{AccessChange, Role, SecretHash, TOKEN_PREFIX};
 use akrida_state::audit::Author;
 
+use super::caller::ANYBODY;
 use super::client_address::Client;
 use super::credential::{Credential, hash_of};
 use super::rules::{self, Need};
@@ -134,7 +135,10 @@ impl AppState {
         let is_right = !self.cluster().has_clock_jumped();
         let Credential::Session(secret) = credential else {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
-            return Some(Identity::new(&format!("token:{name}"), token.role));
+            // One that was made before there were accounts belongs to none.
+            let account = access.account_of(token).filter(|account| ***account != *ANYBODY);
+            let role_max = account.map_or(Some(token.role), |account| self.security.role_of(account))?;
+            return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
         };
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);

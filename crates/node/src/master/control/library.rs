@@ -5,16 +5,20 @@ use std::time::Instant;
 
 use akrida_api::StartRun;
 use akrida_api::scenarios::{ScenarioListed, Trend};
+use akrida_api::schedules::ScheduleListed;
+use akrida_cluster::schedules::find_next;
 use akrida_coordinator::messages::Propose;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_run::recipe::Repeat;
 use akrida_state::ClusterState;
+use akrida_state::audit::Author;
 use akrida_state::cluster_version::RELEASE_0_2;
 use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::library::{LibraryChange, NamedScenario};
 use akrida_state::ownership::Owner;
 use akrida_state::request::RequestKey;
+use akrida_state::schedules::ScheduleChange;
 use akrida_state::view::trend::TrendPoint;
 use akrida_web::{Answering, ControlError, LibraryControl};
 use bytes::Bytes;
@@ -86,7 +90,7 @@ impl LibraryControl for Control {
     }
 
     fn baseline_for(&self, run: RunId) -> Answering<'_, (Arc<str>, Option<RunId>)> {
-        Box::pin(self.look_at_run(run, |spec, state| (Arc::clone(&spec.scenario), state.baseline_of(&spec.scenario))))
+        Box::pin(self.look_at_run(run, |spec, state| (Arc::clone(&spec.scenario), state.baseline_for(spec))))
     }
 
     fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>> {
@@ -96,11 +100,31 @@ impl LibraryControl for Control {
         })
     }
 
-    fn trend(&self, scenario: String) -> Answering<'_, Trend> {
+    fn schedules(&self) -> Answering<'_, Vec<ScheduleListed>> {
+        Box::pin(async {
+            let all = self.look(|sight| sight.state.schedules().clone()).await?;
+            apart(move || all.iter().map(|(name, one)| ScheduleListed::new(name, one, find_next(one))).collect()).await
+        })
+    }
+
+    fn change_schedule(&self, name: Arc<str>, change: ScheduleChange, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async move {
+            let changed = self.coordinator.send(Propose { command: Command::Schedule { name, change }, request: key });
+            answered(changed).await?.map(drop).map_err(control_error)
+        })
+    }
+
+    fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend> {
         Box::pin(async move {
             let wanted = scenario.clone();
             let runs = self.look(move |sight| {
-                let runs = sight.state.runs().filter(|run| run.is_over() && *run.spec().scenario == *wanted);
+                let namesakes = || sight.state.runs().filter(|one| *one.spec().scenario == *wanted);
+                let is_own = |spec: &RunSpec| spec.owner().is_some_and(|owner| owner.is(&caller));
+                let chosen = namesakes()
+                    .max_by_key(|one| (Some(one.id()) == run, is_own(one.spec()), one.started_unix_ms()))
+                    .map(|one| one.spec());
+                let runs = namesakes()
+                    .filter(|one| one.is_over() && chosen.is_some_and(|spec| one.spec().is_comparable_to(spec)));
                 runs.cloned().collect::<Vec<_>>()
             });
             let runs = runs.await?;

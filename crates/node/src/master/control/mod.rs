@@ -26,7 +26,7 @@ use akrida_transport::connection_permits::ConnectionPermits;
 use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerAddress, Peers};
 use akrida_transport::rejected_peers::RejectedPeers;
-use akrida_web::{ControlError, WebAddress, WebSetup};
+use akrida_web::{ControlError, Https, WebAddress, WebSetup};
 use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -41,6 +41,7 @@ use super::status::data_in_place::DataInPlace;
 use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
 use super::status::steady_clock::SteadyClock;
+use crate::master::status::certificates::Certificates;
 
 mod answers;
 mod library;
@@ -87,6 +88,7 @@ pub(crate) struct Control {
     quorum: Mutex<QuorumWatch>,
     coordinator_answered: Mutex<Instant>,
     clock: Mutex<SteadyClock>,
+    pub(crate) certificates: Certificates,
 }
 
 /// What a master knows of the links with others.
@@ -149,6 +151,7 @@ impl Control {
             files,
             brought,
             called: Mutex::default(),
+            certificates: Certificates::read(config.tls.as_ref()),
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),
             without_leader_since: Mutex::new(Some(Since::Start)),
@@ -161,6 +164,11 @@ impl Control {
     /// The large files of scenarios.
     pub(crate) fn files(&self) -> &Arc<Files> {
         &self.files
+    }
+
+    pub(crate) fn with_https(mut self, https: Option<Https>) -> Self {
+        self.certificates.https = https;
+        self
     }
 
     /// A link for a host of master-side code, to whichever master leads.
@@ -334,7 +342,7 @@ impl Control {
 
     /// Whether a run may be started now. After a change of leader that is known once the workers were heard of, which
     /// takes a moment.
-    async fn may_start(&self) -> Result<(), ControlError> {
+    pub(crate) async fn may_start(&self) -> Result<(), ControlError> {
         if let Some(shortage) = self.resource_usage.shortage() {
             return Err(ControlError::Impossible(shortage));
         }

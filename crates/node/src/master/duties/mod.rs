@@ -4,6 +4,8 @@ pub(crate) mod access;
 pub(crate) mod elections;
 pub(crate) mod event_log;
 pub(crate) mod files_reconciler;
+mod otlp;
 pub(crate) mod reconciler;
+mod schedules;
 pub(crate) mod watched;
 pub(crate) mod webhooks;

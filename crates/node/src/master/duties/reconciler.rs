@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use akrida_model::ids::RaftId;
 use akrida_os::wall_clock::now_unix_ms;
+use akrida_push::otlp::Otlp;
+use akrida_web::BuildSpec;
 use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::event_log::EventLog;
+use super::{otlp, schedules};
 use crate::master::control::Control;
 
 /// How often it looks when nothing happens.
@@ -18,14 +21,16 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Looks after a master until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reconciler([JoinHandle<()>; 2]);
+pub(crate) struct Reconciler([JoinHandle<()>; 4]);
 
 impl Reconciler {
     /// Starts on the calling thread's runtime.
-    pub(crate) fn start(control: Arc<Control>, own: watch::Sender<PeerHello>) -> Self {
+    pub(crate) fn start(control: Arc<Control>, own: watch::Sender<PeerHello>, build: BuildSpec, otlp: Otlp) -> Self {
         let watched = Arc::clone(&control);
         let watching = actix_rt::spawn(async move { watched.data_in_place().watch().await });
-        Self([actix_rt::spawn(look_after(control, own)), watching])
+        let scheduling = actix_rt::spawn(schedules::follow(build, Arc::clone(&control)));
+        let exporting = actix_rt::spawn(otlp::export(otlp, Arc::clone(&control)));
+        Self([actix_rt::spawn(look_after(control, own)), watching, scheduling, exporting])
     }
 }
 

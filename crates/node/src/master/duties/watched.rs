@@ -4,21 +4,23 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use actix_rt::task::spawn_blocking;
 use akrida_cluster::coordinator::Now;
 use akrida_config::MasterConfig;
-use akrida_coordinator::Published;
 use akrida_model::ids::RaftId;
+use akrida_os::wall_clock::now_unix_ms;
 use akrida_storage::status::RaftStatus;
+use akrida_telemetry::monitoring::exported_runs::{ExportedRun, select_runs};
 use akrida_telemetry::monitoring::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerObservation};
 use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
-use akrida_web::{ClusterHandle, Https, MasterControl, Role, WebSetup};
+use akrida_web::{MasterControl, Role, WebSetup};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use crate::master::control::Control;
 use crate::master::status;
 use crate::master::status::disk::Disk;
-use crate::monitoring::{links_expire_unix_s, process_figures};
+use crate::monitoring::process_figures;
 
 /// Watches a master; what it counts for that ends when this is dropped.
 pub(crate) struct Watching {
@@ -28,22 +30,14 @@ pub(crate) struct Watching {
 
 impl Watching {
     /// Starts on the calling thread's runtime. `https` is what the web port speaks it with.
-    pub(crate) fn start(
-        config: &MasterConfig,
-        https: Option<Https>,
-        control: Arc<Control>,
-        published: Published,
-    ) -> Self {
+    pub(crate) fn start(config: &MasterConfig, control: Arc<Control>) -> Self {
         let leader_changes = Arc::new(AtomicU64::new(0));
         let counting = actix_rt::spawn(count_changes(control.raft_status(), Arc::clone(&leader_changes)));
         let watched = WatchedMaster {
             control,
-            published,
             leader_changes,
             workers_expected: config.workers.expect_workers as u64,
             disk: Disk::under(&config.data_dir),
-            links_expire_unix_s: links_expire_unix_s(config.tls.as_ref()),
-            https,
             ready_grace: WebSetup::ready_grace_for(config.election.timeout),
         };
         Self { watched: Arc::new(watched), counting }
@@ -85,22 +79,13 @@ async fn count_changes(mut status: watch::Receiver<RaftStatus>, changes: Arc<Ato
 
 struct WatchedMaster {
     control: Arc<Control>,
-    published: Published,
     leader_changes: Arc<AtomicU64>,
     workers_expected: u64,
     disk: Disk,
-    links_expire_unix_s: Option<i64>,
-    https: Option<Https>,
     ready_grace: Duration,
 }
 
 impl WatchedMaster {
-    /// Of the certificates for other masters and workers, and for browsers, the first to expire.
-    fn certificate_expires_unix_s(&self) -> Option<i64> {
-        let for_browsers = self.https.as_ref().and_then(Https::expires_unix_s);
-        self.links_expire_unix_s.into_iter().chain(for_browsers).min()
-    }
-
     async fn master(&self) -> MasterMetrics {
         let raft = self.control.raft_status().borrow().clone();
         let group = raft.group.as_ref();
@@ -120,7 +105,7 @@ impl WatchedMaster {
             process: process_figures(
                 resource_usage.memory_bytes(),
                 resource_usage.near(),
-                self.certificate_expires_unix_s(),
+                self.control.certificates.first_expiry_unix_s(),
             ),
             leader: if leads { self.leader(&raft).await } else { None },
         }
@@ -151,25 +136,24 @@ impl WatchedMaster {
             is_healthy: member.is_healthy,
             heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
         };
-        let (cluster, current) = (ClusterHandle::from(Arc::clone(&self.control)), self.control.current_runs());
-        let mut active_runs = Vec::new();
-        for run in current.active {
-            active_runs.extend(cluster.latest_view(run).await.ok()?);
-        }
-        let webhooks = self.control.look(|sight| sight.state.webhook_statuses()).await.ok()?;
+        let (runs, of_state) = self
+            .control
+            .look(|sight| (select_runs(sight.state, now_unix_ms()), LeaderMetrics::from_state(sight.state)))
+            .await
+            .ok()?;
+        let runs = spawn_blocking(move || runs.into_iter().map(ExportedRun::into_view).collect()).await.ok()?;
         Some(LeaderMetrics {
-            active_runs,
-            queued_runs: current.queued.len() as u64,
+            runs,
             workers_expected: self.workers_expected,
             workers: workers.collect(),
             peers: others.map(peer).collect(),
-            run: self.published.views.borrow().clone(),
+
             proposals_pending: pending as u64,
             merge_lag_us: work.merge_lag_us,
             repeated_deltas: work.repeated_deltas,
             rebalances: work.rebalances,
             audited,
-            webhooks,
+            ..of_state
         })
     }
 }

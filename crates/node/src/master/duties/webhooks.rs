@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use actix::Arbiter;
 use akrida_config::webhook::WebhookConfig;
-use akrida_push::webhook::Webhook;
+use akrida_push::webhook::{Subject, Webhook};
 use akrida_state::command::Command;
 use akrida_state::view::RunView;
 use akrida_state::webhooks::{Delivery, Subscription, WebhookChange};
@@ -69,10 +69,13 @@ async fn subscribe(wanted: BTreeSet<Subscription>, control: Arc<Control>) {
         while leads(&control) {
             let seen = control.look(|sight| {
                 let subscriptions: BTreeSet<_> = sight.state.subscriptions().cloned().collect();
-                sight.core.map(|_| subscriptions)
+                sight.core.map(|_| (subscriptions, sight.state.cluster_version()))
             });
-            if let Some(current) = seen.await.ok().flatten().filter(|current| *current != wanted) {
-                replace(&current, &wanted, &control).await;
+            if let Ok(Some((current, version))) = seen.await {
+                let supported = wanted.iter().filter(|one| one.event.first_version() <= version).cloned().collect();
+                if current != supported {
+                    replace(&current, &supported, &control).await;
+                }
             }
             sleep(POLL).await;
         }
@@ -99,12 +102,12 @@ async fn deliver(webhook: Webhook, control: Arc<Control>) {
     let mut status = control.raft_status();
     while status.wait_for(|status| status.leads()).await.is_ok() {
         postponed.retain(|_, until| *until > Instant::now());
-        let Some((delivery, view)) = next_due(webhook.name(), postponed.keys().cloned().collect(), &control).await
+        let Some((delivery, subject)) = next_due(webhook.name(), postponed.keys().cloned().collect(), &control).await
         else {
             sleep(POLL).await;
             continue;
         };
-        let attempt = webhook.attempt(&delivery, view).await;
+        let attempt = webhook.attempt(&delivery, subject).await;
         let retry = Delivery { failed_attempts: delivery.failed_attempts + 1, ..delivery.clone() };
         postponed.extend(attempt.retry_at.map(|until| (retry, until)));
         let record = Command::Webhook(WebhookChange::Record(delivery, attempt.outcome));
@@ -115,16 +118,17 @@ async fn deliver(webhook: Webhook, control: Arc<Control>) {
 }
 
 /// The oldest delivery that is not postponed, with the view of its run.
-async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Control) -> Option<(Delivery, RunView)> {
+async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Control) -> Option<(Delivery, Subject)> {
     let webhook = webhook.to_owned();
     let due = control.look(move |sight| {
         // A leader that is still applying its log would repeat deliveries that are settled further on.
         sight.core?;
         let delivery = sight.state.pending_deliveries(&webhook).into_iter().find(|due| !postponed.contains(due))?;
-        let run = Arc::clone(sight.state.find_run(delivery.run)?);
-        Some((delivery, run))
+        Some((sight.state.find_run(delivery.run).cloned(), sight.state.find_unstarted(delivery.run).cloned(), delivery))
     });
-    due.await.ok()?.map(|(delivery, run)| (delivery, RunView::from_run(&run)))
+    let (run, unstarted, delivery) = due.await.ok()??;
+    let of_run = run.map(|run| Subject::Run(Box::new(RunView::from_run(&run))));
+    Some((delivery, of_run.or(unstarted.map(Subject::Unstarted))?))
 }
 
 /// Waits until every pending delivery has been attempted. Followers wait too: the leader needs its quorum.

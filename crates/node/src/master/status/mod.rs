@@ -1,5 +1,6 @@
 //! Builds what `akrida cluster status` shows, from what the master knows.
 
+pub(crate) mod certificates;
 pub(crate) mod data_in_place;
 pub(crate) mod disk;
 pub(crate) mod quorum;
@@ -42,6 +43,7 @@ pub(crate) struct Observation {
     pub(crate) excluded: Vec<(WorkerId, Arc<str>)>,
     pub(crate) contested: Vec<WorkerId>,
     elections: Vec<ElectionStatus>,
+    pub(crate) warnings: Vec<String>,
 }
 
 /// What the links of this master know.
@@ -75,6 +77,7 @@ impl Observation {
         Self {
             excluded: excluded.map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
             contested: contested.cloned().collect(),
+            warnings: warnings::of_state(&sight, now),
             applied: sight.state.applied().0,
             cluster_version: sight.state.cluster_version(),
             members: sight.state.members().to_vec(),

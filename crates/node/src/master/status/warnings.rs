@@ -5,8 +5,12 @@ use std::sync::Arc;
 
 use akrida_api::WorkerStatus;
 use akrida_api::cluster::HEARS_NO_LEADER;
+use akrida_cluster::coordinator::Now;
+use akrida_cluster::limits::OCCURRENCE_DELAY_MAX;
 use akrida_config::NodeConfig;
+use akrida_coordinator::messages::CoordinatorSnapshot;
 use akrida_model::excerpt::summary;
+use akrida_os::wall_clock::now_unix_ms;
 use akrida_storage::status::{MemberStatus, Phase, RaftStatus};
 use akrida_telemetry::monitoring::resources::{Limit, Use};
 use akrida_wire::refused::RefusedCaller;
@@ -18,6 +22,7 @@ use crate::limits;
 pub(crate) fn warnings(raft: &RaftStatus, nodes: &[NodeConfig], seen: &Observation, links: &Links) -> Vec<String> {
     let mut warnings = of_group(raft, nodes, &links.troubles);
     warnings.extend(of_workers(seen));
+    warnings.extend_from_slice(&seen.warnings);
     warnings.extend(of_callers(&links.refused));
     warnings.extend(seen.workers.iter().flat_map(near_limits));
     warnings
@@ -146,6 +151,24 @@ fn near_limits(worker: &WorkerStatus) -> Vec<String> {
 fn users_limit(most: u64) -> Limit {
     let beyond = "other workers must run them";
     Limit { says: "runs {} users", unit: "", name: "its max_users", beyond, most: most as f64 }
+}
+
+/// Workers above their `cpu_limit`, and schedules that do not run.
+pub(super) fn of_state(sight: &CoordinatorSnapshot<'_>, now: Now) -> Vec<String> {
+    let workers = sight.core.into_iter().flat_map(|core| core.workers_view(now, sight.state));
+    let running = workers.filter(|one| one.run.is_some());
+    let of_cpu = running.filter_map(|one| {
+        Use::above_cpu_limit(one.vitals?.cpu_millis, one.profile.cpu_limit_millis?)?.warning(&one.worker.0)
+    });
+    let active = sight.state.schedules().iter().filter(|(_, schedule)| !schedule.is_paused);
+    let of_schedules = active.filter_map(|(name, schedule)| {
+        if schedule.settled_unix_ms > now_unix_ms() + OCCURRENCE_DELAY_MAX.as_millis() as u64 {
+            return Some(format!("schedule {name} is ahead of the clock, which went back; delete it and add it again"));
+        }
+        let reason = schedule.occurrences.front()?.outcome.as_ref().err()?;
+        Some(format!("schedule {name} missed its last occurrence: {reason}"))
+    });
+    of_cpu.chain(of_schedules).collect()
 }
 
 #[cfg(test)]

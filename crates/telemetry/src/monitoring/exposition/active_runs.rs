@@ -6,11 +6,15 @@ use crate::monitoring::metrics::LeaderMetrics;
 
 impl MetricSet {
     pub(super) fn active_runs(&mut self, leader: &LeaderMetrics) {
-        self.count("locust_runs_active", "Runs that are active.", leader.active_runs.len() as u64);
+        self.count("locust_runs_active", "Runs that are active.", leader.active_runs().count() as u64);
         self.count("locust_runs_queued", "Runs that wait for workers.", leader.queued_runs);
-        let ids: Vec<String> = leader.active_runs.iter().map(|view| view.run.id.to_string()).collect();
+        let wanted = leader.workers_wanted.iter().map(|(group, count)| ([("group", &**group)], *count as f64));
+        self.gauges("locust_workers_wanted", "Workers that active and queued runs want.", wanted);
+        let missed = leader.missed_occurrences.iter().map(|(name, count)| ([("schedule", &**name)], *count));
+        self.counters("locust_schedule_missed_total", "Occurrences that did not start.", missed);
+        let ids: Vec<String> = leader.active_runs().map(|view| view.run.id.to_string()).collect();
         let runs = || {
-            let named = ids.iter().zip(&leader.active_runs);
+            let named = ids.iter().zip(leader.active_runs());
             named.map(|(id, view)| (("run", id.as_str()), ("scenario", &*view.run.scenario), view))
         };
         let users = runs().map(|(run, scenario, view)| ([run, scenario], view.user_count as f64));

@@ -89,7 +89,7 @@ impl MetricSet {
 /// Names that end as those of histograms do. They are of no type, or checkers of metrics would object.
 pub(super) fn counts(leader: &LeaderMetrics) -> String {
     let in_state = |state: &str| leader.workers.iter().filter(|worker| worker.state == state).count() as u64;
-    let users = leader.run.as_ref().filter(|run| run.status != Status::Stopped).map_or(0, |run| run.user_count);
+    let users = leader.active_runs().map(|run| run.user_count).sum();
     let mut text = String::new();
     for (name, help, value) in [
         ("locust_workers_count", "Workers that are connected.", leader.connected()),

@@ -55,10 +55,13 @@ impl MetricSet {
         self.webhooks(&leader.webhooks);
         self.exporter_workers(&leader.workers);
         self.active_runs(leader);
-        if let Some(run) = &leader.run {
-            self.run(run);
-            self.exporter_run(run);
-        } else {
+        for exported in &leader.runs {
+            let mut of_run = Self::default();
+            of_run.run(&exported.run);
+            of_run.exporter_run(&exported.run);
+            self.merge(of_run, exported);
+        }
+        if leader.runs.is_empty() {
             self.before_the_first_run();
         }
     }

@@ -3,6 +3,8 @@
 use akrida_model::stats::histogram::Histogram;
 use prometheus::proto::{self, Metric, MetricFamily, MetricType};
 
+use crate::monitoring::exported_runs::{ExportedRun, Labelling};
+
 /// Upper bounds of the buckets that latencies are told in, in microseconds.
 const BOUNDS_US: [u64; 16] = [
     1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000, 500_000, 1_000_000, 2_000_000, 5_000_000,
@@ -19,6 +21,26 @@ pub(super) struct MetricSet {
 }
 
 impl MetricSet {
+    /// Adds the metrics of one run. A name must appear in one family only.
+    pub(super) fn merge(&mut self, of_run: Self, exported: &ExportedRun) {
+        let run = &exported.run.run;
+        let labels = labelled([("run", &run.id.to_string()), ("scenario", &run.scenario)]).take_label();
+        for mut family in of_run.families {
+            match if family.get_field_type() == MetricType::GAUGE { exported.gauges } else { exported.counters } {
+                Labelling::Omitted => continue,
+                Labelling::Plain => {}
+                Labelling::ByRun => family
+                    .mut_metric()
+                    .iter_mut()
+                    .for_each(|metric| metric.set_label([metric.get_label(), &labels].concat())),
+            }
+            match self.families.iter_mut().find(|known| known.name() == family.name()) {
+                Some(known) => known.mut_metric().extend(family.take_metric()),
+                None => self.families.push(family),
+            }
+        }
+    }
+
     /// A figure that goes up and down.
     pub(super) fn gauge(&mut self, name: &str, help: &str, value: f64) {
         self.gauges(name, help, [([], value)]);

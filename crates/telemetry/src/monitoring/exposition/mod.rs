@@ -88,6 +88,7 @@ mod tests {
 
     use super::super::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerMetrics, WorkerObservation};
     use super::*;
+    use crate::monitoring::exported_runs::{ExportedRun, Labelling};
 
     fn text_of(figures: Option<NodeMetrics>) -> String {
         String::from_utf8(text(figures.as_ref())).expect("text")
@@ -99,6 +100,10 @@ mod tests {
 
     fn of_master(master: MasterMetrics) -> String {
         text_of(Some(NodeMetrics::Master(Box::new(master))))
+    }
+
+    fn alone(run: RunView) -> Vec<ExportedRun> {
+        vec![ExportedRun { run: Arc::new(run), gauges: Labelling::Plain, counters: Labelling::Plain }]
     }
 
     #[test]
@@ -116,8 +121,8 @@ mod tests {
         let peer = |name: &str| PeerObservation { name: name.to_owned(), ..PeerObservation::default() };
         let (match_index, lag, heard_ago) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));
         let peers = vec![PeerObservation { match_index, lag, heard_ago, ..peer("master-2") }, peer("master-3")];
-        let run = Some(Arc::new(run));
-        let leader = LeaderMetrics { workers_expected: 4, workers, peers, run, ..LeaderMetrics::default() };
+        let runs = alone(run);
+        let leader = LeaderMetrics { workers_expected: 4, workers, peers, runs, ..LeaderMetrics::default() };
         let text =
             of_master(MasterMetrics { is_leader: true, term: 9, leader: Some(leader), ..MasterMetrics::default() });
         for line in [
@@ -161,7 +166,7 @@ mod tests {
         };
         run.errors = vec![error("GET", "/pay"), error("GROUP", "checkout")];
         run.groups = vec![EndpointView { method: "GROUP".into(), name: "checkout".into(), ..run.total.clone() }];
-        let leader = LeaderMetrics { run: Some(Arc::new(run)), ..LeaderMetrics::default() };
+        let leader = LeaderMetrics { runs: alone(run), ..LeaderMetrics::default() };
         let text = of_master(MasterMetrics { leader: Some(leader), ..MasterMetrics::default() });
         let errors: Vec<_> = text.lines().filter(|line| line.starts_with("locust_errors{")).collect();
         assert_eq!(errors, ["locust_errors{method=\"GET\",name=\"/pay\",path=\"/pay\",error=\"status 503\"} 3"]);
@@ -173,8 +178,8 @@ mod tests {
         (0..100).for_each(|_| run.total.current_latency.record(210_000));
         run.endpoints = vec![EndpointView { method: "GET".into(), name: "/".into(), ..run.total.clone() }];
         let told = |status: Status| {
-            let run = Some(Arc::new(RunView { status, ..run.clone() }));
-            let leader = Some(LeaderMetrics { run, ..LeaderMetrics::default() });
+            let runs = alone(RunView { status, ..run.clone() });
+            let leader = Some(LeaderMetrics { runs, ..LeaderMetrics::default() });
             of_master(MasterMetrics { leader, ..MasterMetrics::default() })
         };
         let running = told(Status::Running);

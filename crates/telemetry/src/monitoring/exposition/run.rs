@@ -1,4 +1,4 @@
-//! The metrics of the default run: the oldest active one, or else the last one.
+//! The metrics of one run.
 
 use akrida_state::view::validity::Verdict;
 use akrida_state::view::{EndpointView, RunView, Status};

@@ -1,0 +1,52 @@
+//! Describes tests and workers for placement.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use akrida_model::bundle::BundleKind;
+use akrida_scenario::hosts;
+use akrida_scenario::model::Scenario;
+use akrida_state::requirements::{Requirements, Server, Support};
+use url::Url;
+
+use crate::options::RunOptions;
+
+/// The kind of scenario files.
+pub const SCENARIO: &str = "scenario";
+/// The kind of programs in Rust.
+pub const PROGRAM: &str = "program";
+/// The kind of locustfiles.
+pub const LOCUSTFILE: &str = "locustfile";
+
+/// More are left out. A worker checks all of them when it prepares a run, and is replaced if that fails.
+const SERVERS_MAX: usize = 32;
+
+/// What a test requires.
+#[must_use]
+pub fn describe_test(kind: BundleKind, scenario: &Scenario) -> Requirements {
+    let kind = match kind {
+        BundleKind::Scenario(_) => SCENARIO,
+        BundleKind::Program => PROGRAM,
+        BundleKind::Locustfile => LOCUSTFILE,
+    };
+    let urls = hosts::base_urls(scenario).filter_map(|base| Url::parse(base).ok());
+    let servers: BTreeSet<_> = urls
+        .filter_map(|url| Some(Server { host: url.host_str()?.into(), port: url.port_or_known_default() }))
+        .collect();
+    Requirements { kind: kind.into(), servers: servers.into_iter().take(SERVERS_MAX).collect() }
+}
+
+/// What a worker of these kinds supports.
+#[must_use]
+pub fn describe_worker(kinds: &[&str], options: &RunOptions) -> Support {
+    let allowed = &options.network.allowed_hosts;
+    let servers = allowed
+        .iter()
+        .filter(|_| allowed.len() <= SERVERS_MAX)
+        .map(|one| Server { host: (*one.host).into(), port: one.port });
+    Support {
+        kinds: kinds.iter().copied().map(Arc::from).collect(),
+        has_own_copy: false,
+        allowed_servers: servers.collect(),
+    }
+}
