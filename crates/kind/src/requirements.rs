@@ -31,7 +31,9 @@ pub fn describe_test(kind: BundleKind, scenario: &Scenario) -> Requirements {
     };
     let urls = hosts::base_urls(scenario).filter_map(|base| Url::parse(base).ok());
     let servers: BTreeSet<_> = urls
-        .filter_map(|url| Some(Server { host: url.host_str()?.into(), port: url.port_or_known_default() }))
+        .filter_map(|url| {
+            Some(Server { host: url.host_str()?.to_ascii_lowercase().into(), port: url.port_or_known_default() })
+        })
         .collect();
     Requirements { kind: kind.into(), servers: servers.into_iter().take(SERVERS_MAX).collect() }
 }

@@ -30,7 +30,7 @@ pub struct Support {
 /// A server that gets load.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Server {
-    /// As in a URL.
+    /// As in a URL, in lower case.
     pub host: Arc<str>,
     /// Among allowed servers, `None` stands for any.
     pub port: Option<u16>,
@@ -61,9 +61,7 @@ impl Mismatch {
 
 impl Support {
     fn allows(&self, server: &Server) -> bool {
-        let covers = |own: &Server| {
-            own.host.eq_ignore_ascii_case(&server.host) && (own.port.is_none() || own.port == server.port)
-        };
+        let covers = |own: &Server| own.host == server.host && (own.port.is_none() || own.port == server.port);
         self.allowed_servers.is_empty() || self.allowed_servers.iter().any(covers)
     }
 }

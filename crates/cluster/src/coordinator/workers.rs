@@ -1,9 +1,8 @@
 //! The list of workers, as this leader sees them.
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
 
-use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::ids::WorkerId;
 use akrida_state::ClusterState;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
@@ -17,10 +16,7 @@ impl Coordinator {
     #[must_use]
     pub fn workers_view(&self, now: Now, state: &ClusterState) -> Vec<WorkerView> {
         let at = At { now, state };
-        let mut owned: BTreeMap<(RunId, usize), u64> = BTreeMap::new();
-        for run in at.runs() {
-            run.slots().owned().for_each(|(_, owner)| *owned.entry((run.id(), owner)).or_default() += 1);
-        }
+
         let occupancy = state.occupancy();
         let view = |(id, worker): (&WorkerId, &Worker)| {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
@@ -28,16 +24,16 @@ impl Coordinator {
             let holder = occupancy.holder(id, worker);
             let place = holder
                 .and_then(|run| at.run(run))
-                .and_then(|run| Some((run, run.participant(id, worker.incarnation)?)));
-            let slots = place.and_then(|(run, (position, _))| owned.get(&(run.id(), position)));
+                .and_then(|run| Some((run, run.participant(id, worker.incarnation)?.1)));
+
             WorkerView {
                 worker: id.clone(),
                 incarnation: worker.incarnation,
                 profile: worker.profile.clone(),
-                state: self.state_of(worker, place.map(|(run, (_, participant))| (run, participant))),
+                state: self.state_of(worker, place),
                 heard_ms_ago: heard.map(|session| now.mono_us.saturating_sub(session.heard_us) / 1_000),
                 vitals: session.and_then(|session| session.vitals),
-                slots: slots.copied().unwrap_or(0),
+
                 losses: worker.losses,
                 run: holder,
             }

@@ -49,8 +49,10 @@ impl IterationWatch {
             let Some(reported) = view.iterations else { continue };
             let begun: u64 = self.begun.get(&(run.id(), number)).map_or(0, |users| users.values().sum());
             let known = reported.completed + reported.interrupted;
+            let lacks_room =
+                run.idle_users_max() > 0 && run.participants().iter().any(|known| known.users_max.is_some());
             // Only its iterations give a simulated load an end.
-            let must_be_exact = is_whole && load.plan().ends_at_us().is_some();
+            let must_be_exact = is_whole && !lacks_room && load.plan().ends_at_us().is_some();
             counts.exact_loads += u64::from(must_be_exact);
             let is_true = (known..=known + reported.unaccounted).contains(&begun);
             if !is_true || (is_whole && reported.unaccounted > 0) || (must_be_exact && begun != reported.planned) {

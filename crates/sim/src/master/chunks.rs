@@ -130,7 +130,10 @@ impl World {
         self.note(format_args!("master {at}, chunks for {purpose:?}: {result:?}"));
         if let (Stage::Replicating(_, group), JobResult::Done) = (stage, result) {
             let voters = group.members.iter().filter(|member| member.is_voter);
-            let places: Vec<_> = voters.map(|voter| self.place_named(voter.name.as_deref()?)).collect();
+            let mut places: Vec<_> = voters.map(|voter| self.place_named(voter.name.as_deref()?)).collect();
+            // A master that is being replaced has two votes and one disk.
+            places.sort_unstable();
+            places.dedup_by(|one, other| one.is_some() && one == other);
             let checked = self.oracle.chunks.acknowledge(&chunks, &places, &mut self.oracle.counts);
             self.oracle.check(checked);
         }

@@ -56,7 +56,7 @@ fn exclude_first(log: &mut Log) {
 
 #[test]
 fn a_run_gets_the_plainest_worker_that_fits() {
-    let (other_port, any_port) = (server("shop", Some(81)), server("SHOP", None));
+    let (other_port, any_port) = (server("shop", Some(81)), server("shop", None));
     let mut log = cluster([
         supporting(&["python"], Vec::new()),
         supporting(&["yaml"], other_port),

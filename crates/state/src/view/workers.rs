@@ -20,8 +20,6 @@ pub struct WorkerView {
     pub heard_ms_ago: Option<u64>,
     /// How it is, as it said last.
     pub vitals: Option<Vitals>,
-    /// Slots of the run that it owns.
-    pub slots: u64,
     /// How often it was lost in mid-run.
     pub losses: u32,
     /// The run that holds it.

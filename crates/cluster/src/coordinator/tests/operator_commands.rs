@@ -209,8 +209,8 @@ fn the_workers_are_shown_as_they_are() {
     assert_eq!(plan.map(|plan| plan.run), Some(RUN), "{told:?}");
     leader.advance(2 * SECOND);
     let view = leader.coordinator.workers_view(leader.now, &leader.state);
-    let states: Vec<_> = view.iter().map(|worker| (worker.state, worker.slots, worker.losses)).collect();
-    let expected = [(WorkerState::Running, SLOTS_U64, 0), (WorkerState::Gone, 0, 1), (WorkerState::Idle, 0, 0)];
+    let states: Vec<_> = view.iter().map(|worker| (worker.state, worker.losses)).collect();
+    let expected = [(WorkerState::Running, 0), (WorkerState::Gone, 1), (WorkerState::Idle, 0)];
     assert_eq!(states, expected);
     assert_eq!((view[0].heard_ms_ago, view[0].vitals), (Some(2_000), Some(vitals)));
     let json = serde_json::to_string(&view).expect("serializes");

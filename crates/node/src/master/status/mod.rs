@@ -116,7 +116,6 @@ fn unheard_of(id: &WorkerId, worker: &Worker) -> WorkerView {
         state: if worker.is_present { WorkerState::Idle } else { WorkerState::Gone },
         heard_ms_ago: None,
         vitals: None,
-        slots: 0,
         losses: worker.losses,
         run: None,
     }
