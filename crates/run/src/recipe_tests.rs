@@ -146,3 +146,14 @@ fn a_run_whose_version_is_unknown_or_gone_is_not_repeated() {
     assert!(reason(&spec).ends_with("of shop is no longer stored"), "{}", reason(&spec));
     assert!(reason(&RunSpec { provenance: None, ..spec }).contains("before all masters recorded versions"));
 }
+
+#[test]
+fn master_side_code_that_nobody_runs_is_a_gap() {
+    let gaps = |has_master_side, strict| {
+        let mut start = StartRun { bundle: Some(locustfile(Value::Null, has_master_side)), ..StartRun::default() };
+        start.params.strict = strict;
+        let spec = run_spec::from_request(&start, &WorkerPolicy::default(), &no_large_files(), &OwnFile::default());
+        spec.ok().map(|spec| spec.gate.expect("a gate").scenario_gaps.len())
+    };
+    assert_eq!([gaps(false, true), gaps(true, false), gaps(true, true)], [Some(0), Some(1), None]);
+}

@@ -206,7 +206,14 @@ pub fn from_request(
         is_detached: start.detach,
     };
 
+    let is_unhosted = master_side.is_none() && kind.features(&bundle).has_master_side;
     let mut spec = for_cluster(&scenario, params, bundle, distribution)?;
+    if let Some(gate) = spec.gate.as_mut().filter(|_| is_unhosted) {
+        let gap = "no process runs the file's master-side code, so it cannot fail the run; use 'akrida run', or start the \
+                   masters with the file";
+        ensure!(!gate.is_strict, "a strict run would fail: {gap}");
+        gate.scenario_gaps.push(gap.into());
+    }
     recipe::record_basis(&mut spec, start);
     Ok(spec)
 }

@@ -42,7 +42,20 @@ pub(super) fn find(run: &Run) -> impl Iterator<Item = String> {
 
 /// Those that depend on the gate.
 pub(super) fn in_view(view: &RunView, gate: &Gate) -> Vec<String> {
-    gate.scenario_gaps.iter().map(ToString::to_string).chain(cut_short(view, gate)).collect()
+    gate.scenario_gaps
+        .iter()
+        .map(ToString::to_string)
+        .chain(cut_short(view, gate))
+        .chain(lost_iterations(view))
+        .collect()
+}
+
+/// No other worker takes over the iterations of a user.
+fn lost_iterations(view: &RunView) -> Option<String> {
+    let per_user = view.loads.iter().filter_map(|load| load.iterations).filter(|counts| counts.per_user.is_some());
+    let left = per_user.map(|counts| counts.planned.saturating_sub(counts.completed)).fold(0, u64::saturating_add);
+    let lacked_workers = !view.incidents.lost_workers.is_empty() || view.incidents.idle_users_max > 0;
+    (left > 0 && lacked_workers).then(|| format!("{left} iterations were not completed, and some users had no worker"))
 }
 
 fn cut_short(view: &RunView, gate: &Gate) -> Option<String> {
