@@ -1,6 +1,6 @@
 //! `akrida schedules`: adds, lists, pauses, resumes and deletes the schedules of a cluster.
 
-use akrida_api::schedules::{AddSchedule, ScheduleListed};
+use akrida_api::schedules::{AddSchedule, OccurrenceListed, ScheduleListed};
 use akrida_api::{MasterUrl, paths};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
@@ -44,10 +44,10 @@ fn request(added: &AddScheduleArgs) -> AddSchedule {
 
 fn table(schedules: &[ScheduleListed]) -> String {
     let row = |schedule: &ScheduleListed| {
-        let last = schedule.occurrences.first().map(|last| {
-            let missed = || format!("missed: {}", last.reason.as_deref().unwrap_or_default());
-            format!("{} {}", utc(last.due_unix_ms), last.run.clone().unwrap_or_else(missed))
-        });
+        let last = |text: fn(&OccurrenceListed) -> Option<&String>| {
+            let mut all = schedule.occurrences.iter();
+            all.find_map(|one| Some(format!("{} {}", utc(one.due_unix_ms), text(one)?))).unwrap_or_default()
+        };
         vec![
             schedule.name.clone(),
             schedule.scenario.clone(),
@@ -56,9 +56,10 @@ fn table(schedules: &[ScheduleListed]) -> String {
             schedule.owner.clone(),
             schedule.next_unix_ms.map_or_else(|| "paused".to_owned(), utc),
             schedule.missed.to_string(),
-            last.unwrap_or_default(),
+            last(|one| one.run.as_ref()),
+            last(|one| one.reason.as_ref()),
         ]
     };
-    let headers = ["NAME", "SCENARIO", "CRON", "TIME ZONE", "OWNER", "NEXT", "MISSED", "LAST"];
+    let headers = ["NAME", "SCENARIO", "CRON", "TIME ZONE", "OWNER", "NEXT", "MISSED", "LAST RUN", "LAST MISSED"];
     render_with_headers(&headers, &schedules.iter().map(row).collect::<Vec<_>>())
 }

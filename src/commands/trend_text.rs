@@ -8,8 +8,10 @@ use super::runs_text::utc;
 
 /// A table with a line for each run, the oldest first.
 pub(super) fn table(trend: &Trend) -> String {
-    let headers =
-        ["ID", "STARTED", "VERSION", "USERS", "REQ/S", "FAILED", "P50", "P95", "P99", "MISSED", "VALIDITY", "NOTE"];
+    let headers = [
+        "ID", "STARTED", "VERSION", "USERS", "REQ/S", "FAILED", "P50", "P95", "P99", "MISSED", "VALIDITY", "NOTE",
+        "OWNER",
+    ];
     render_with_headers(&headers, &trend.runs.iter().map(row).collect::<Vec<_>>())
 }
 
@@ -30,5 +32,6 @@ fn row(run: &TrendRun) -> Vec<String> {
         listed.thresholds_missed.to_string(),
         listed.validity.clone(),
         notes.collect::<Vec<_>>().join(", "),
+        listed.owner.clone().unwrap_or_default(),
     ]
 }

@@ -140,13 +140,12 @@ fn versions(statuses: &[&ClusterStatus]) -> Finding {
 
 /// What the masters themselves warn of, each thing once.
 fn warnings(statuses: &[&ClusterStatus]) -> Vec<Finding> {
-    let mut seen: Vec<&str> = Vec::new();
-    for warning in statuses.iter().flat_map(|status| &status.warnings) {
-        if !seen.contains(&warning.as_str()) {
-            seen.push(warning);
-        }
+    let mut sources: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for status in statuses {
+        status.warnings.iter().for_each(|warning| sources.entry(warning).or_default().push(&status.name));
     }
-    seen.into_iter().map(|warning| Finding::warn("cluster", warning, "see `akrida cluster status`")).collect()
+    let texts = sources.into_iter().map(|(warning, masters)| format!("{}: {warning}", masters.join(", ")));
+    texts.map(|text| Finding::warn("cluster", text, "see `akrida cluster status`")).collect()
 }
 
 #[cfg(test)]

@@ -27,8 +27,9 @@ const LOAD_KEYS: [&str; 10] = [
     "strict",
 ];
 
-/// Creates a schedule.
+/// Creates a schedule. Unknown keys are refused: a misspelt one would move the load to another time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 pub struct AddSchedule {
     /// Its name.
     #[schema(schema_with = of_core::scenario_name)]

@@ -106,7 +106,8 @@ impl Run {
     }
 
     pub(super) fn note_idle_users(&mut self) {
-        if self.phase() == RunPhase::Active {
+        let is_spare = |known: &Participant| known.replaces.is_some() && known.state == ParticipantState::Joining;
+        if self.phase() == RunPhase::Active && !self.participants.iter().any(is_spare) {
             self.idle_users_max = self.idle_users_max.max(self.slots.users_of_nobody(self.plan().users_max()));
         }
     }

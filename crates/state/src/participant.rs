@@ -27,7 +27,7 @@ pub struct Participant {
     /// The processes in which it runs users, if it has said so.
     #[serde(default)]
     pub processes: Option<u32>,
-    /// The position of the participant whose place it took before the launch.
+    /// The position of the participant whose place it has taken.
     #[serde(default)]
     pub replaces: Option<usize>,
 }

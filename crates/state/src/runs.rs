@@ -33,7 +33,10 @@ impl ClusterState {
     /// else the one that ended last.
     #[must_use]
     pub fn default_run(&self) -> Option<&Arc<Run>> {
-        self.active_runs().last().or_else(|| self.open_runs().min_by_key(|run| Reverse(run.ended_unix_ms())))
+        self.active_runs()
+            .last()
+            .or_else(|| self.open_runs().min_by_key(|run| Reverse(run.ended_unix_ms())))
+            .or(self.history.front())
     }
 
     /// The [default run](Self::default_run).

@@ -1,5 +1,7 @@
 //! Adds free workers to a run that has started: those that connect later, and spares for those that leave it.
 
+use std::sync::Arc;
+
 use akrida_model::ids::{RunId, Seq, WorkerId};
 
 use crate::command::LossPolicy;
@@ -24,9 +26,10 @@ impl Run {
     /// Whether spares have taken the place of all workers that could not prepare it.
     pub(super) fn has_replaced_excluded(&self) -> bool {
         let replaced = self.participants.iter().filter_map(|known| self.participants.get(known.replaces?));
-        self.was_launched()
-            && replaced.filter(|known| matches!(known.state, ParticipantState::Excluded(_))).count()
-                == self.excluded().count()
+        let never_ran = |known: &&Participant| {
+            matches!(known.state, ParticipantState::Excluded(_)) && !self.stats.workers.contains_key(&known.worker)
+        };
+        self.was_launched() && replaced.filter(never_ran).count() == self.excluded().count()
     }
 }
 
@@ -75,8 +78,8 @@ impl ClusterState {
 
     pub(super) fn add_joiners(&mut self, id: RunId, leaving: Option<usize>) -> Option<Effect> {
         let run = self.open_run(id)?;
-        let (state, mut replaces) =
-            if run.was_launched() { (ParticipantState::Joining, None) } else { (ParticipantState::Live, leaving) };
+        let state = if run.was_launched() { ParticipantState::Joining } else { ParticipantState::Live };
+        let mut replaces = leaving;
         let joined: Vec<_> = self
             .find_joiners(run, leaving.iter().len())
             .iter()
@@ -86,7 +89,13 @@ impl ClusterState {
                 Some(Participant { replaces: replaces.take(), ..Participant::new(id, worker, state.clone()) })
             })
             .collect();
-        let participants = &mut self.active_run(id).ok()?.participants;
+        let run = self.active_run(id).ok()?;
+        if let Some(spare) =
+            joined.iter().find(|one| one.replaces.is_some() && !one.is_live() && run.master_side().is_some())
+        {
+            run.warn(Some(&spare.worker), &Arc::from("it took over in mid-run, without the master's earlier messages"));
+        }
+        let participants = &mut run.participants;
         let positions = participants.len()..participants.len() + joined.len();
         participants.extend(joined);
         (!positions.is_empty()).then(|| Effect::BeginRun(id, positions.collect()))

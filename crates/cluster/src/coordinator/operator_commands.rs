@@ -96,7 +96,7 @@ impl Coordinator {
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
     let tags = &spec.distribution.select_tags;
     match (at.state.check_start(spec), at.state.select_workers(&[]).count() as u64) {
-        (Err(Refusal::NoWorkers), connected @ 1..) if !tags.is_empty() => {
+        (Err(Refusal::NoWorkers), connected @ 1..) if at.state.select_workers(tags).next().is_none() => {
             Err(Refusal::NoWorkerHasTags { tags: tags.join(", "), connected })
         }
         (checked, _) => checked,

@@ -24,7 +24,7 @@ pub(crate) fn warnings(raft: &RaftStatus, nodes: &[NodeConfig], seen: &Observati
     warnings.extend(of_workers(seen));
     warnings.extend_from_slice(&seen.warnings);
     warnings.extend(of_callers(&links.refused));
-    warnings.extend(seen.workers.iter().flat_map(near_limits));
+    warnings.extend(seen.workers.iter().filter(|worker| worker.is_present()).flat_map(near_limits));
     warnings
 }
 
