@@ -163,7 +163,7 @@ pub const HOST_CLAIM_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long before the end of a run the last event of any stream may have come, for its target to count as answering.
 pub const STREAM_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// Spares that a run tries for each worker that it wants, when its workers fail to prepare it.
+/// Spares that a run tries for each worker that it wants, when its workers fail to prepare it, or crash.
 pub const SPARES_PER_WORKER_MAX: usize = 5;
 
 /// Schedules of a cluster.

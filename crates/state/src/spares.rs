@@ -8,6 +8,7 @@ use crate::command::LossPolicy;
 use crate::participant::{Participant, ParticipantState};
 use crate::placement::ranking;
 use crate::run::{Run, RunPhase};
+use crate::worker::LossReason;
 use crate::{ClusterState, Effect, limits};
 
 impl Run {
@@ -21,6 +22,13 @@ impl Run {
         let failed = if self.was_launched() { self.excluded().count() } else { self.participants.len() - held };
         policy.requirements.is_some()
             && failed >= limits::SPARES_PER_WORKER_MAX * policy.workers.map_or(held, |wanted| wanted as usize).max(1)
+    }
+
+    /// A test that crashes its workers must end before it has put them in quarantine.
+    fn may_be_crashing(&self, worker: &WorkerId) -> bool {
+        let crashes = || self.losses.iter().filter(|loss| loss.reason != LossReason::Goodbye);
+        crashes().count() >= limits::SPARES_PER_WORKER_MAX * self.held_workers()
+            || crashes().filter(|loss| loss.worker == *worker).count() > 1
     }
 
     /// Whether spares have taken the place of all workers that could not prepare it.
@@ -50,6 +58,7 @@ impl ClusterState {
             let known = run.participant(id, worker.incarnation).map(|(_, participant)| &participant.state);
             matches!(known, None | Some(ParticipantState::Lost(_)))
                 && worker.unavailability.is_none()
+                && (leaving == 0 || !run.may_be_crashing(id))
                 && occupancy.is_available_to(run, id, worker)
         });
         let mut free: Vec<_> = free.collect();

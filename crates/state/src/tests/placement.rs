@@ -119,3 +119,15 @@ fn a_broken_test_is_not_tried_on_every_worker() {
     }
     assert_eq!(RunView::from_run(log.run()).incidents.excluded_workers.len(), 1 + limits::SPARES_PER_WORKER_MAX);
 }
+
+#[test]
+fn a_test_that_crashes_its_worker_again_and_again_ends() {
+    let mut log = cluster([plain()]);
+    log.launch(RUN.0, requiring("yaml", 1));
+    for incarnation in 2..=3 {
+        log.register_as("a", incarnation, plain());
+        log.admit("a", incarnation);
+    }
+    log.register_as("a", 4, plain());
+    assert_eq!((log.state.has_active_run(), log.run().losses().len()), (false, 3));
+}
