@@ -17,6 +17,9 @@ use crate::{ClusterState, limits};
 /// Precedes the name of a token where that of an account could stand.
 pub const TOKEN_PREFIX: &str = "token:";
 
+/// The name of every caller on a cluster without accounts.
+pub const ANYBODY: &str = "anonymous";
+
 /// What somebody may do. The greater may do all that the lesser may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -160,7 +163,14 @@ impl Access {
     pub fn account_of<'a>(&'a self, token: &'a ApiToken) -> Option<&'a Arc<str>> {
         let makers = std::iter::successors(Some(token), |token| self.find_by_author(&token.made_by));
         let mut names = makers.take(self.tokens.len()).map(|token| token.account.as_ref().unwrap_or(&token.made_by));
-        names.find(|name| !name.starts_with(TOKEN_PREFIX))
+        names.find(|name| !name.starts_with(TOKEN_PREFIX)).filter(|name| ***name != *ANYBODY)
+    }
+
+    /// A token whose account is none of these, unless the cluster has no accounts. A later namesake must not inherit it.
+    #[must_use]
+    pub fn find_orphaned_token(&self, accounts: &[String]) -> Option<&Arc<str>> {
+        let is_removed = |account: &Arc<str>| !accounts.is_empty() && accounts.iter().all(|name| **name != **account);
+        self.tokens.iter().find(|(_, token)| self.account_of(token).is_some_and(is_removed)).map(|(name, _)| name)
     }
 
     fn find_by_author(&self, who: &str) -> Option<&ApiToken> {

@@ -184,3 +184,22 @@ fn whoever_knows_an_action_gets_those_after_it() {
     assert_eq!([after(1), after(2)], [vec![(3, "bob".to_owned())], vec![(3, "bob".to_owned())]]);
     assert_eq!(after(3), []);
 }
+
+#[test]
+fn a_token_is_orphaned_with_the_account_behind_the_token_that_made_it() {
+    let mut log = super::placement::cluster([]);
+    let make = |name: &str| AccessChange::MakeToken {
+        name: name.into(),
+        role: Role::Operator,
+        hash: SecretHash([0; 32]),
+        lives_ms: None,
+    };
+    let revoke = AccessChange::RevokeToken { name: "old".into() };
+    for (who, change) in
+        [("anonymous", make("early")), ("shop", make("old")), ("token:old", make("new")), ("shop", revoke)]
+    {
+        log.apply(Command::Access { change, author: Author { who: who.into(), ..Author::default() } }).unwrap();
+    }
+    let orphan = |accounts: &[String]| log.state.access().find_orphaned_token(accounts).map(|name| &**name);
+    assert_eq!([orphan(&[]), orphan(&["shop".into()]), orphan(&["search".into()])], [None, None, Some("new")]);
+}

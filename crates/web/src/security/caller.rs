@@ -5,15 +5,12 @@ use std::sync::Arc;
 use actix_web::http::header::HeaderName;
 use actix_web::{HttpMessage as _, HttpRequest};
 use akrida_config::credentials::user_name;
-use akrida_state::access::{RelayKey, Role};
+use akrida_state::access::{ANYBODY, RelayKey, Role};
 use akrida_state::audit::Author;
 use akrida_state::ownership::Owner;
 
 use super::client_address::{Client, WORD_OF_MASTER};
 use super::credential::Credential;
-
-/// The name of everybody, as long as nobody has to sign in.
-pub(super) const ANYBODY: &str = "anonymous";
 
 /// Length of what the audit says of a request.
 const WHAT_CHARS_MAX: usize = 200;

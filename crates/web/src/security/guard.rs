@@ -12,7 +12,6 @@ use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{AccessChange, Role, SecretHash, TOKEN_PREFIX};
 use akrida_state::audit::Author;
 
-use super::caller::ANYBODY;
 use super::client_address::Client;
 use super::credential::{Credential, hash_of};
 use super::rules::{self, Need};
@@ -135,9 +134,8 @@ impl AppState {
         let is_right = !self.cluster().has_clock_jumped();
         let Credential::Session(secret) = credential else {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
-            // One that was made before there were accounts belongs to none.
-            let account = access.account_of(token).filter(|account| ***account != *ANYBODY);
-            let role_max = account.map_or(Some(token.role), |account| self.security.role_of(account))?;
+            let role_max =
+                access.account_of(token).map_or(Some(token.role), |account| self.security.role_of(account))?;
             return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
         };
         if credential.is_read_only() {

@@ -89,6 +89,8 @@ pub(crate) struct Control {
     coordinator_answered: Mutex<Instant>,
     clock: Mutex<SteadyClock>,
     pub(crate) certificates: Certificates,
+    /// The names of the configured accounts.
+    pub(crate) accounts: Vec<String>,
 }
 
 /// What a master knows of the links with others.
@@ -151,6 +153,7 @@ impl Control {
             files,
             brought,
             called: Mutex::default(),
+            accounts: config.web.users.iter().map(|user| user.name.clone()).collect(),
             certificates: Certificates::read(config.tls.as_ref()),
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),

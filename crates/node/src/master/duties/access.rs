@@ -18,7 +18,14 @@ impl Control {
         let change = match access.relay_key() {
             None => AccessChange::SetRelayKey(new_relay_key()),
             Some(_) if is_steady && access.has_expired_at(now_ms) => AccessChange::Expire,
-            Some(_) => return,
+            // A clock is steady some minutes after the start, which is time to correct a slip in the configuration.
+            Some(_) => match access.find_orphaned_token(&self.accounts).filter(|_| is_steady) {
+                Some(name) => {
+                    tracing::info!(token = &**name, "revoking a token whose account was removed");
+                    AccessChange::RevokeToken { name: name.clone() }
+                }
+                None => return,
+            },
         };
         // If it fails, the next look finds the same.
         let _ = self.propose(Command::Access { change, author: Author::default() }).await;
