@@ -147,6 +147,7 @@ default_steps() {
   if "$has_nextest"; then tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast; fi
   tests differential env AKRIDA=target/ci/akrida target/tools/locust/bin/pytest tests/differential "${pytest_options[@]}"
   tests verdicts env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/verdicts "${pytest_options[@]}"
+  tests unattended env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/unattended "${pytest_options[@]}"
 }
 
 full_steps() {
