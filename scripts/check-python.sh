@@ -51,8 +51,13 @@ if [[ $# -eq 1 ]]; then
 fi
 "$LINT/ruff" check -- "${files[@]}" || status=1
 "$LINT/ruff" format --check -- "${files[@]}" || status=1
-# One at a time: mypy refuses two scripts of the same name in different directories.
+# One directory at a time: mypy refuses two scripts of the same name in different ones.
+declare -A sources
 for file in "${files[@]}"; do
-  if ! is_test "$file"; then "$LINT/mypy" --python-executable "$PYTHON_WITH_LOCUST" -- "$file" || status=1; fi
+  if ! is_test "$file"; then sources[$(dirname "$file")]+="$file"$'\n'; fi
+done
+for group in "${sources[@]}"; do
+  mapfile -t together <<<"${group%$'\n'}"
+  "$LINT/mypy" --python-executable "$PYTHON_WITH_LOCUST" -- "${together[@]}" || status=1
 done
 exit "$status"
