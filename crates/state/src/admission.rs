@@ -53,7 +53,8 @@ impl<'a> Capacity<'a> {
     fn allocate(&self, spec: &RunSpec) -> Result<Vec<Participant>, Refusal> {
         let mut chosen = self.check_limits(spec, place(spec, &self.candidates).chosen)?;
         chosen.truncate(limits::PARTICIPANTS_MAX);
-        chosen.sort_unstable();
+        // Those that will be excluded come last, and so leave no gap in the numbers of the others.
+        chosen.sort_by_key(|at| (!spec.distribution.selects(self.candidates[*at].worker), *at));
         let chosen = chosen.into_iter().map(|at| self.candidates[at]);
         Ok(chosen.map(|one| Participant::new(one.id, one.worker, ParticipantState::Live)).collect())
     }

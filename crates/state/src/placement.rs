@@ -45,14 +45,28 @@ pub(super) fn place(spec: &RunSpec, candidates: &[Candidate<'_>]) -> Placement {
         };
         eligible = (0..candidates.len()).filter(|at| may_try(candidates[*at].worker)).collect();
     }
-    let chosen = match eligible.len() {
+    let mut chosen = match eligible.len() {
         0 => Err(Refusal::NoWorkers),
         connected if connected < least => {
             Err(Refusal::TooFewWorkers { needed: least as u64, connected: connected as u64 })
         }
         connected => choose(spec, candidates, &mut eligible, policy.workers.map_or(connected, |_| least)),
     };
+    if let (None, Ok(chosen)) = (policy.workers, &mut chosen) {
+        let others = (0..candidates.len()).filter(|at| eligible.binary_search(at).is_err());
+        chosen.extend(others.filter(|at| is_also_tried(spec, &candidates[*at])));
+    }
     Placement { eligible, chosen }
+}
+
+/// A run on all workers names each free one that it cannot use, with that worker's own reason.
+fn is_also_tried(spec: &RunSpec, Candidate { worker, is_busy, is_reserved, .. }: &Candidate<'_>) -> bool {
+    // Behind a queue, low memory is what the run before has left.
+    let may_answer = |reason| reason == Unavailability::LowMemory && spec.distribution.queue.is_none();
+    !is_busy
+        && !is_reserved
+        && worker.profile.has_tags(&spec.distribution.select_tags)
+        && worker.unavailability.is_none_or(may_answer)
 }
 
 fn filter(spec: &RunSpec, candidates: &[Candidate<'_>]) -> (Vec<usize>, BTreeMap<Mismatch, usize>) {
