@@ -61,7 +61,7 @@ fn assert_counts_its_target(cluster: &Cluster, run: &str, target: &Target) {
 fn two_runs_go_on_side_by_side_and_a_third_waits_for_both() {
     let cluster = Cluster::start(&Options { masters: 1, ..Options::default() }, &["worker-1", "worker-2"]);
     let (url, targets) = (cluster.url(0), [(); 3].map(|()| Target::start(&[])));
-    let refused = fail(run(&cluster, &targets[0], &["--workers", "3", "--wait-for-turn", "1m"]));
+    let refused = fail(run(&cluster, &targets[0], &["--workers", "3"]));
     assert!(refused.contains("needs 3 workers, and the cluster has 2"), "{refused}");
     let [first, second] = [0, 1].map(|team| detach(&cluster, &targets[team], &["--workers", "1"]));
     assert!(fail(run(&cluster, &targets[2], &["--workers", "1"])).contains("not enough free workers"));

@@ -21,11 +21,12 @@ const LOCUST_CHANGES: [(&str, &str); 7] = [
 ];
 
 /// Changes that a tester may make whoever owns the active run.
-const OPEN_TO_TESTERS: &str =
-    "/runs /runs/{id}/again /scenarios/start /scenario/check /chunks/lacking /chunks/{hash} /swarm";
+const OPEN_TO_TESTERS: &str = "/schedules /schedules/pause /schedules/resume /schedules/delete \
+    /runs /runs/{id}/again /scenarios/start /scenario/check /chunks/lacking /chunks/{hash} /swarm";
 
 /// Changes that a tester may make only to what they own.
-const FOR_OWNERS: &str = "/runs/{id}/stop /runs/{id}/edit /runs/{id}/reset /runs/{id}/describe /runs/{id}/host \
+const FOR_OWNERS: &str = "/runs/{id}/delete \
+    /runs/{id}/stop /runs/{id}/edit /runs/{id}/reset /runs/{id}/describe /runs/{id}/host \
     /runs/{id}/pin /runs/{id}/unpin /scenarios /scenarios/delete /stop /stats/reset /queue/{id}/cancel /queue/{id}/renew";
 
 /// Reads that are for operators.
