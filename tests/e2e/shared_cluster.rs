@@ -192,3 +192,14 @@ mod extended {
         assert_eq!(targets[2].received(), 0);
     }
 }
+
+#[test]
+fn a_retried_fault_is_not_tried_again() {
+    let cluster = Cluster::start(&Options { masters: 1, ..Options::default() }, &["worker-1"]);
+    let errors = ["first", "first", "second"].map(|key| {
+        let headers = [("content-type", "application/json"), ("idempotency-key", key)];
+        let fault = br#"{"node": "nobody", "kind": "die", "lasts_ms": 0}"#;
+        send(&cluster.url(0), "POST", "/api/v1/faults", &headers, fault).unwrap().json()["error"].clone()
+    });
+    assert_eq!(errors, ["impossible", "not_repeated", "impossible"]);
+}

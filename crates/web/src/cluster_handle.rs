@@ -73,6 +73,11 @@ pub trait MasterControl: Send + Sync + 'static {
     /// refused then fails with the same refusal.
     fn outcome_of(&self, key: Option<RequestKey>) -> Answering<'_, Option<Reply>>;
 
+    /// Records a request that takes effect outside the state.
+    fn note_request(&self, _key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Proof that this master leads, at a time after the call, and has applied everything that was committed before
     /// it: what it tells next is not out of date.
     fn read_barrier(&self) -> Answering<'_, ()>;

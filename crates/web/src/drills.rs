@@ -1,5 +1,6 @@
 //! Drills: faults that masters and workers do to themselves, and what they have cost.
 
+use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, Fault, run_id};
@@ -30,6 +31,15 @@ pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<Ap
 
 impl AppState {
     async fn order_fault(&self, relayed: &Relayed, fault: Fault) -> Local {
+        if !fault.is_question {
+            // Recorded first: the fault may end this process.
+            self.cluster().read_barrier().await?;
+            if self.cluster().outcome_of(relayed.request_key()).await?.is_some() {
+                let reason = "this fault was requested before, and may have been injected";
+                return Err(Failure::new(StatusCode::CONFLICT, "not_repeated", reason).into());
+            }
+            self.cluster().note_request(relayed.request_key()).await?;
+        }
         let members = self.cluster().status().await?.members;
         let other = members.into_iter().find(|member| member.name == fault.node && member.name != *self.setup.name);
         let Some(other) = other else { return Ok(HttpResponse::Ok().json(self.cluster().suffer(fault).await?)) };

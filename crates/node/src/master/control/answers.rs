@@ -155,6 +155,13 @@ impl MasterControl for Control {
         })
     }
 
+    fn note_request(&self, key: Option<RequestKey>) -> Answering<'_, ()> {
+        Box::pin(async move {
+            let noted = self.coordinator.send(Propose { command: Command::NoteRequest, request: key });
+            answered(noted).await?.map(drop).map_err(control_error)
+        })
+    }
+
     fn read_barrier(&self) -> Answering<'_, ()> {
         Box::pin(async {
             answered(self.coordinator.send(ProveLeadership)).await?.map_err(control_error)?;
