@@ -86,13 +86,14 @@ impl Run {
             let reset_us = if self.stats.segment == 0 { 0 } else { self.stats.since_us };
             self.extension.delivery = Some(Delivery { measured_since_us, reset_us, ..Delivery::default() });
         }
+        let spec = &self.spec;
         if let Some(delivery) = &mut self.extension.delivery {
-            intervals.seconds.values().for_each(|interval| delivery.add(interval));
+            intervals.seconds.values().for_each(|interval| delivery.add(interval, spec));
         }
         for interval in intervals.seconds.values() {
             let spans = interval.load.iter().flat_map(|reports| &reports.loads);
             let loads = self.extension.loads.iter_mut().zip(spans);
-            loads.for_each(|(load, spans)| load.delivery.add_spans(spans, interval));
+            loads.for_each(|(load, spans)| load.delivery.add_spans(spans, interval, spec));
         }
     }
 
@@ -129,14 +130,14 @@ impl Delivery {
         self.gaps.clear();
     }
 
-    fn add(&mut self, interval: &MergedInterval) {
+    fn add(&mut self, interval: &MergedInterval, spec: &RunSpec) {
         let reports = interval.load.as_ref();
         if reports.is_none_or(|reports| reports.count < interval.workers.len() as u64) {
             self.measured_since_us = self.measured_since_us.max(interval.to_us);
         }
         let Some(reports) = reports else { return };
         self.users_out_of_rows.merge(&reports.users_out_of_rows);
-        self.add_spans(&reports.spans, interval);
+        self.add_spans(&reports.spans, interval, spec);
     }
 
     /// Joins the pending spans that a widened interval covers. Spread evenly over them, a ramp would look like a gap.
@@ -153,9 +154,9 @@ impl Delivery {
         }
     }
 
-    fn add_spans(&mut self, spans: &[LoadSpan], interval: &MergedInterval) {
+    fn add_spans(&mut self, spans: &[LoadSpan], interval: &MergedInterval, spec: &RunSpec) {
         let usual_us = u64::from(interval.measurements.resolution.interval_s.max(1)) * SECOND_US;
-        let parts = spans.iter().flat_map(|span| split_at_pause(*span, usual_us));
+        let parts = spans.iter().flat_map(|span| split_at_pause(*span, usual_us)).map(|span| cut_at_end(span, spec));
         for reported in parts.filter(|span| span.to_us > span.from_us) {
             self.extend_to(reported.to_us);
             if usual_us > SECOND_US && reported.to_us - reported.from_us <= usual_us {
@@ -287,6 +288,25 @@ fn split_at_pause(span: LoadSpan, usual_us: u64) -> [LoadSpan; 2] {
     let served = LoadTime { suspended_us: time.suspended_us - paused.suspended_us, ..time };
     let pause_us = from_us + served_us;
     [LoadSpan { from_us, to_us: pause_us, time: served }, LoadSpan { from_us: pause_us, to_us, time: paused }]
+}
+
+/// A worker that was cut off hears of a stop late. What it delivered after the end must not make up for a gap before it.
+fn cut_at_end(span: LoadSpan, spec: &RunSpec) -> LoadSpan {
+    // Masters of 0.2.0 do not cut, and their runs have no gate.
+    let Some(end_us) = spec.plan.ends_at_us().filter(|_| spec.gate.is_some()) else { return span };
+    let stopped_us = end_us.saturating_add(spec.stop_timeout_ms.saturating_mul(1_000)).saturating_add(2 * SECOND_US);
+    if span.from_us >= end_us {
+        return LoadSpan::default();
+    }
+    // Otherwise its users were only stopping after the end, which is not reported as load.
+    if span.time.suspended_us > 0 && span.to_us > stopped_us {
+        return LoadSpan {
+            to_us: end_us,
+            time: span.time.share(end_us - span.from_us, span.to_us - span.from_us),
+            ..span
+        };
+    }
+    span
 }
 
 fn sample_users(plan: &Plan, from_us: u64, to_us: u64) -> impl Iterator<Item = u64> {
