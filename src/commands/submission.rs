@@ -73,8 +73,9 @@ pub(super) async fn await_start(
     run: RunId,
     interrupt: &Interrupt,
 ) -> Result<RunId, SubmitError> {
+    let renew = async || client.renew_queued(run).await;
     tokio::select! {
-        turn = await_turn(client, run, async || client.renew_queued(run).await) => turn?.map(|()| run).map_err(SubmitError::Other),
+        turn = await_turn(client, run, renew) => turn?.map(|()| run).map_err(SubmitError::Other),
         () = interrupt.notify.notified() => match client.cancel(run).await {
             Ok(()) => Err(SubmitError::Other("it was taken out of the queue".to_owned())),
             Err(error) if error.is_run_started() => Ok(run),

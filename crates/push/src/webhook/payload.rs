@@ -84,7 +84,8 @@ pub(super) fn slack(event: WebhookEvent, view: &RunView) -> Value {
 }
 
 pub(super) fn unstarted_json(run: &UnstartedRun) -> Value {
-    let about = json!({ "id": run.id.to_string(), "scenario": run.scenario, "owner": run.owner.as_ref().map(Owner::to_string) });
+    let owner = run.owner.as_ref().map(Owner::to_string);
+    let about = json!({ "id": run.id.to_string(), "scenario": run.scenario, "owner": owner });
     let data = json!({ "passed": false, "reason": run.reason, "missed": [], "run": about, "schedule": run.schedule });
     json!({ "type": run.event().as_str(), "timestamp": utc::to_seconds(run.unix_ms), "data": data })
 }
