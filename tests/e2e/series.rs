@@ -89,7 +89,9 @@ fn a_local_run_writes_its_series_with_the_warm_up_apart() {
     let counted = ended.total("requests");
     for file in ["out_endpoint_series.csv", "out_worker_series.csv"] {
         let sums = [false, true].map(|is_warm_up| requests_in(&akrida.folder().join(file), is_warm_up));
-        assert_eq!(sums, [counted, target.received() - counted], "{file}");
+        assert_eq!(sums[0], counted, "{file}");
+        // The only user may be in a request when the warm-up ends, which then counts on neither side.
+        assert!(matches!(target.received().checked_sub(counted + sums[1]), Some(0 | 1)), "{file}: {sums:?}");
     }
     assert!(std::fs::read_to_string(akrida.folder().join("out.html")).unwrap().contains("<details class=\"series\""));
 }
