@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use akrida_api::{ClusterStatus, Fault, FaultBegins, QueueStatus, RunListed, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::master_side::HostLink;
-use akrida_coordinator::messages::{Propose, ProveLeadership, RenewQueued, Submit};
+use akrida_coordinator::messages::{ProveLeadership, RenewQueued, Submit};
 use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
@@ -156,10 +156,7 @@ impl MasterControl for Control {
     }
 
     fn note_request(&self, key: Option<RequestKey>) -> Answering<'_, ()> {
-        Box::pin(async move {
-            let noted = self.coordinator.send(Propose { command: Command::NoteRequest, request: key });
-            answered(noted).await?.map(drop).map_err(control_error)
-        })
+        Box::pin(self.propose_once(Command::NoteRequest, key))
     }
 
     fn read_barrier(&self) -> Answering<'_, ()> {
@@ -254,8 +251,7 @@ impl MasterControl for Control {
     fn change_access(&self, change: AccessChange, author: Author, key: Option<RequestKey>) -> Answering<'_, ()> {
         Box::pin(async move {
             let command = Command::Access { change, author };
-            let changed = self.coordinator.send(Propose { command, request: key });
-            answered(changed).await?.map(drop).map_err(control_error)
+            self.propose_once(command, key).await
         })
     }
 
@@ -274,8 +270,7 @@ impl MasterControl for Control {
     fn note_drill(&self, run: RunId, drill: DrillNote, key: Option<RequestKey>) -> Answering<'_, ()> {
         Box::pin(async move {
             let command = Command::NoteDrill { run, drill: Box::new(drill) };
-            let noted = self.coordinator.send(Propose { command, request: key });
-            answered(noted).await?.map(drop).map_err(control_error)
+            self.propose_once(command, key).await
         })
     }
 

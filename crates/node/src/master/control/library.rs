@@ -7,7 +7,6 @@ use akrida_api::StartRun;
 use akrida_api::scenarios::{ScenarioListed, Trend};
 use akrida_api::schedules::ScheduleListed;
 use akrida_cluster::schedules::find_next;
-use akrida_coordinator::messages::Propose;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_run::recipe::Repeat;
@@ -26,7 +25,6 @@ use tokio::time::sleep;
 
 use super::answers::apart;
 use super::{Control, PEER_VERSION_POLL, PEER_VERSION_WAIT};
-use crate::master::coordinator_client::{answered, control_error};
 
 impl Control {
     async fn look_at_run<T: Send + 'static>(
@@ -80,8 +78,7 @@ impl LibraryControl for Control {
                 let chunks: Vec<_> = scenario.bundle.chunks().collect();
                 self.files.secure(&chunks).await?;
             }
-            let changed = self.coordinator.send(Propose { command: Command::Library(change), request: key });
-            answered(changed).await?.map(drop).map_err(control_error)
+            self.propose_once(Command::Library(change), key).await
         })
     }
 
@@ -108,10 +105,7 @@ impl LibraryControl for Control {
     }
 
     fn change_schedule(&self, name: Arc<str>, change: ScheduleChange, key: Option<RequestKey>) -> Answering<'_, ()> {
-        Box::pin(async move {
-            let changed = self.coordinator.send(Propose { command: Command::Schedule { name, change }, request: key });
-            answered(changed).await?.map(drop).map_err(control_error)
-        })
+        Box::pin(self.propose_once(Command::Schedule { name, change }, key))
     }
 
     fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend> {

@@ -18,7 +18,7 @@ use akrida_state::access::Access;
 use akrida_state::cluster_version;
 use akrida_state::command::Command;
 use akrida_state::member::Member;
-use akrida_state::request::Reply;
+use akrida_state::request::{Reply, RequestKey};
 use akrida_storage::RaftHandle;
 use akrida_storage::status::{MemberStatus, RaftStatus};
 use akrida_telemetry::logging;
@@ -356,6 +356,11 @@ impl Control {
     /// Proposes a command as the leader.
     pub(crate) async fn propose(&self, command: Command) -> Result<Reply, ControlError> {
         answered(self.coordinator.send(Propose { command, request: None })).await?.map_err(control_error)
+    }
+
+    /// The same for a request that takes effect once, however often its key comes.
+    async fn propose_once(&self, command: Command, request: Option<RequestKey>) -> Result<(), ControlError> {
+        answered(self.coordinator.send(Propose { command, request })).await?.map(drop).map_err(control_error)
     }
 
     /// Who may do what, as this master has applied it.

@@ -4,6 +4,8 @@ use akrida_config::credentials::TlsFiles;
 use akrida_tls::expiry::expiry_unix_s;
 use akrida_web::Https;
 
+use crate::monitoring::links_expire_unix_s;
+
 const DAY_S: i64 = 86_400;
 const WARNING_DAYS: i64 = 14;
 
@@ -16,7 +18,7 @@ pub(crate) struct Certificates {
 impl Certificates {
     pub(crate) fn read(tls: Option<&TlsFiles>) -> Self {
         Self {
-            links_unix_s: tls.and_then(|tls| expiry_unix_s(&tls.certificate).ok()),
+            links_unix_s: links_expire_unix_s(tls),
             authority_unix_s: tls.and_then(|tls| expiry_unix_s(&tls.ca).ok()),
             https: None,
         }
