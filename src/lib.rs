@@ -57,6 +57,7 @@ pub mod init;
 mod local_cluster;
 mod program;
 mod stale_reports;
+mod summaries;
 
 pub use akrida_api as api;
 pub use akrida_client as client;

@@ -76,11 +76,18 @@ fn clear_reports(invocation: &Invocation) {
         Invocation::Run(options) | Invocation::RunOnCluster { options, .. } => &options.outputs,
         Invocation::Master(role) => &role.options.outputs,
         Invocation::Runs { command: RunsCommand::Export { to, .. }, .. } => {
-            return stale_reports::clear(to.junit.iter().chain(&to.summary_json));
+            return stale_reports::clear(to.junit.iter().chain(&to.summary_json).chain(&to.markdown));
+        }
+        Invocation::Compare { options, .. }
+        | Invocation::Runs { command: RunsCommand::Compare { options, .. }, .. } => {
+            let reports = options.junit.iter().chain(&options.markdown);
+            return stale_reports::clear(
+                reports.filter(|file| file.extension().is_none_or(|extension| extension != "json")),
+            );
         }
         _ => return,
     };
-    stale_reports::clear(outputs.junit.iter().chain(&outputs.summary_json));
+    stale_reports::clear(outputs.junit.iter().chain(&outputs.summary_json).chain(&outputs.markdown));
 }
 
 pub(crate) fn refused(error: &CliError, arguments: &[OsString]) -> ExitCode {

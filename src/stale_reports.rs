@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use akrida_os::stdio::print_to_stderr;
 
-const FLAGS: [&str; 2] = ["--junit", "--summary-json"];
+const FLAGS: [&str; 3] = ["--markdown", "--junit", "--summary-json"];
 
 /// A JUnit file or a summary has one of these in its first bytes.
-const MARKS: [&str; 2] = ["<testsuites>", "\"akrida_version\""];
+const MARKS: [&str; 3] = [akrida_report::markdown::MARKER, "<testsuites>", "\"akrida_version\""];
 const HEAD_BYTES: u64 = 128;
 
 /// The files that arguments name, even if others of them are invalid.
@@ -31,7 +31,11 @@ pub(crate) fn find_values(arguments: &[OsString], flag: &str) -> Vec<PathBuf> {
 
 /// Removes those that are reports: an invalid command line may name any file. A link or a mounted file is emptied.
 pub(crate) fn clear<'a>(files: impl IntoIterator<Item = &'a PathBuf>) {
-    for file in files.into_iter().filter(|file| is_report(file)) {
+    // A run may replace its own baseline, but only with its result.
+    let baselines = find_values(&std::env::args_os().collect::<Vec<_>>(), "--baseline");
+    let is_baseline =
+        |file: &Path| baselines.iter().any(|baseline| baseline.canonicalize().ok() == file.canonicalize().ok());
+    for file in files.into_iter().filter(|file| is_report(file) && !is_baseline(file)) {
         if (file.is_symlink() || fs::remove_file(file).is_err())
             && let Err(error) = File::options().write(true).truncate(true).open(file)
         {

@@ -10,7 +10,8 @@ const FILE_LINES_MAX: usize = 500;
 const CRATE_LINES_MAX: usize = 12_000;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
-const PURE: [&str; 12] = [
+const PURE: [&str; 13] = [
+    "analysis",
     "cluster",
     "criteria",
     "draft",

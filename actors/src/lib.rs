@@ -7,4 +7,5 @@
 
 pub mod engine;
 pub mod limits;
+pub mod observer;
 pub mod worker;

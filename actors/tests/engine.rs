@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
+use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{MasterSideLink, RunWarning};
 use akrida_cluster::worker::RunEvent;
 use akrida_http::HttpOptions;
@@ -73,6 +74,7 @@ pub(super) struct Prepared {
 pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> EngineOptions {
     EngineOptions {
         scenario,
+        observer: ObserverOptions::default(),
         natives: Arc::default(),
         http: HttpOptions::default(),
         external_runner: None,

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
+use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
@@ -140,6 +141,7 @@ pub(super) fn options(host: &str) -> EngineOptions {
     let scenario = scenario_with_data(&SCENARIO.replace("HOST", host), functions::register, "");
     EngineOptions {
         scenario: Some(scenario),
+        observer: ObserverOptions::default(),
         natives: Arc::default(),
         http: HttpOptions::default(),
         external_runner: None,

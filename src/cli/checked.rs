@@ -13,6 +13,7 @@ use akrida_kind::options::{
 };
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_model::class_change::ClassChange;
+use akrida_model::observe::ServerAccess;
 use akrida_push::otlp::Otlp;
 
 use super::flags::connection::ConnectionFlags;
@@ -35,6 +36,8 @@ struct Decided {
     notices: Vec<String>,
     otel: bool,
     otlp: Otlp,
+    baseline_estimates: Option<String>,
+    observed_server: Option<ServerAccess>,
 }
 
 /// Fills in the defaults and checks the options against each other.
@@ -71,6 +74,11 @@ pub(super) fn check(
     let class_changes = class_changes::read(of_classes, environment)
         .map_err(|message| Problem::new(effective.origin("config-users"), "config-users", message));
     let class_changes = or_noted(class_changes, &mut problems);
+    let problem = |key, message| Problem::new(effective.origin(key), key, message);
+    let baseline = if role == Role::Worker { Ok(None) } else { flags.analysis.read_baseline() };
+    let baseline_estimates = or_noted(baseline.map_err(|message| problem("baseline", message)), &mut problems);
+    let observed_server =
+        or_noted(flags.analysis.parse_server().map_err(|message| problem("observe-url", message)), &mut problems);
     if !problems.is_empty() {
         return Err(problems);
     }
@@ -89,7 +97,11 @@ pub(super) fn check(
         .chain(client_notice(flags, role, runs_locustfile))
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
         .collect();
-    Ok(filled_in(flags, environment, Decided { scenario, class_changes, mode, notices, otel, otlp }))
+    Ok(filled_in(
+        flags,
+        environment,
+        Decided { scenario, class_changes, mode, notices, otel, otlp, baseline_estimates, observed_server },
+    ))
 }
 
 /// The request log is appended to its file, which would damage a scenario and be overwritten by a report.
@@ -100,13 +112,14 @@ fn request_log_conflict(
     scenario: &Path,
 ) -> Option<Problem> {
     let log = environment.current_dir.join(flags.capture.request_log.as_ref()?);
-    let Outputs { html, json_file, summary_json, junit, .. } = outputs(&flags.output);
+    let Outputs { html, json_file, summary_json, junit, markdown, .. } = outputs(&flags.output);
     let files = [
         ("--locustfile", Some(scenario.to_owned())),
         ("--html", html),
         ("--json-file", json_file),
         ("--summary-json", summary_json),
         ("--junit", junit),
+        ("--markdown", markdown),
         ("--logfile", flags.logging.logfile.clone()),
     ];
     let is_log = |file: &PathBuf| environment.current_dir.join(file) == log;
@@ -168,8 +181,8 @@ fn unmet_needs(flags: &Flags, effective: &Effective) -> Vec<Problem> {
 }
 
 fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunOptions {
-    let Flags { scenario: selection, load, connection, cluster, output, capture, logging } = flags;
-    let Decided { scenario, class_changes, mode, notices, otel, otlp } = decided;
+    let Flags { scenario: selection, load, connection, cluster, output, capture, analysis, logging } = flags;
+    let Decided { scenario, class_changes, mode, notices, otel, otlp, baseline_estimates, observed_server } = decided;
     let load_flags = [("--users", load.users.is_some()), ("--spawn-rate", load.spawn_rate.is_some())];
     RunOptions {
         scenario,
@@ -193,7 +206,9 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         // Beside the web UI, whoever looks at it may end the run.
         params: RunParams {
             may_be_stopped: mode != StartMode::Headless,
-            ..capture.add_to(load.to_params(output.profile.clone()))
+            baseline_estimates,
+            observe_url: observed_server.as_ref().map(ServerAccess::public_url),
+            ..analysis.add_to(capture.add_to(load.to_params(output.profile.clone())))
         },
         load_flags: load_flags.into_iter().filter_map(|(flag, given)| given.then_some(flag)).collect(),
         mode,
@@ -210,6 +225,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
         network: NetworkOptions {
             tls: tls(connection),
             dns: connection.dns,
+            observed_server,
             allowed_hosts: connection.allow_host.clone(),
             pinned_addresses: connection.resolve.clone(),
             unix_socket: connection.unix_socket.clone(),
@@ -244,6 +260,7 @@ fn outputs(output: &OutputFlags) -> Outputs {
         json_file: output.json_file.clone().map(with_json_extension),
         summary_json: output.summary_json.clone(),
         junit: output.junit.clone(),
+        markdown: output.markdown.clone(),
         otlp: Otlp::Off,
     }
 }

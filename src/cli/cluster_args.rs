@@ -187,12 +187,9 @@ pub enum RunsCommand {
         /// Id of the run that must not be worse, latest or previous
         #[arg(value_name = "B")]
         new: String,
-        /// Tolerated regression of a metric, such as 10% or 0.1
-        #[arg(long, value_name = "SHARE", default_value = "10%", value_parser = share)]
-        tolerance: f64,
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
+        /// How, and what to write.
+        #[command(flatten)]
+        options: super::CompareArgs,
     },
     /// Show the ended runs of one scenario, the oldest first
     Trend {
@@ -307,6 +304,9 @@ pub struct ExportTo {
     /// Write thresholds and verdict as JUnit test cases, which CI servers show
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
+    /// Write verdict, findings and main figures as Markdown
+    #[arg(long, value_name = "FILE")]
+    pub markdown: Option<PathBuf>,
 }
 
 /// What can be asked of a cluster.

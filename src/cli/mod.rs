@@ -11,6 +11,7 @@ mod checked;
 mod class_changes;
 mod cluster_args;
 mod cluster_run;
+mod compare_args;
 pub mod drill_args;
 mod duration;
 pub mod environment;
@@ -47,6 +48,7 @@ use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
 pub use cluster_run::ClusterRun;
+pub use compare_args::{CompareArgs, RuleArgs};
 pub use drill_args::DrillCommand;
 pub use environment::Environment;
 pub use error::CliError;
@@ -154,6 +156,13 @@ pub enum Invocation {
     HashPassword,
     /// Print the JSON Schema of scenario files.
     Schema,
+    /// Compare summaries.
+    Compare {
+        /// The baselines, then the new run.
+        paths: Vec<PathBuf>,
+        /// How, and what to write.
+        options: CompareArgs,
+    },
     /// Run the built-in target server.
     Target(TargetArgs),
     /// Print a completion script.

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
+use akrida_api::RunParams;
 use akrida_api::scenarios::scenario_name;
 use akrida_kind::option_problem::Problem;
 
@@ -81,6 +82,12 @@ pub struct StartChanges {
     /// Run on workers with all these tags only [default: all workers]
     #[arg(long, value_name = "TAG,...", value_delimiter = ',')]
     pub select_workers: Vec<String>,
+    /// Fail on a regression against the pinned baseline, or do not compare
+    #[arg(long, value_name = "WHICH", value_parser = [RunParams::PINNED, RunParams::NO_BASELINE])]
+    pub baseline: Option<String>,
+    /// Tolerated regression of a figure, such as 5% or 0.05
+    #[arg(long, value_name = "SHARE", value_parser = super::cluster_args::share)]
+    pub tolerance: Option<f64>,
 }
 
 /// When a stored scenario starts, and whether its run is followed.

@@ -123,6 +123,7 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         }
         Some(Subcommand::CheckConfig { files, node }) => Ok(Invocation::CheckConfig { files, node }),
         Some(Subcommand::HashPassword) => Ok(Invocation::HashPassword),
+        Some(Subcommand::Compare { paths, options }) => Ok(Invocation::Compare { paths, options }),
         Some(Subcommand::Schema) => Ok(Invocation::Schema),
         Some(Subcommand::Target(arguments)) => Ok(Invocation::Target(arguments)),
         Some(Subcommand::Completions { shell }) => Ok(Invocation::Completions(shell)),

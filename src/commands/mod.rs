@@ -4,6 +4,7 @@ mod attend;
 mod backup;
 mod check;
 mod cluster;
+mod compare;
 mod config;
 mod debug;
 mod demo;
@@ -72,6 +73,7 @@ pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow:
         Invocation::Check { files, python } => return check::check(&files, python.as_deref()),
         Invocation::CheckConfig { files, node } => return config::check(&files, node.as_deref()),
         Invocation::HashPassword => password::print_hash()?,
+        Invocation::Compare { paths, options } => return compare::compare_files(&paths, &options),
         Invocation::Schema => print_all(akrida_scenario::schema::SCHEMA)?,
         Invocation::Target(arguments) => target::serve(&arguments)?,
         Invocation::Completions(shell) => print_all(cli::generate::completions(shell))?,

@@ -7,6 +7,7 @@ use akrida_config::{ConfigFile, MasterConfig, MasterOverrides};
 use akrida_model::chunks::ChunkHash;
 use akrida_node::master::{FILES, member_of};
 use akrida_os::stdio::print_to_stderr;
+use akrida_os::wall_clock::now_unix_ms;
 use akrida_replica::stored::Stored;
 use akrida_state::ClusterState;
 use akrida_storage::restore::Anew;
@@ -24,7 +25,7 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     let mut state = ClusterState::from_bytes(&snapshot.data)
         .with_context(|| format!("backup {} cannot be used", arguments.file.display()))?;
     let anew = Anew::draw(&config.node.name);
-    state.begin_anew(member_of(&config.node, anew.founder.id));
+    state.begin_anew(member_of(&config.node, anew.founder.id), now_unix_ms());
     let stored = Stored::begun_anew(&anew.founder, snapshot.index, snapshot.term, &state.to_bytes());
     let mut store = RedbStore::open(&config.data_dir)?;
     // The files go first: the directory counts as empty until its log is written.

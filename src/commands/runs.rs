@@ -1,6 +1,5 @@
 //! `akrida runs`: lists, shows, compares, exports, follows and stops the runs of a cluster.
 
-use std::path::Path;
 use std::rc::Rc;
 
 use akrida_api::scenarios::{BASELINE, RepeatRun};
@@ -9,18 +8,16 @@ use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_report::compare::Comparison;
 use akrida_report::csv::CsvWriter;
-use akrida_report::file::replace;
 use akrida_report::html::{self, Theme};
-use akrida_report::{json, junit, summary};
-use akrida_run::outputs;
+use akrida_report::{json, junit, markdown, summary};
+use akrida_run::outputs::{self, write};
 use akrida_state::view::{RunView, Status};
 use anyhow::{Context, bail, ensure};
 
 use super::attend::attend;
 use super::follow::follow;
-use super::{ask, runs_text, trend_text};
+use super::{ask, compare, runs_text, trend_text};
 use crate::cli::{ExportTo, RunsCommand};
 
 /// Does what was asked of the runs of a cluster.
@@ -49,7 +46,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Show { run, json: false } => {
             print_all(outputs::summary_text(&view(client, run).await?))?;
         }
-        RunsCommand::Compare { base, new, tolerance, json } => {
+        RunsCommand::Compare { base, new, options } => {
             let new = view(client, new).await?;
             let base = if base == BASELINE { baseline(client, &new).await? } else { view(client, base).await? };
             for active in [&base, &new].into_iter().filter(|view| view.status != Status::Stopped) {
@@ -58,11 +55,8 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
                     active.run.id
                 ));
             }
-            let comparison = Comparison::between(&base, &new, *tolerance);
-            print_all(if *json { format!("{:#}\n", comparison.to_json()) } else { comparison.to_text() })?;
-            if comparison.has_regressed() || comparison.has_no_base() {
-                return Ok(Exit::Failed { code: 1 });
-            }
+            let lacks_base = base.total.requests == 0 && new.total.requests > 0;
+            return compare::report(&base.estimates(), &new.estimates(), options, lacks_base);
         }
         RunsCommand::Trend { scenario, run, json } => {
             let run = match run {
@@ -161,16 +155,13 @@ fn id_of(listed: &RunListed) -> anyhow::Result<RunId> {
 }
 
 fn export(view: &RunView, to: &ExportTo) -> anyhow::Result<()> {
-    let write = |file: Option<&Path>, content: &dyn Fn() -> anyhow::Result<String>| match file {
-        Some(file) => Ok(replace(file, content()?.as_bytes())?),
-        None => anyhow::Ok(()),
-    };
     if let Some(prefix) = &to.csv {
         CsvWriter::write_past(prefix, view, to.csv_full_history)?;
         view.series_unavailable().into_iter().for_each(|reason| print_to_stderr(&format!("{reason}\n")));
     }
-    write(to.summary_json.as_deref(), &|| Ok(summary::to_text(view)))?;
-    write(to.json_file.as_deref(), &|| Ok(json::to_text(view)))?;
-    write(to.junit.as_deref(), &|| Ok(junit::to_text(view)))?;
-    write(to.html.as_deref(), &|| Ok(html::report(view, None, Theme::default())?))
+    write(to.summary_json.as_deref(), || Ok(summary::to_text(view)))?;
+    write(to.json_file.as_deref(), || Ok(json::to_text(view)))?;
+    write(to.junit.as_deref(), || Ok(junit::to_text(view)))?;
+    write(to.markdown.as_deref(), || Ok(markdown::of_run(view)))?;
+    write(to.html.as_deref(), || Ok(html::report(view, None, Theme::default())?))
 }

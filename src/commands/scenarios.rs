@@ -15,6 +15,7 @@ use anyhow::bail;
 use serde_json::{Map, Value, json};
 
 use super::attend::attend;
+use super::compare::require_analysis;
 use super::runs_text::utc;
 use super::{ask, local_user};
 use crate::cli::{ScenariosCommand, StartChanges, TurnArgs};
@@ -34,6 +35,9 @@ async fn execute(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyh
         }
         ScenariosCommand::Show { name, json: false } => print_all(details(&client.scenario(name).await?))?,
         ScenariosCommand::Start { name, changes, turn } => {
+            if changes.baseline.is_some() {
+                require_analysis(client).await?;
+            }
             let mut keys = Value::from(load_keys(changes, *turn));
             (keys["name"], keys["user"], keys["detach"]) = (json!(name), json!(local_user()), turn.detach.into());
             return attend(client, client.start_scenario(&keys), *turn).await;
@@ -53,6 +57,8 @@ pub(super) fn load_keys(changes: &StartChanges, turn: TurnArgs) -> Map<String, V
         "spawn_rate_per_s": changes.spawn_rate,
         "run_time_ms": changes.run_time.map(|time| time.as_millis() as u64),
         "host": changes.host,
+        "baseline": changes.baseline,
+        "tolerance": changes.tolerance,
         "profile": changes.profile,
         "workers": changes.workers,
         "select_tags": changes.select_workers,

@@ -7,6 +7,7 @@ use std::time::Duration;
 use actix::{Actor, Arbiter, Context, Handler};
 use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
+use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment, WorkerActor};
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
@@ -49,6 +50,7 @@ impl EchoWorker {
         let text = ScenarioText { name: "idle.yml".to_owned(), format: Format::Yaml, text: SCENARIO.to_owned() };
         let engine = EngineOptions {
             scenario: Some(text.compile(&|_| Ok(Vec::new())).expect("a scenario")),
+            observer: ObserverOptions::default(),
             natives: Arc::default(),
             http: HttpOptions::default(),
             external_runner: Some(Arc::new(NoUsers)),

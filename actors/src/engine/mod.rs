@@ -35,6 +35,7 @@ use std::time::Instant;
 use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
 use akrida_feeders::{RunFeeders, WorkerLink};
+use akrida_model::settings::OBSERVE;
 use akrida_samples::capture::RunCapture;
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::context::ArbiterContext;
@@ -55,6 +56,8 @@ use stats_collector::StatsCollector;
 use tokio::sync::oneshot;
 use user_pool::UserPool;
 
+use crate::observer::Observer;
+use crate::observer::pool::ObservedPool;
 use crate::worker::{MasterSideLink, RunWarning};
 
 /// Arbiters that wait for users.
@@ -132,30 +135,26 @@ impl Engine {
                 let _ = links.warnings.send(RunWarning { run: assignment.run, text: text.clone() }).await;
             }
             let feeders = Arc::new(feeders(&prepared, &assignment, options.row_origin, &links));
-            let slots = assignment.slots.clone();
-            let (permit, shared) = (Arc::clone(&links.permit), Arc::clone(&feeders));
+            let permit = Arc::clone(&links.permit);
+            let observe = |spec| Observer::new(spec, prepared.scenario.observe.access.as_ref(), &options.observer);
+            let observer = assignment.settings.get(OBSERVE).map(observe).transpose()?;
             let preparation = Preparation {
                 options,
                 prepared,
                 hooks,
                 seeds: Arc::new(UserSeeds::from_assignment(&assignment)),
                 assignment,
-                feeders: shared,
+                feeders,
                 permit,
                 capture: Arc::clone(&links.capture),
                 remote_users: None,
                 load: None,
             };
-            if let Some(external_runner) = &preparation.prepared.external_runner {
-                let services = EngineServices { preparation: preparation.clone(), arbiter: arbiters[0].clone() };
-                let Preparation { prepared, assignment, .. } = &preparation;
-                return external_runner.prepare(&prepared.scenario, assignment, &links, services).await;
-            }
-            if !preparation.assignment.plan.loads().is_empty() {
-                return LoadPools::prepare(&preparation, &arbiters, &links).await;
-            }
-            let arbiters = preparation.on_all(&arbiters).await?;
-            Ok(Box::new(RunningUsers::new(arbiters, feeders, slots)) as Box<dyn UserPool>)
+            let users = preparation.into_pool(&arbiters, &links).await?;
+            Ok(match observer {
+                Some(observer) => Box::new(ObservedPool { users, observer, clock: None }),
+                None => users,
+            })
         })
     }
 }
@@ -171,6 +170,19 @@ fn feeders(prepared: &Prepared, assignment: &Assignment, origin: RowOrigin, link
 }
 
 impl Preparation {
+    async fn into_pool(self, arbiters: &[ArbiterHandle], links: &RunLinks) -> Result<Box<dyn UserPool>, Arc<str>> {
+        if let Some(external_runner) = &self.prepared.external_runner {
+            let services = EngineServices { preparation: self.clone(), arbiter: arbiters[0].clone() };
+            let Preparation { prepared, assignment, .. } = &self;
+            return external_runner.prepare(&prepared.scenario, assignment, links, services).await;
+        }
+        if !self.assignment.plan.loads().is_empty() {
+            return LoadPools::prepare(&self, arbiters, links).await;
+        }
+        let arbiters = self.on_all(arbiters).await?;
+        Ok(Box::new(RunningUsers::new(arbiters, self.feeders, self.assignment.slots.clone())) as Box<dyn UserPool>)
+    }
+
     /// Gets all arbiters ready.
     async fn on_all(&self, arbiters: &[ArbiterHandle]) -> Result<Vec<ArbiterActors>, Arc<str>> {
         let ready = join_all(arbiters.iter().enumerate().map(|(at, arbiter)| {

@@ -10,6 +10,7 @@ use akrida_scenario::model::Scenario;
 use akrida_users::native::registry::NativeUsers;
 
 use super::user_pool::ExternalRunner;
+use crate::observer::ObserverOptions;
 
 /// What an engine runs, and on how many arbiters.
 #[derive(Clone, Debug)]
@@ -30,6 +31,8 @@ pub struct EngineOptions {
     pub row_origin: RowOrigin,
     /// Samples and the request log, as far as this worker decides on them.
     pub capture: CaptureOptions,
+    /// How it queries the server that observes the target.
+    pub observer: ObserverOptions,
 }
 
 /// A scenario that users can run, and how they connect.

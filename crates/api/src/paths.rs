@@ -53,6 +53,8 @@ pub const RUN_DESCRIBE: &str = "/api/v1/runs/{id}/describe";
 
 /// How the latencies of a run were spread: heat map and percentiles.
 pub const RUN_LATENCIES: &str = "/api/v1/runs/{id}/latencies";
+/// The series of the queries that observe its target.
+pub const RUN_OBSERVED: &str = "/api/v1/runs/{id}/observed";
 
 /// The time series of an endpoint of a run.
 pub const RUN_ENDPOINT_SERIES: &str = "/api/v1/runs/{id}/series/endpoint";

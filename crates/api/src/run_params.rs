@@ -2,10 +2,14 @@
 
 use std::time::Duration;
 
+use akrida_analysis::comparison::Rules;
+use akrida_analysis::estimates::Estimates;
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
 use akrida_model::settings::{self, RunSettings};
+use akrida_state::baselines::{BaselineMode, BaselineSpec};
 use akrida_state::verdict::Gate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -78,6 +82,27 @@ pub struct RunParams {
     /// The seed of the users' random values; a new one without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
+    /// `pinned` if a regression against the pinned baseline fails the run, or `none` for no comparison.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baseline: Option<String>,
+    /// Without `baseline`: the `estimates` of a summary to compare with, as a text of JSON.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baseline_estimates: Option<String>,
+    /// The tolerated regression, as a fraction; 0.1 by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tolerance: Option<f64>,
+    /// Metrics whose higher values are better.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub higher_is_better: Vec<String>,
+    /// Names that the comparison does not judge.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignore: Vec<String>,
+    /// The base URL of a Prometheus server, without a login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub observe_url: Option<String>,
+    /// Queries for that server, each as `NAME=QUERY`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub observe: Vec<String>,
 }
 
 impl Default for RunParams {
@@ -103,11 +128,24 @@ impl Default for RunParams {
             strict: false,
             may_be_stopped: false,
             seed: None,
+            baseline: None,
+            baseline_estimates: None,
+            tolerance: None,
+            higher_is_better: Vec::new(),
+            ignore: Vec::new(),
+            observe_url: None,
+            observe: Vec::new(),
         }
     }
 }
 
 impl RunParams {
+    /// The `baseline` that is pinned for the scenario.
+    pub const PINNED: &str = "pinned";
+
+    /// The `baseline` of a run that is not compared.
+    pub const NO_BASELINE: &str = "none";
+
     /// How the run is judged, without what its scenario adds.
     #[must_use]
     pub fn to_gate(&self) -> Gate {
@@ -133,6 +171,65 @@ impl RunParams {
         self.strict |= process.strict;
         self.may_be_stopped |= process.may_be_stopped;
         self.seed = self.seed.or(process.seed);
+        self.baseline = self.baseline.take().or_else(|| process.baseline.clone());
+        self.baseline_estimates = self.baseline_estimates.take().or_else(|| process.baseline_estimates.clone());
+        self.tolerance = self.tolerance.or(process.tolerance);
+        self.observe_url = self.observe_url.take().or_else(|| process.observe_url.clone());
+        for (own, inherited) in [
+            (&mut self.higher_is_better, &process.higher_is_better),
+            (&mut self.ignore, &process.ignore),
+            (&mut self.observe, &process.observe),
+        ] {
+            if own.is_empty() {
+                own.clone_from(inherited);
+            }
+        }
+    }
+
+    /// How the run is compared; `None` if nothing is said of that.
+    ///
+    /// # Errors
+    /// The key that is wrong.
+    pub fn parse_baseline(&self) -> Result<Option<BaselineSpec>, String> {
+        if self.tolerance.is_some_and(|tolerance| !(0.0..=1.0).contains(&tolerance)) {
+            return Err("tolerance: expected a fraction from 0 to 1".to_owned());
+        }
+        let rules = Rules {
+            higher_is_better: self.higher_is_better.clone(),
+            ignored: self.ignore.clone(),
+            ..Rules::new(self.tolerance)
+        };
+        let (mode, estimates) = match (self.baseline.as_deref(), self.baseline_estimates.as_deref()) {
+            (Some(Self::PINNED), _) => (BaselineMode::Required, None),
+            (Some(Self::NO_BASELINE), _) => (BaselineMode::Off, None),
+            (Some(_), _) => return Err("baseline: expected pinned or none".to_owned()),
+            (None, Some(text)) => (BaselineMode::Required, Estimates::from_json(text).map(|_| Some(text.into()))?),
+            (None, None) if rules == Rules::new(None) => return Ok(None),
+            (None, None) => (BaselineMode::Advisory, None),
+        };
+        Ok(Some(BaselineSpec { mode, rules, estimates }))
+    }
+
+    /// The queries of a scenario together with these.
+    ///
+    /// # Errors
+    /// What is wrong or missing.
+    pub fn parse_observe(&self, mut spec: ObserveSpec) -> Result<Option<ObserveSpec>, String> {
+        if let Some(url) = &self.observe_url {
+            if url.contains('@') {
+                return Err("observe_url: give a login to the workers, with --observe-url".to_owned());
+            }
+            spec.url = ServerAccess::parse(url).map_err(|reason| format!("observe_url: {reason}"))?.public_url();
+        }
+        for text in &self.observe {
+            let (name, query) = text.split_once('=').ok_or("--observe: expected NAME=QUERY")?;
+            spec.add(name.trim(), query).map_err(|reason| format!("--observe: {reason}; expected NAME=QUERY"))?;
+        }
+        match (spec.queries.is_empty(), spec.url.is_empty()) {
+            (true, _) => Ok(None),
+            (false, true) => Err("observed queries need a server: --observe-url, or `observe.prometheus`".to_owned()),
+            (false, false) => Ok(Some(ObserveSpec { every_s: spec.every_s.max(1), ..spec })),
+        }
     }
 
     /// The settings of samples and traces.

@@ -14,7 +14,7 @@ use crate::{StartRun, scenarios};
 const DEFAULT_WAIT_MS: u64 = 3_600_000;
 
 /// Everybody may read a schedule, so it takes no key that can hold a secret.
-const LOAD_KEYS: [&str; 10] = [
+const LOAD_KEYS: [&str; 12] = [
     "users",
     "spawn_rate_per_s",
     "run_time_ms",
@@ -25,6 +25,8 @@ const LOAD_KEYS: [&str; 10] = [
     "wait_for_turn_ms",
     "fail_on_invalid",
     "strict",
+    "baseline",
+    "tolerance",
 ];
 
 /// Creates a schedule. Unknown keys are refused: a misspelt one would move the load to another time.
@@ -150,7 +152,9 @@ pub fn start_of(schedule: &ScheduleSpec, saved: SavedScenario) -> Result<StartRu
 /// # Errors
 /// If it would go on until somebody stops it.
 pub fn check_end(spec: RunSpec) -> Result<RunSpec, String> {
-    let counts_iterations = spec.plan.loads().iter().any(|load| load.iterations.is_some());
-    let ends = spec.run_time_ms.or(spec.plan.ends_at_us()).is_some() || counts_iterations || spec.search.is_some();
+    let loads = spec.plan.loads();
+    let all_loads_end = !loads.is_empty()
+        && loads.iter().all(|load| load.iterations.is_some() || load.template().ends_at_us().is_some());
+    let ends = spec.run_time_ms.or(spec.plan.ends_at_us()).is_some() || all_loads_end || spec.search.is_some();
     if ends { Ok(spec) } else { Err("a scheduled run must end by itself: give it a run time".to_owned()) }
 }

@@ -142,7 +142,7 @@ impl ClusterClient {
             rmp_serde::from_slice(&answer.body).map_err(|error| malformed(&answer, &error.to_string()))?;
         let has_ended = view.status == Status::Stopped;
         // Masters before 0.3.0 send no verdict.
-        Ok(if view.findings.is_some() { view } else { view.with_verdict(has_ended) })
+        Ok(if view.defects.is_some() { view } else { view.with_verdict(has_ended) })
     }
 
     /// The summary of a run.

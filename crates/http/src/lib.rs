@@ -45,6 +45,7 @@ mod cookie_date;
 pub mod cookies;
 pub mod counts;
 mod decompress;
+pub mod destination;
 pub mod dns;
 pub mod error;
 pub mod events;

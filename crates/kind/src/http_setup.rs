@@ -5,6 +5,7 @@ use std::fmt;
 use std::net::UdpSocket;
 use std::os::unix::fs::FileTypeExt as _;
 
+use akrida_actors::observer::ObserverOptions;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::{HttpOptions, dns, pinned_addresses};
 use akrida_model::http::dns::DnsPolicy;
@@ -24,12 +25,7 @@ pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyh
     if !problems.is_empty() {
         bail!(problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));
     }
-    let tls = TlsOptions {
-        insecure: options.tls.insecure,
-        ca_file: options.tls.ca.clone(),
-        client_certificate: options.tls.client.as_ref().map(|client| client.certificate.clone()),
-        client_key: options.tls.client.as_ref().map(|client| client.key.clone()),
-    };
+    let tls = options.to_tls();
     check_sources(scenario)?;
     check_hosts(scenario, &options.allowed_hosts)?;
     check_unix_sockets(scenario, options)?;
@@ -120,4 +116,25 @@ fn check_sources(scenario: &Scenario) -> anyhow::Result<()> {
         UdpSocket::bind((*source, 0)).with_context(|| format!("connection.source {source} cannot be used"))?;
     }
     Ok(())
+}
+
+impl NetworkOptions {
+    /// How this process queries the server that observes the target.
+    #[must_use]
+    pub fn to_observer(&self) -> ObserverOptions {
+        ObserverOptions {
+            allowed_hosts: self.allowed_hosts.clone(),
+            tls: self.to_tls(),
+            access: self.observed_server.clone(),
+        }
+    }
+
+    fn to_tls(&self) -> TlsOptions {
+        TlsOptions {
+            insecure: self.tls.insecure,
+            ca_file: self.tls.ca.clone(),
+            client_certificate: self.tls.client.as_ref().map(|client| client.certificate.clone()),
+            client_key: self.tls.client.as_ref().map(|client| client.key.clone()),
+        }
+    }
 }

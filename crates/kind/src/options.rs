@@ -12,6 +12,7 @@ use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_model::bundle::BundleSelection;
 use akrida_model::class_change::ClassChange;
 use akrida_model::http::dns::DnsPolicy;
+use akrida_model::observe::ServerAccess;
 use akrida_push::otlp::Otlp;
 use akrida_samples::capture::CaptureOptions;
 use akrida_samples::request_log::{LogSelection, RequestLog};
@@ -136,6 +137,8 @@ pub struct NetworkOptions {
     pub pinned_addresses: Vec<PinnedAddresses>,
     /// The Unix socket that every connection goes to, if not as the scenario says.
     pub unix_socket: Option<Arc<str>>,
+    /// `--observe-url`, with its login.
+    pub observed_server: Option<ServerAccess>,
 }
 
 /// How the program behaves around the run.
@@ -201,6 +204,8 @@ pub struct Outputs {
     pub summary_json: Option<PathBuf>,
     /// The file for thresholds and verdict as JUnit test cases.
     pub junit: Option<PathBuf>,
+    /// Verdict, findings and main figures as Markdown.
+    pub markdown: Option<PathBuf>,
     /// Where metrics are exported to.
     pub otlp: Otlp,
 }

@@ -23,13 +23,13 @@ const SERVERS_MAX: usize = 32;
 
 /// What a test requires.
 #[must_use]
-pub fn describe_test(kind: BundleKind, scenario: &Scenario) -> Requirements {
+pub fn describe_test(kind: BundleKind, scenario: &Scenario, observe_url: Option<&str>) -> Requirements {
     let kind = match kind {
         BundleKind::Scenario(_) => SCENARIO,
         BundleKind::Program => PROGRAM,
         BundleKind::Locustfile => LOCUSTFILE,
     };
-    let urls = hosts::base_urls(scenario).filter_map(|base| Url::parse(base).ok());
+    let urls = hosts::base_urls(scenario).chain(observe_url).filter_map(|base| Url::parse(base).ok());
     let servers: BTreeSet<_> = urls
         .filter_map(|url| {
             Some(Server { host: url.host_str()?.to_ascii_lowercase().into(), port: url.port_or_known_default() })

@@ -36,6 +36,7 @@ pub mod layout;
 pub mod limits;
 pub mod line_break;
 pub mod masking;
+pub mod observe;
 pub mod one_line;
 pub mod plan;
 pub mod receiver;

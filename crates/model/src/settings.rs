@@ -11,11 +11,16 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::observe::ObserveSpec;
+
 /// The seed of the users' random values.
 pub const SEED: Setting<u64> = Setting::new("seed");
 
+/// The queries that observe the target.
+pub const OBSERVE: Setting<ObserveSpec> = Setting::new("observe");
+
 /// What workers of this build can do.
-const SUPPORTED: &[&str] = &[SEED.name];
+const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]
@@ -37,8 +42,8 @@ pub struct RunSettings(BTreeMap<Arc<str>, Value>);
 impl RunSettings {
     /// The same with a further one, if it is given.
     #[must_use]
-    pub fn with<T: Into<Value>>(mut self, setting: Setting<T>, value: Option<T>) -> Self {
-        self.0.extend(value.map(|value| (setting.name.into(), value.into())));
+    pub fn with<T: Serialize>(mut self, setting: Setting<T>, value: Option<T>) -> Self {
+        self.0.extend(value.map(|value| (setting.name.into(), serde_json::json!(value))));
         self
     }
 

@@ -3,7 +3,6 @@
 //! What Akrida sends to other systems unasked: a run's metrics by [`otlp`], and its events by [`webhook`]. Both are
 //! made from a [`RunView`](akrida_state::view::RunView), away from the threads that generate load.
 
-mod destination;
 pub mod otlp;
 pub mod webhook;
 

@@ -1,9 +1,11 @@
 //! `--junit FILE`: what a run was held to, as the test cases that Jenkins, GitLab and others show.
 
+use akrida_analysis::comparison::Comparison;
+use akrida_analysis::figure_change::FigureChange;
 use akrida_state::view::RunView;
 
 use crate::numbers::finite;
-use crate::utc;
+use crate::{compare, utc};
 
 /// The test case that passes if the run does.
 const WHOLE_RUN: &str = "the run passes";
@@ -23,16 +25,41 @@ pub fn to_text(view: &RunView) -> String {
     cases.extend(names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())));
     let mut output = vec![view.verdict.as_str().to_owned()];
     output.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {}", escaped(warning))));
+    output.extend(view.findings().iter().map(|finding| format!("Finding: {}", escaped(&finding.text))));
     output.push(format!("Validity: {}", view.validity.verdict.as_str()));
     let output = output.join("\n");
     let tests = missed.len() + 1;
     let failures = missed.iter().flatten().count() + usize::from(reason.is_some());
     let began = utc::to_seconds(view.run.started_unix_ms);
+    document(&suite, [tests, failures], &format!(r#"time="{seconds:.3}" timestamp="{began}""#), &cases, &output)
+}
+
+/// A test case for the whole comparison, and one for each name in it.
+#[must_use]
+pub fn of_comparison(comparison: &Comparison, has_failed: bool) -> String {
+    const SUITE: &str = "comparison";
+    let names = comparison
+        .figures
+        .chunk_by(|one, next| one.endpoint == next.endpoint)
+        .filter(|figures| figures.iter().any(|one| one.result.is_some()))
+        .map(|figures| {
+            let worse: Vec<_> = figures.iter().filter(|one| one.regression).map(FigureChange::describe).collect();
+            (&*figures[0].endpoint, (!worse.is_empty()).then(|| worse.join("; ")))
+        });
+    let headline = compare::headline(comparison);
+    let tests: Vec<_> =
+        [("the comparison passes", has_failed.then(|| headline.clone()))].into_iter().chain(names).collect();
+    let cases: String = tests.iter().map(|(name, failure)| case(SUITE, name, 0.0, failure.as_deref())).collect();
+    let failures = tests.iter().filter(|(_, failure)| failure.is_some()).count();
+    document(SUITE, [tests.len(), failures], r#"time="0""#, &cases, &escaped(&headline))
+}
+
+fn document(suite: &str, [tests, failures]: [usize; 2], times: &str, cases: &str, output: &str) -> String {
     let counts = format!(r#"tests="{tests}" failures="{failures}" errors="0" skipped="0""#);
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
 <testsuites>
-  <testsuite name="{suite}" {counts} time="{seconds:.3}" timestamp="{began}">
+  <testsuite name="{suite}" {counts} {times}>
 {cases}    <system-out>{output}</system-out>
   </testsuite>
 </testsuites>

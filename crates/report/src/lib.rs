@@ -8,7 +8,8 @@
 //! - [`console`]: the tables on standard error
 //! - [`live`]: the live view in a terminal
 //! - [`table`]: the layout of all other text tables
-//! - [`compare`]: two runs side by side
+//! - [`compare`]: a run against its baselines
+//! - [`markdown`]: `--markdown`, for comments and job summaries
 //! - [`csv`]: the four files of `--csv`
 //! - [`json`]: `--json`, the entries in Locust's form
 //! - [`stats_requests`], [`mod@exceptions`]: the answers of `/stats/requests` and `/exceptions`
@@ -41,9 +42,11 @@ pub mod live;
 pub mod live_run;
 pub mod load_text;
 mod loads;
+pub mod markdown;
 mod metrics;
 pub mod milliseconds;
 pub mod numbers;
+pub mod observed;
 mod origin;
 pub mod percentiles;
 pub mod samples;

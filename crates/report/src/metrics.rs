@@ -67,15 +67,6 @@ pub(crate) fn console(view: &RunView) -> String {
     format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(&view.metrics))))
 }
 
-/// The name and the value of the figure that stands for a metric in a comparison.
-pub(crate) fn select_main_figure(values: &MetricValues) -> (&'static str, Option<f64>) {
-    match values.kind() {
-        MetricKind::Time => ("p95_us", values.percentile(95_000).map(|us| us.0 as f64)),
-        MetricKind::Trend => ("p95", values.percentile(95_000).map(Fixed::to_f64)),
-        _ => ("value", Figures::from_values(values).value.map(Fixed::to_f64)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use akrida_criteria::threshold::quantity::Quantity;

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use akrida_actors::engine::{EngineOptions, RowOrigin};
+use akrida_actors::observer::Observer;
+use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
@@ -11,6 +13,7 @@ use akrida_kind::host::Host;
 use akrida_kind::options::RunOptions;
 use akrida_kind::{Loaded, Purpose, Test, describe_idle_class, http_setup, logging};
 use akrida_model::ids::RunId;
+use akrida_model::settings::OBSERVE;
 use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
@@ -19,6 +22,7 @@ use akrida_scenario::model::Scenario;
 use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
 use akrida_state::view::RunView;
+use anyhow::ensure;
 use tokio::sync::mpsc;
 
 use crate::follow::{Display, follow};
@@ -59,6 +63,14 @@ async fn run_scenario(
     let features = test.features(options)?;
     let mut outputs = Outputs::open(options)?;
     let mut spec = run_spec::create(scenario, &features, &options.params)?;
+    ensure!(
+        options.params.baseline.as_deref() != Some(RunParams::PINNED),
+        "--baseline pinned needs a cluster; name a summary or a directory"
+    );
+    if let Some(observe) = spec.settings.get(OBSERVE) {
+        let observer = Observer::new(observe, scenario.observe.access.as_ref(), &options.network.to_observer());
+        observer.map_err(anyhow::Error::msg)?.check().await.map_err(anyhow::Error::msg)?;
+    }
     spec.distribution.master_side = host.map(|_| HostKind::Client);
     let local = host.and_then(Host::local_runner);
     // A local runner knows better than the plan when its users have started.
@@ -78,6 +90,7 @@ async fn run_scenario(
         compile: None,
         row_origin: RowOrigin::Own,
         capture: options.open_capture()?,
+        observer: options.network.to_observer(),
     };
     let group = Standalone::start(engine).await?;
 

@@ -11,7 +11,7 @@ use akrida_report::console::{self, Layout};
 use akrida_report::csv::CsvWriter;
 use akrida_report::file::{check_writable, replace};
 use akrida_report::html::{self, Theme};
-use akrida_report::{json, junit, summary};
+use akrida_report::{json, junit, markdown, summary};
 use akrida_scenario::model::Scenario;
 use akrida_scenario::ratio::Ratios;
 use akrida_state::view::{RunInfo, RunView};
@@ -35,7 +35,13 @@ impl Outputs {
         let otlp = Exporter::start(&wanted.otlp)?;
         // A folder that bears figures of the run has no name yet.
         let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|folder| !has_gaps(folder)));
-        let at_the_end = [html, wanted.json_file.as_ref(), wanted.summary_json.as_ref(), wanted.junit.as_ref()];
+        let at_the_end = [
+            html,
+            wanted.json_file.as_ref(),
+            wanted.summary_json.as_ref(),
+            wanted.junit.as_ref(),
+            wanted.markdown.as_ref(),
+        ];
         at_the_end.into_iter().flatten().try_for_each(|file| check_writable(file))?;
         let csv = wanted.csv_prefix.as_deref();
         let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history)).transpose()?;
@@ -74,6 +80,7 @@ impl Outputs {
             self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(view)?)),
             write(wanted.summary_json.as_deref(), || Ok(summary::to_text(view))),
             write(wanted.junit.as_deref(), || Ok(junit::to_text(view))),
+            write(wanted.markdown.as_deref(), || Ok(markdown::of_run(view))),
             write(wanted.json_file.as_deref(), || Ok(json::to_text(view))),
             write(html.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?)),
         ];
@@ -84,7 +91,11 @@ impl Outputs {
     }
 }
 
-fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
+/// Writes a file if it is wanted.
+///
+/// # Errors
+/// It cannot be made or written.
+pub fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
     let Some(file) = file else { return Ok(()) };
     Ok(replace(file, content()?.as_bytes())?)
 }

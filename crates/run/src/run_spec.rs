@@ -6,15 +6,18 @@ use std::time::Duration;
 
 use akrida_api::{RunParams, StartRun};
 use akrida_criteria::search::spec::SearchSpec;
-use akrida_criteria::threshold::Threshold;
+use akrida_criteria::threshold::{Metric, Threshold};
 use akrida_kind::Features;
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::options::{RunOptions, SPAN_MAX};
 use akrida_kind::requirements::describe_test;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
+use akrida_model::observe::ObserveSpec;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::settings::OBSERVE;
+use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
@@ -23,7 +26,7 @@ use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::master_side::HostKind;
 use akrida_state::verdict::{Gate, gaps};
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::own_file::OwnFile;
 use crate::{kinds, open_model, recipe};
@@ -53,9 +56,8 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().map_err(anyhow::Error::msg)?].concat();
     ensure!(thresholds.len() <= THRESHOLDS_MAX, "a run has at most {} thresholds", THRESHOLDS_MAX);
     check_search(scenario, params, &thresholds)?;
-    for threshold in &thresholds {
-        threshold.check_metric(&scenario.metrics).map_err(|reason| anyhow!("threshold `{threshold}`: {reason}"))?;
-    }
+    let observe = params.parse_observe(scenario.observe.spec.clone()).map_err(anyhow::Error::msg)?;
+    let metrics = declare_metrics(scenario, observe.as_ref(), &thresholds)?;
     let (shares, load) = (shares(scenario), open_model::load(&scenario.load, params)?);
     ensure!(
         params.arrival_rate_per_s.is_none() || scenario.has_shared_load(),
@@ -84,14 +86,42 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         },
         validity: scenario.validity,
         search: scenario.load.search.map(|search| SearchSpec { is_strict: gate.is_strict, ..search }),
-        metrics: scenario.metrics.clone(),
+        metrics,
         hooks: scenario.hooks.plan,
         max_names: params.max_names,
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
         gate: Some(gate),
-        settings: params.to_settings(),
+        settings: params.to_settings().with(OBSERVE, observe),
+        baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
     })
+}
+
+/// The metrics of the scenario and of the observed queries, if the thresholds fit them.
+fn declare_metrics(
+    scenario: &Scenario,
+    observe: Option<&ObserveSpec>,
+    thresholds: &[Threshold],
+) -> anyhow::Result<MetricKinds> {
+    let mut metrics = scenario.metrics.clone();
+    for name in observe.iter().flat_map(|spec| spec.queries.keys()) {
+        let is_free = metrics.insert(Arc::clone(name), MetricKind::Trend).is_none()
+            || scenario.observe.spec.queries.contains_key(name);
+        ensure!(is_free, "--observe: `{name}` is the name of a metric, and a query needs another one");
+        // These are 0 without values, and would pass while the server is down.
+        if let Some(sum) = thresholds
+            .iter()
+            .find(|one| one.target.as_ref() == Some(name) && matches!(one.metric, Metric::Count | Metric::Sum))
+        {
+            bail!("threshold `{sum}`: `{name}` is an observed query; allowed: a percentile, median, mean, min or max");
+        }
+    }
+    let custom = metrics.keys().filter(|name| is_metric_name(name)).count();
+    ensure!(custom <= limits::METRICS_MAX, "a run has at most {} metrics and queries", limits::METRICS_MAX);
+    for threshold in thresholds {
+        threshold.check_metric(&metrics).map_err(|reason| anyhow!("threshold `{threshold}`: {reason}"))?;
+    }
+    Ok(metrics)
 }
 
 /// Rejects parameters that contradict the scenario's capacity search.
@@ -142,6 +172,9 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
     }
     // The flag has rejected invalid ones.
     let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
+    if params.observe_url.is_some() && params.observe.is_empty() && scenario.observe.spec.queries.is_empty() {
+        warnings.push("--observe-url has no effect without a query".to_owned());
+    }
     warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
     warnings
 }
@@ -194,6 +227,7 @@ pub fn from_request(
     let bundle = kind.apply_request(bundle, start, master_side.is_some())?;
     ensure!(SpawnRate::per_second(params.spawn_rate_per_s).is_some(), SpawnRate::out_of_range());
     let scenario = kind.unpack(&bundle, read_large)?;
+    let observe = params.parse_observe(scenario.observe.spec.clone()).map_err(anyhow::Error::msg)?;
     let distribution = WorkerPolicy {
         strategy: start.strategy.map_or(defaults.strategy, Into::into),
         on_loss: start.on_loss.map_or(defaults.on_loss, Into::into),
@@ -202,7 +236,7 @@ pub fn from_request(
         master_side,
         workers: start.workers,
         queue: start.queue_policy(),
-        requirements: Some(describe_test(bundle.kind, &scenario)),
+        requirements: Some(describe_test(bundle.kind, &scenario, observe.as_ref().map(|spec| &*spec.url))),
         is_detached: start.detach,
     };
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::FileContent;
 use akrida_model::http::connection::ConnectionRules;
+use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::loads::IterationCount;
@@ -47,6 +48,8 @@ pub struct Scenario {
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
+    /// The queries that observe its target.
+    pub observe: Observe,
     /// Its setup, refresh and teardown.
     pub hooks: Hooks,
     /// Warnings about its file, and about how a part of it was selected.
@@ -450,4 +453,13 @@ pub enum ValueTemplate {
     List(Vec<ValueTemplate>),
     /// An object.
     Object(Vec<(String, ValueTemplate)>),
+}
+
+/// The value of `observe`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Observe {
+    /// Its queries.
+    pub spec: ObserveSpec,
+    /// Its server, with credentials.
+    pub access: Option<ServerAccess>,
 }

@@ -21,7 +21,7 @@ use crate::hooks::Hooks;
 use crate::limits::USER_RATE_MAX_PER_S;
 use crate::loads::{SHARE_CONFLICT, conflicts};
 use crate::model::{
-    Iterations, Load, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
+    Iterations, Load, Observe, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
 };
 use crate::{ReadFile, Source, decode};
 
@@ -46,6 +46,8 @@ pub struct Settings {
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
+    /// The queries that observe its target.
+    pub observe: Observe,
 }
 
 /// What the code of a kind of user says of itself.
@@ -137,6 +139,7 @@ pub fn scenario(
         thresholds: settings.thresholds,
         validity: settings.validity,
         is_strict: settings.is_strict,
+        observe: settings.observe.clone(),
         hooks: Hooks::default(),
         remarks: Vec::new(),
         templates: Arc::new(Templates::new(register)),

@@ -35,12 +35,19 @@ impl Run {
 impl ClusterState {
     /// Adds the newest run.
     pub(super) fn push_run(&mut self, run: Run) {
+        self.is_last_alone_deleted &= run.is_concurrent();
         if let Some(last) = self.run.replace(Arc::new(run)) {
             self.history.push_front(last);
             self.sharing.open_in_history += 1;
         }
         self.archive_ended_runs();
         self.forget_old_runs();
+    }
+
+    /// The last run that began with no other one active. An older one never takes its place: its counters would jump.
+    #[must_use]
+    pub fn last_alone(&self) -> Option<RunId> {
+        self.runs().find(|run| !run.is_concurrent()).filter(|_| !self.is_last_alone_deleted).map(|run| run.id)
     }
 
     pub(super) fn delete_run(&mut self, id: RunId) -> Result<(), Refusal> {
@@ -50,6 +57,7 @@ impl ClusterState {
             return Err(Refusal::RunIsBaseline);
         }
         let is_open = !run.is_archived();
+        self.is_last_alone_deleted |= self.last_alone() == Some(id);
         if self.run.take_if(|newest| newest.id == id).is_none() {
             self.history.retain(|run| run.id != id);
             self.sharing.open_in_history -= usize::from(is_open);

@@ -24,7 +24,9 @@ impl ClusterState {
         let Ok(run) = self.active_run(batch.run) else { return };
         if begins {
             // A short warm-up may be over before its first batch arrives.
-            run.extension.breakdown = Some(Arc::new(Breakdown::new(run.stats.series_since_segment, run.stats.segment)));
+            let breakdown = Breakdown::new(run.stats.series_since_segment, run.stats.segment);
+            run.extension.breakdown =
+                Some(Arc::new(if run.spec.gate.is_some() { breakdown.with_windows() } else { breakdown }));
         }
         if let Some(breakdown) = run.breakdown_mut() {
             tags.iter().for_each(|(worker, tags)| breakdown.set_tags(worker, tags));

@@ -11,7 +11,7 @@ mod admission;
 mod archive;
 pub mod audit;
 mod balance;
-mod baselines;
+pub mod baselines;
 mod breakdown;
 pub mod cluster_version;
 pub mod command;
@@ -136,6 +136,9 @@ pub struct ClusterState {
     /// Newest first.
     #[serde(default)]
     unstarted: VecDeque<unstarted::UnstartedRun>,
+    /// Whether the last run that began alone was deleted.
+    #[serde(default)]
+    is_last_alone_deleted: bool,
 }
 
 layout!(ClusterState {
@@ -144,7 +147,7 @@ layout!(ClusterState {
 } optional {
     sharing, webhooks, library
 } since 6 {
-    schedules, unstarted
+    schedules, unstarted, is_last_alone_deleted
 });
 
 /// A command at its place in the log.

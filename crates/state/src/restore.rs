@@ -12,7 +12,8 @@ impl ClusterState {
     /// What a new cluster of one master begins with: all runs are kept, and the active ones have ended. Their workers
     /// count as lost: what they have measured since is known to nobody, and they hold statistics that do not follow
     /// what is known here.
-    pub fn begin_anew(&mut self, founder: Member) {
+    pub fn begin_anew(&mut self, founder: Member, now_unix_ms: u64) {
+        self.schedules.values_mut().for_each(|schedule| schedule.restored_unix_ms = Some(now_unix_ms));
         self.members = vec![founder];
         // Terms begin anew, too.
         self.elections.clear();

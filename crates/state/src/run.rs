@@ -25,6 +25,7 @@ use crate::participants::Participants;
 use crate::rows::FeederRows;
 use crate::rows::sharing::RowSharing;
 use crate::slots::Slots;
+use crate::view::analysis::AnalysisCache;
 use crate::warning::Warning;
 
 /// A run: its plan, its workers, its statistics and where it stands.
@@ -65,6 +66,8 @@ pub struct Run {
     pub(super) early_segment: u32,
     #[serde(default, skip_serializing_if = "Extension::is_empty")]
     pub(super) extension: Extension,
+    #[serde(skip)]
+    pub(super) analysis: AnalysisCache,
 }
 
 /// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
@@ -166,6 +169,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
+            analysis: AnalysisCache::default(),
             extension: Extension { master_side, hooks, loads, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);

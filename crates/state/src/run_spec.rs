@@ -15,6 +15,7 @@ use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 
+use crate::baselines::BaselineSpec;
 use crate::master_side::HostKind;
 use crate::provenance::Provenance;
 use crate::requirements::Requirements;
@@ -77,6 +78,9 @@ pub struct RunSpec {
     /// What only workers act on. From version 6 on.
     #[serde(default)]
     pub settings: RunSettings,
+    /// Its comparison with a baseline. From version 6 on.
+    #[serde(default)]
+    pub baseline: Option<BaselineSpec>,
 }
 
 layout!(RunSpec {
@@ -85,7 +89,7 @@ layout!(RunSpec {
 } optional {
     validity, search, metrics, hooks, max_names, capture, provenance
 } since 6 {
-    gate, settings
+    gate, settings, baseline
 });
 
 impl RunSpec {
@@ -115,6 +119,7 @@ impl RunSpec {
             provenance: None,
             gate: None,
             settings: RunSettings::default(),
+            baseline: None,
         }
     }
 }

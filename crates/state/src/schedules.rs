@@ -43,6 +43,9 @@ pub struct Schedule {
     /// How many it has missed in all.
     pub missed: u64,
     last_run: Option<RunId>,
+    /// When the cluster was last restored from a backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) restored_unix_ms: Option<u64>,
 }
 
 /// A settled occurrence.
@@ -108,8 +111,13 @@ impl ClusterState {
                     return Err(Refusal::OccurrenceIsSettled);
                 }
                 let previous = schedule.last_run;
-                let started =
-                    start.as_ref().map_err(Arc::clone).and_then(|spec| self.start_after(previous, *run, spec));
+                let start = match schedule.restored_unix_ms {
+                    Some(unix_ms) if span.due_unix_ms <= unix_ms => {
+                        Err("it was due before the restore, and may have run".into())
+                    }
+                    _ => start.as_ref().map_err(Arc::clone),
+                };
+                let started = start.and_then(|spec| self.start_after(previous, *run, spec));
                 self.record_occurrence(name, *span, *run, started.as_ref().err().cloned());
                 return Ok(started.unwrap_or_default());
             }
@@ -125,7 +133,15 @@ impl ClusterState {
             return Err(Refusal::TooManySchedules);
         }
         let (settled_unix_ms, occurrences) = (self.clock_ms, VecDeque::new());
-        let schedule = Schedule { spec, is_paused: false, settled_unix_ms, occurrences, missed: 0, last_run: None };
+        let schedule = Schedule {
+            spec,
+            is_paused: false,
+            settled_unix_ms,
+            occurrences,
+            missed: 0,
+            last_run: None,
+            restored_unix_ms: None,
+        };
         self.schedules.insert(Arc::clone(name), schedule);
         Ok(())
     }

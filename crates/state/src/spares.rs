@@ -30,15 +30,6 @@ impl Run {
         crashes().count() >= limits::SPARES_PER_WORKER_MAX * self.held_workers()
             || crashes().filter(|loss| loss.worker == *worker).count() > 1
     }
-
-    /// Whether spares have taken the place of all workers that could not prepare it.
-    pub(super) fn has_replaced_excluded(&self) -> bool {
-        let replaced = self.participants.iter().filter_map(|known| self.participants.get(known.replaces?));
-        let never_ran = |known: &&Participant| {
-            matches!(known.state, ParticipantState::Excluded(_)) && !self.stats.workers.contains_key(&known.worker)
-        };
-        self.was_launched() && replaced.filter(never_ran).count() == self.excluded().count()
-    }
 }
 
 impl ClusterState {

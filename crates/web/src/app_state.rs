@@ -54,6 +54,8 @@ pub enum Document {
     Tasks,
     /// Thresholds and verdict as JUnit test cases.
     Junit,
+    /// Verdict, findings and main figures, for a comment.
+    Markdown,
     /// The HTML report.
     Report(Theme),
 }
@@ -125,6 +127,8 @@ pub struct Renderers {
     pub samples: fn(&RunView, [Option<&str>; 3]) -> Value,
     /// What has become worse in the second run since the first, beyond a tolerance.
     pub comparison: fn(&RunView, &RunView, f64) -> Value,
+    /// The series of the observed queries.
+    pub observed: fn(&RunView) -> Value,
     /// What Locust's own page is told.
     pub locust_page: fn(&LocustPage<'_>) -> Value,
 }

@@ -49,7 +49,7 @@ pub(super) fn configure(config: &mut ServiceConfig) {
 }
 
 /// The files of each run that is remembered, by name.
-const FILES: [(&str, Document); 9] = [
+const FILES: [(&str, Document); 10] = [
     ("report.html", Document::Report(Theme::System)),
     ("stats.csv", Document::RequestsCsv),
     ("history.csv", Document::HistoryCsv),
@@ -59,6 +59,7 @@ const FILES: [(&str, Document); 9] = [
     ("exceptions.csv", Document::ExceptionsCsv),
     ("metrics.csv", Document::MetricsCsv),
     ("junit.xml", Document::Junit),
+    ("report.md", Document::Markdown),
 ];
 
 /// A file of a run, also of one of the past.
@@ -173,6 +174,7 @@ fn media_type(document: Document) -> &'static str {
     match document {
         Document::Exceptions | Document::Tasks => "application/json",
         Document::Report(_) => "text/html; charset=utf-8",
+        Document::Markdown => "text/markdown; charset=utf-8",
         Document::Junit => "text/xml; charset=utf-8",
         Document::RequestsCsv
         | Document::HistoryCsv

@@ -83,6 +83,7 @@ fn of_runs(config: &mut ServiceConfig) {
         .service(at(paths::RUN_DRILLS).route(web::post().to(drills::note)))
         .service(at(paths::FAULTS).route(web::post().to(drills::suffer)))
         .service(at(paths::RUN_DESCRIBE).route(web::post().to(runs::describe)))
+        .service(at(paths::RUN_OBSERVED).route(web::get().to(crate::series::observed)))
         .service(at(paths::RUN_LATENCIES).route(web::get().to(latencies::of_run)))
         .service(at(paths::RUN_SAMPLES).route(web::get().to(crate::samples::of_run)))
         .service(at(paths::RUN_COMPARE).route(web::get().to(runs::compare)))

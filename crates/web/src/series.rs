@@ -90,3 +90,10 @@ fn respond(series: Option<TimeSeries>, missing: String) -> Answer {
     let series = series.ok_or_else(|| Failure::new(StatusCode::NOT_FOUND, "no_such_series", missing))?;
     Ok(HttpResponse::Ok().json(series))
 }
+
+/// The series of the observed queries, as this master has them.
+pub(super) async fn observed(id: Path<String>, site: Data<AppState>) -> Result<HttpResponse, Failure> {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let view = site.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+    Ok(HttpResponse::Ok().json((site.setup.renderers.observed)(&view)))
+}

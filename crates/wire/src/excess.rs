@@ -8,6 +8,7 @@ use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
+use akrida_model::stats::observed;
 use akrida_model::{limits, samples};
 use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
@@ -68,6 +69,10 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     holds(metrics.all(is_short_metric), "the name of a metric")?;
     holds(interval.measurements.builtins.0.keys().all(is_short_metric), "the name of a metric")?;
     holds(interval.measurements.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
+    holds(
+        interval.measurements.observed.texts().all(|text| fits(text, observed::TEXT_CHARS_MAX)),
+        "an observed series",
+    )?;
     holds(errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());

@@ -1,6 +1,7 @@
 //! The flags, as close to what was typed as the types allow: nothing is defaulted and nothing is judged against
 //! anything else. The fields bear the names of the options.
 
+mod analysis;
 pub mod capture;
 pub mod cluster;
 pub mod connection;
@@ -42,6 +43,9 @@ pub struct Flags {
     /// What is captured of single requests.
     #[command(flatten)]
     pub capture: capture::CaptureFlags,
+    /// Baselines and queries.
+    #[command(flatten)]
+    pub analysis: analysis::AnalysisFlags,
     /// What is logged.
     #[command(flatten)]
     pub logging: logging::LoggingFlags,
@@ -168,6 +172,16 @@ pub(crate) enum Subcommand {
     HashPassword,
     /// Print the JSON Schema of scenario files
     Schema,
+    /// Compare summaries of runs; exit with 1 if the last has regressed
+    #[command(override_usage = "akrida compare [OPTIONS] <BASE>... <NEW>")]
+    Compare {
+        /// Files of --summary-json, or directories of them: the baselines, then the new run
+        #[arg(value_name = "PATH", required = true)]
+        paths: Vec<PathBuf>,
+        /// How, and what to write.
+        #[command(flatten)]
+        options: super::CompareArgs,
+    },
     /// Run a target server for trying things out
     Target(TargetArgs),
     /// Print a completion script for a shell

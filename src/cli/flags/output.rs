@@ -28,6 +28,9 @@ pub struct OutputFlags {
     /// Write thresholds and verdict as JUnit test cases, which CI servers show
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
+    /// Write verdict, findings and main figures as Markdown
+    #[arg(long, value_name = "FILE")]
+    pub markdown: Option<PathBuf>,
     /// Print the statistics at the end only
     #[arg(long)]
     pub only_summary: bool,

@@ -46,6 +46,12 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     warnings.extend(no_effect(options, kinds::features(&bundle).runtime.is_some()));
     warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
+    if options.params.baseline.is_some()
+        || options.params.baseline_estimates.is_some()
+        || !options.params.observe.is_empty()
+    {
+        actix_rt::System::new().block_on(async { super::compare::require_analysis(&client()).await })?;
+    }
     if let Some(name) = &cluster.save_as {
         return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), cluster, options)));
     }
@@ -247,6 +253,10 @@ fn no_effect(options: &RunOptions, has_runtime: bool) -> Vec<String> {
         ("--allow-host", !options.network.allowed_hosts.is_empty()),
         ("--resolve", !options.network.pinned_addresses.is_empty()),
         ("--unix-socket", options.network.unix_socket.is_some()),
+        (
+            "the login in --observe-url",
+            options.network.observed_server.as_ref().is_some_and(|server| server.url.authority().contains('@')),
+        ),
         ("--otel", options.locust.otel),
         ("--install-requirements", options.project.installs_requirements),
     ];

@@ -99,7 +99,9 @@ fn commands_about_runs_and_masters_are_recognised() {
     assert_eq!(runs(&["runs", "show"]), RunsCommand::Show { run: latest(), json: false });
     assert_eq!(runs(&["runs", "stop"]), RunsCommand::Stop { run: None });
     let (base, new) = ("previous".to_owned(), latest());
-    let compare = RunsCommand::Compare { base, new, tolerance: 0.05, json: false };
+    let mut options = akrida::cli::CompareArgs::default();
+    options.rules.tolerance = Some(0.05);
+    let compare = RunsCommand::Compare { base, new, options };
     assert_eq!(runs(&["runs", "compare", "previous", "latest", "--tolerance", "5%"]), compare);
     let to = ExportTo { html: Some("a.html".into()), csv: Some("p".into()), ..ExportTo::default() };
     assert_eq!(runs(&["runs", "export", "--html", "a.html", "--csv", "p"]), RunsCommand::Export { run: latest(), to });

@@ -42,6 +42,13 @@ fn defaults_are_those_of_locust() {
             arrival_rate_per_s: None,
             max_users: None,
             max_names: None,
+            baseline: None,
+            baseline_estimates: None,
+            tolerance: None,
+            higher_is_better: Vec::new(),
+            ignore: Vec::new(),
+            observe_url: None,
+            observe: Vec::new(),
             exit_code_on_error: None,
             fail_on_invalid: false,
             strict: false,
@@ -62,6 +69,7 @@ fn defaults_are_those_of_locust() {
         processes: NonZeroUsize::new(2).unwrap(),
         workers: ExpectedWorkers::default(),
         network: NetworkOptions {
+            observed_server: None,
             tls: Tls { insecure: false, ca: None, client: None },
             dns: None,
             allowed_hosts: Vec::new(),
@@ -128,6 +136,7 @@ fn a_whole_command_line() {
         (Some(Duration::from_secs(60)), Duration::from_millis(500))
     );
     let outputs = Outputs {
+        markdown: None,
         csv_prefix: Some("out/run".into()),
         csv_full_history: true,
         html: Some("{u}-{r}-{t}.html".into()),

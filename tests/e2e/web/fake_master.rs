@@ -409,6 +409,7 @@ impl Master {
             custom_routes,
             build_spec: akrida::compose::web_parts::build_spec(WorkerPolicy::default()),
             renderers: Renderers {
+                observed: |_| json!([]),
                 summary: |view| json!({"id": view.run.id.to_string()}),
                 stats_requests: |view, _| json!({"state": view.map_or("ready", |view| view.status.as_str())}),
                 live_run: |view| json!({"run": {"id": view.run.id.to_string()}}),

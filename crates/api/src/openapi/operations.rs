@@ -57,6 +57,8 @@ fn runs(api: &mut Writer) {
         .asked::<String>("name", "Its name.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
+    api.get("getRunObserved", paths::RUN_OBSERVED, "The series of the queries that observe the target of a run.")
+        .gives_as(200, JSON, anything());
     api.get("getRunSamples", paths::RUN_SAMPLES, "Samples of the failed and the slowest requests of a run.")
         .asked::<String>("method", "Only those of this method.")
         .asked::<String>("name", "Only those of this name.")
@@ -71,7 +73,7 @@ fn runs(api: &mut Writer) {
     api.get(
         "getRunFile",
         paths::RUN_FILE,
-        "A run as a file: report.html, stats.csv, history.csv, failures.csv, exceptions.csv, metrics.csv, \
+        "A run as a file: report.html, report.md, stats.csv, history.csv, failures.csv, exceptions.csv, metrics.csv, \
          endpoint_series.csv, worker_series.csv or junit.xml.",
     )
     .gives_texts(200, &["text/html", "text/csv", "text/xml"]);

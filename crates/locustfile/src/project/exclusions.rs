@@ -50,7 +50,14 @@ fn is_dotenv(name: &str) -> bool {
 pub(super) fn own_outputs(options: &RunOptions) -> Vec<PathBuf> {
     let outputs = &options.outputs;
     let csv = outputs.csv_prefix.iter().flat_map(|prefix| CSV_ENDINGS.map(|end| format!("{}{end}", prefix.display())));
-    let files = [&outputs.html, &outputs.json_file, &outputs.summary_json, &outputs.junit, &options.log.config.file];
+    let files = [
+        &outputs.html,
+        &outputs.json_file,
+        &outputs.summary_json,
+        &outputs.junit,
+        &outputs.markdown,
+        &options.log.config.file,
+    ];
     files.into_iter().flatten().cloned().chain(csv.map(PathBuf::from)).collect()
 }
 

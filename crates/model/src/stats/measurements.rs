@@ -9,6 +9,7 @@ use super::client_paths::ClientPaths;
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::histogram::Histogram;
 use super::metrics::Metrics;
+use super::observed::Observed;
 use super::resolution::{NameQuota, Resolution};
 use super::sources::Sources;
 use super::text::{error_text, traceback_text};
@@ -73,6 +74,9 @@ pub struct Measurements {
     /// The ages of groups and stream timings that were cut off, each under its name as a group.
     #[serde(default)]
     pub unfinished_timings: Unanswered,
+    /// The series of observed queries. Their values are among the metrics, too.
+    #[serde(default)]
+    pub observed: Observed,
 }
 
 crate::layout!(Measurements {
@@ -80,7 +84,7 @@ crate::layout!(Measurements {
 } optional {
     rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
 } since 6 {
-    unanswered, builtins, sources, unfinished_timings
+    unanswered, builtins, sources, unfinished_timings, observed
 });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -332,6 +336,7 @@ impl Measurements {
         self.builtins.merge(&other.builtins);
         self.sources.merge(&other.sources);
         self.unfinished_timings.merge(&other.unfinished_timings);
+        self.observed.merge(&other.observed);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

@@ -15,6 +15,7 @@ pub mod histogram;
 pub mod load_report;
 pub mod measurements;
 pub mod metrics;
+pub mod observed;
 pub mod packed_histogram;
 pub mod recorder;
 pub mod recording;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_model::bundle::Bundle;
 use akrida_model::url_credentials::without_login;
-use akrida_report::{csv, exceptions, html, junit};
+use akrida_report::{csv, exceptions, html, junit, markdown};
 use akrida_run::{kinds, outputs};
 use akrida_scenario::model::{Scenario, TaskBody, TaskSet};
 use akrida_scenario::ratio::Ratios;
@@ -71,6 +71,7 @@ fn text_of(document: Document, shown: &Shown, bundled: &Bundled<'_>) -> anyhow::
         Document::MetricsCsv => csv::metrics(view),
         Document::Exceptions => exceptions::exceptions(view).to_string(),
         Document::Tasks => tasks(shown, bundled)?.to_string(),
+        Document::Markdown => markdown::of_run(view),
         Document::Junit => junit::to_text(view),
         Document::Report(theme) => {
             let ratios = ratios(view, shown.bundle.as_deref(), bundled)?.map(|ratios| ratios.to_json());
@@ -133,6 +134,7 @@ fn file_name(document: Document, shown: &Shown, now: Timestamp) -> String {
         Document::MetricsCsv => "_metrics.csv",
         Document::Exceptions => "_exceptions.json",
         Document::Tasks => "_tasks.json",
+        Document::Markdown => ".md",
         Document::Junit => "_junit.xml",
         Document::Report(_) => ".html",
     };

@@ -7,10 +7,10 @@ mod scenario_outline;
 
 use std::sync::Arc;
 
+use akrida_analysis::comparison::{Comparison, Rules};
 use akrida_api::ClusterStatus;
 use akrida_kind::bundle_file::{ReadLarge, no_large_files};
-use akrida_report::compare::Comparison;
-use akrida_report::{latencies, live_run, stats_requests, summary};
+use akrida_report::{latencies, live_run, observed, stats_requests, summary};
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_spec;
 use akrida_state::command::WorkerPolicy;
@@ -67,7 +67,10 @@ pub fn renderers() -> Renderers {
         series: summary::series,
         latencies: latencies::latencies,
         samples: akrida_report::samples::select_json,
-        comparison: |base, new, tolerance| Comparison::between(base, new, tolerance).to_json(),
+        comparison: |base, new, tolerance| {
+            json!(Comparison::between(&base.estimates(), &new.estimates(), &Rules::new(Some(tolerance))))
+        },
+        observed: |view| json!(observed::queries(view)),
         locust_page: locust_page::template_args,
     }
 }

@@ -173,6 +173,7 @@ fn engine(source: Arc<dyn UserSource>, role: &WorkerRole, files: WorkerFiles) ->
         }))),
         row_origin: RowOrigin::Leader,
         capture: role.options.open_capture()?,
+        observer: role.options.network.to_observer(),
     })
 }
 

@@ -42,6 +42,7 @@ pub(crate) fn start(
         compile: Some(Compile(Arc::new(compile))),
         row_origin: RowOrigin::Leader,
         capture: options.open_capture()?,
+        observer: options.network.to_observer(),
     };
     let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
     let profile = WorkerProfile {

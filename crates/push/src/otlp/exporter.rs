@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_config::secret::MASK;
+use akrida_http::destination::{Destination, Response, retry_delay};
 use akrida_model::one_line::one_line;
 use akrida_model::receiver::parse_url;
 use akrida_os::wall_clock::now_unix_ms;
@@ -20,7 +21,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::timeline::Timeline;
 use super::{Otlp, OtlpConfig, metrics, proto};
-use crate::destination::{Destination, Response, retry_delay};
 
 /// The waits between the attempts of one export.
 const BACKOFF: [Duration; 3] = [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
@@ -101,7 +101,7 @@ impl Collector {
     fn new(config: &OtlpConfig) -> anyhow::Result<Self> {
         let url = parse_url(config.endpoint.expose()).map_err(anyhow::Error::msg)?;
         let address = format!("{}{}", url.origin().ascii_serialization(), url.path());
-        let destination = Destination::new(url, &config.tls)?;
+        let destination = Destination::new(url, &config.tls).map_err(anyhow::Error::msg)?;
         Ok(Self { config: config.clone(), destination, address, timeline: Timeline::default(), failure: None })
     }
 
@@ -209,7 +209,12 @@ mod tests {
     use crate::otlp::config::tests::config;
 
     fn result(status: u16, body: Vec<u8>) -> Result<(), String> {
-        let response = Response { status: StatusCode::from_u16(status).unwrap(), retry_after: None, body: body.into() };
+        let response = Response {
+            is_too_large: false,
+            status: StatusCode::from_u16(status).unwrap(),
+            retry_after: None,
+            body: body.into(),
+        };
         evaluate(&response, &config(&[("X_HEADERS", "authorization=Bearer hidden")]))
     }
 

@@ -5,6 +5,7 @@ mod payload;
 mod retry;
 
 use akrida_config::webhook::{WebhookConfig, WebhookFormat};
+use akrida_http::destination::Destination;
 use akrida_model::receiver::{parse_signing_key, parse_url};
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::unstarted::UnstartedRun;
@@ -16,8 +17,6 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 use tokio::time::Instant;
-
-use crate::destination::Destination;
 
 /// A configured webhook.
 pub struct Webhook {
@@ -52,7 +51,8 @@ impl Webhook {
     pub fn new(config: &WebhookConfig) -> anyhow::Result<Self> {
         let url = parse_url(config.url.expose()).map_err(anyhow::Error::msg)?;
         let key = config.secret.as_ref().map(|secret| parse_signing_key(secret.expose())).transpose();
-        let destination = Destination::new(url, &TlsOptions { ca_file: config.ca.clone(), ..TlsOptions::default() })?;
+        let destination = Destination::new(url, &TlsOptions { ca_file: config.ca.clone(), ..TlsOptions::default() })
+            .map_err(anyhow::Error::msg)?;
         Ok(Self { config: config.clone(), destination, key: key.map_err(anyhow::Error::msg)? })
     }
 

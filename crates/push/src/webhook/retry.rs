@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use akrida_http::destination::{Response, retry_delay};
 use awc::http::StatusCode;
-
-use crate::destination::{Response, retry_delay};
 
 /// The waits after the first failed attempts.
 const BACKOFF_S: [u64; 6] = [1, 5, 30, 120, 600, 1_800];
@@ -35,7 +34,12 @@ mod tests {
     #[test]
     fn a_receiver_can_postpone_or_end_the_retries() {
         let wait_s = |status, retry_after_s| {
-            let response = Response { status, retry_after: Some(Duration::from_secs(retry_after_s)), body: "".into() };
+            let response = Response {
+                is_too_large: false,
+                status,
+                retry_after: Some(Duration::from_secs(retry_after_s)),
+                body: "".into(),
+            };
             delay(2, 8, Some(&response), 0.0).map(|wait| wait.as_secs())
         };
         let waits_s = [0, 90, 999_999].map(|retry_after_s| wait_s(StatusCode::TOO_MANY_REQUESTS, retry_after_s));

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use akrida_analysis::comparison::Comparison;
 use akrida_model::excerpt::summary;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_state::view::{ArrivalsView, RunView};
 
 use super::{Layout, Rates, printable, tables};
-use crate::{client_paths, drill_text, load_text, loads, validity_text};
+use crate::{client_paths, compare, drill_text, load_text, loads, validity_text};
 
 /// The width of the labels.
 const LABEL_WIDTH: usize = 18;
@@ -34,6 +35,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     }
     text.extend(view.search.as_ref().map(crate::search::to_text));
     text += &thresholds(view);
+    text.extend(view.comparison().map(comparison));
     text += &capacity(view);
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
     text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
@@ -65,7 +67,19 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
         let label = validity_text::label(*verdict);
         text += &line("", &format!("{label}: {}", printable(reason)));
     }
+    for (at, finding) in view.findings().iter().enumerate() {
+        text += &line(if at == 0 { "Findings" } else { "" }, &printable(&finding.text));
+    }
     text
+}
+
+fn comparison(comparison: &Comparison) -> String {
+    let remarks: String = compare::remarks(comparison).iter().map(|remark| printable(remark) + "\n").collect();
+    format!(
+        "Comparison with the baseline\n{}\n{}{remarks}\n",
+        printable(&compare::headline(comparison)),
+        compare::render_table(comparison)
+    )
 }
 
 /// The result of a search, or how far it has come.

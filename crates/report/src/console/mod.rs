@@ -81,7 +81,7 @@ fn percentiles(view: &RunView, layout: Layout) -> String {
 
 /// The text with control characters made visible, since names and errors come from outside and could otherwise steer
 /// the terminal or break the table.
-fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let visible = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.to_string() };
     text.chars().map(visible).collect()
 }

@@ -1,5 +1,7 @@
 //! Places the ticks of an axis, and labels them.
 
+pub(super) use akrida_analysis::findings::clock;
+
 use crate::numbers::grouped;
 
 /// A place on an axis, as a fraction of its length, with its label.
@@ -31,12 +33,6 @@ pub(super) fn elapsed(length_s: f64) -> Vec<Tick> {
     let step = STEPS_S.into_iter().find(fits).unwrap_or_else(|| 86_400 * (length_s / 86_400.0 / 7.0).ceil() as u64);
     let tick = |at: u64| Tick { at: (at * step) as f64 / length_s, label: clock(at * step) };
     (0..=(length_s / step as f64) as u64).map(tick).collect()
-}
-
-/// Elapsed time as `m:ss`, or `h:mm:ss` from an hour up.
-pub(super) fn clock(seconds: u64) -> String {
-    let (hours, minutes, seconds) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
-    if hours > 0 { format!("{hours}:{minutes:02}:{seconds:02}") } else { format!("{minutes}:{seconds:02}") }
 }
 
 #[cfg(test)]

@@ -39,7 +39,12 @@ pub(super) struct Series {
 const STEP_FROM_S: f64 = 1.999;
 
 impl Series {
-    fn from_view(view: &RunView) -> Self {
+    /// Where a moment lies on the time axis, from 0 to 1.
+    pub(super) fn locate(&self, unix_ms: u64) -> f64 {
+        unix_ms.saturating_sub(self.since_unix_ms) as f64 / 1e3 / self.length_s
+    }
+
+    pub(super) fn from_view(view: &RunView) -> Self {
         let points = with_even_widths(&view.history, view.run.statistics_since_unix_ms);
         Self::of_points(view, points, TOOLTIPS_MAX)
     }
@@ -81,7 +86,7 @@ impl Series {
         lines: [(&'static str, &'static str); N],
         values: impl Fn(&HistoryPoint) -> [Option<f64>; N],
         tooltip: impl Fn(&HistoryPoint) -> String,
-    ) -> Chart {
+    ) -> Chart<'static> {
         let middle = |point: &HistoryPoint| (self.elapsed_s(point) + width_s(point) / 2.0) / self.length_s;
         let max = self.points.iter().flat_map(&values).flatten().fold(0.0, f64::max);
         let (top, y_ticks) = axis::linear(max);
@@ -107,7 +112,7 @@ fn width_s(point: &HistoryPoint) -> f64 {
     finite(point.width_s).max(0.0)
 }
 
-pub(super) fn rates(series: &Series) -> Chart {
+pub(super) fn rates(series: &Series) -> Chart<'static> {
     series.chart(
         ("Requests per second", "1/s"),
         [("Requests", "requests"), ("Failures", "failures")],
@@ -119,7 +124,7 @@ pub(super) fn rates(series: &Series) -> Chart {
     )
 }
 
-pub(super) fn percentiles(series: &Series) -> Chart {
+pub(super) fn percentiles(series: &Series) -> Chart<'static> {
     series.chart(
         ("Response times", "ms"),
         [("50th percentile", "p50"), ("95th percentile", "p95"), ("99th percentile", "p99")],
@@ -134,7 +139,7 @@ pub(super) fn percentiles(series: &Series) -> Chart {
     )
 }
 
-fn users(series: &Series) -> Chart {
+fn users(series: &Series) -> Chart<'static> {
     series.chart(
         ("Number of users", "users"),
         [("Users", "users")],
@@ -148,7 +153,7 @@ fn users(series: &Series) -> Chart {
 ///
 /// The second line is that of the requests that passed, or in an open model, where all count from when they were due,
 /// that of the times since they were sent.
-fn spectrum(total: &EndpointView) -> Chart {
+fn spectrum(total: &EndpointView) -> Chart<'static> {
     let all = &total.latency;
     let length = (2.0 * all.count().max(5) as f64).log10();
     let (top, y_ticks) = axis::linear(milliseconds::exact(all.max_us().unwrap_or(0)));

@@ -1,8 +1,10 @@
 //! The report page: one file that needs nothing else, neither a network nor scripts.
 
+mod analysis;
 mod axis;
 mod charts;
 mod even_widths;
+mod observed;
 mod page;
 mod phases;
 mod search;
@@ -13,6 +15,7 @@ mod tests;
 
 use std::sync::LazyLock;
 
+use akrida_analysis::comparison::Comparison;
 use akrida_state::view::RunView;
 use minijinja::value::Serde;
 use minijinja::{Environment, context};
@@ -53,11 +56,15 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
     for (name, source) in [
         ("report.html", include_str!("report.html")),
         ("samples.html", include_str!("samples.html")),
+        ("head.html", include_str!("head.html")),
+        ("series.html", include_str!("series.html")),
+        ("comparison.html", include_str!("comparison.html")),
+        ("comparison_page.html", include_str!("comparison_page.html")),
         ("report.css", include_str!("report.css")),
     ] {
         templates.add_template(name, source).expect("the built-in templates are well-formed");
     }
-    templates.add_template("series.html", include_str!("series.html")).expect("it is well-formed");
+    templates.add_global("version", env!("CARGO_PKG_VERSION"));
     templates
 });
 
@@ -74,5 +81,18 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let template = TEMPLATES.get_template("report.html")?;
     let (search, thresholds_title) = (view.search.as_ref().map(search::section), load_text::thresholds_title(view));
     let series = series::section(view);
-    Ok(template.render(context! { page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() })?)
+    let (findings, comparison) =
+        (Serde(analysis::findings(view, &sampled_rows)), Serde(view.comparison().map(analysis::comparison)));
+    let observed: Vec<_> = observed::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
+    Ok(template.render(context! { findings, comparison, observed,
+    page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() })?)
+}
+
+/// The page of a comparison.
+///
+/// # Errors
+/// The template cannot be rendered.
+pub fn comparison(comparison: &Comparison) -> Result<String, RenderError> {
+    let (comparison, theme) = (Serde(analysis::comparison(comparison)), Theme::default().as_str());
+    Ok(TEMPLATES.get_template("comparison_page.html")?.render(context! { comparison, theme })?)
 }

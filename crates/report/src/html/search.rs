@@ -25,7 +25,7 @@ pub(super) fn section(view: &SearchView) -> Value {
 }
 
 /// Latency has a logarithmic axis: under overload it is thousands of times what it was before.
-fn latency(steps: &[&Step]) -> Chart {
+fn latency(steps: &[&Step]) -> Chart<'static> {
     let (right, x_ticks) = axis::linear(steps.iter().map(|step| achieved_per_s(step)).fold(0.0, f64::max));
     let decades = |step: &Step| step.percentiles_us.unwrap_or_default().map(|us| (us.max(1) as f64).log10());
     let low = steps.iter().flat_map(|step| decades(step)).fold(f64::MAX, f64::min).floor();
@@ -50,7 +50,7 @@ fn latency(steps: &[&Step]) -> Chart {
     }
 }
 
-fn throughput(steps: &[&Step]) -> Chart {
+fn throughput(steps: &[&Step]) -> Chart<'static> {
     let (right, x_ticks) = axis::linear(steps.iter().map(|step| step.rate.as_per_second()).fold(0.0, f64::max));
     let (top, y_ticks) = axis::linear(steps.iter().map(|step| achieved_per_s(step)).fold(0.0, f64::max));
     let points = steps.iter().map(|step| (step.rate.as_per_second() / right, Some(achieved_per_s(step) / top)));

@@ -113,7 +113,7 @@ fn row(view: &RunView, name: &str, detail: &str, counts: &Counts) -> Value {
     context! { name, detail, figures }
 }
 
-fn mean_latency(series: &Series, all_means_us: &BTreeMap<u64, f64>) -> Chart {
+fn mean_latency(series: &Series, all_means_us: &BTreeMap<u64, f64>) -> Chart<'static> {
     let means_us = |point: &HistoryPoint| [point.mean_us, all_means_us.get(&point.unix_ms).copied()];
     let text = |us: Option<f64>| us.map_or_else(|| "N/A".to_owned(), |us| milliseconds::for_table(us as u64) + " ms");
     series.chart(

@@ -10,21 +10,21 @@ use html_escape::encode_quoted_attribute as escape;
 use super::axis::Tick;
 
 /// What a chart shows.
-pub(super) struct Chart {
-    pub(super) title: &'static str,
+pub(super) struct Chart<'a> {
+    pub(super) title: &'a str,
     /// Of the vertical axis.
     pub(super) unit: &'static str,
     pub(super) x_ticks: Vec<Tick>,
     pub(super) y_ticks: Vec<Tick>,
     /// Up to where the chart is shaded because it does not count: a fraction of the horizontal axis, 0 for nothing.
     pub(super) warm_up_until: f64,
-    pub(super) lines: Vec<Line>,
+    pub(super) lines: Vec<Line<'a>>,
     pub(super) tooltips: Vec<Tooltip>,
 }
 
 /// A line; coordinates are fractions of the axes, `None` is a gap.
-pub(super) struct Line {
-    pub(super) name: &'static str,
+pub(super) struct Line<'a> {
+    pub(super) name: &'a str,
     /// The CSS class that gives it its colour.
     pub(super) class: &'static str,
     pub(super) points: Vec<(f64, Option<f64>)>,
@@ -44,12 +44,12 @@ const TOP: f64 = 38.0;
 const BOTTOM: f64 = 44.0;
 
 /// The chart as a `<figure>`.
-pub(super) fn figure(chart: &Chart) -> String {
+pub(super) fn figure(chart: &Chart<'_>) -> String {
     figure_with(chart, "")
 }
 
 /// The same with a dot at each point, for lines through a few measurements.
-pub(super) fn dotted_figure(chart: &Chart) -> String {
+pub(super) fn dotted_figure(chart: &Chart<'_>) -> String {
     let dots = chart.lines.iter().map(|line| {
         let dots: String = line.points.chunks(1).map(path).collect();
         format!("<path class=\"line dots {}\" d=\"{dots}\"/>", escape(line.class))
@@ -57,7 +57,7 @@ pub(super) fn dotted_figure(chart: &Chart) -> String {
     figure_with(chart, &dots.collect::<String>())
 }
 
-fn figure_with(chart: &Chart, marks: &str) -> String {
+fn figure_with(chart: &Chart<'_>, marks: &str) -> String {
     let mut html = format!("<figure class=\"chart\"><figcaption><h3>{}</h3>", escape(chart.title));
     html += "<ul class=\"legend\">";
     for line in &chart.lines {
@@ -86,7 +86,7 @@ fn warm_up(until: f64) -> String {
     )
 }
 
-fn axes(chart: &Chart) -> String {
+fn axes(chart: &Chart<'_>) -> String {
     let (right, bottom) = (WIDTH - RIGHT, HEIGHT - BOTTOM);
     let mut svg = format!("<text class=\"unit\" x=\"{:.0}\" y=\"16\">{}</text>", LEFT - 8.0, escape(chart.unit));
     for tick in &chart.y_ticks {

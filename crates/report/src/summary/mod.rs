@@ -15,6 +15,10 @@ pub(crate) mod tests;
 
 use std::sync::Arc;
 
+use akrida_analysis::comparison::Comparison;
+use akrida_analysis::estimates::Estimates;
+use akrida_analysis::findings::Finding;
+pub use akrida_analysis::summary_file::SCHEMA_VERSION;
 use akrida_state::view::{HistoryPoint, RunView};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -25,10 +29,8 @@ use self::incidents::{Drill, Incidents};
 use self::results::{RunVerdict, Search, Threshold, Validity};
 use self::run::{Arrivals, Hooks, LocustClient, Run};
 use self::samples::Samples;
+use crate::observed::{self, ObservedQuery};
 use crate::unanswered::{self, UnansweredRow};
-
-/// The version of the form; it changes when a key changes its meaning or goes, not when one is added.
-pub const SCHEMA_VERSION: u32 = 1;
 
 /// The summary as indented JSON with a line end.
 #[must_use]
@@ -62,6 +64,12 @@ struct Summary<'v> {
     /// points cover several seconds; a part of a second at the end, or where a warm-up was cut off, is added to the
     /// whole second beside it. Times are null where no request ended.
     series: Vec<Point>,
+    /// The queries that observed the target; absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    observed: Vec<ObservedQuery>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Estimates")]
+    estimates: Option<&'v Estimates>,
 }
 
 impl<'v> Summary<'v> {
@@ -69,6 +77,8 @@ impl<'v> Summary<'v> {
         Self {
             overview: Overview::new(view),
             samples: (!view.samples.is_empty()).then(|| Samples::new(view, [None; 3])),
+            observed: observed::queries(view),
+            estimates: view.analysis.as_ref().map(|analysis| &analysis.estimates),
             series: view.history.iter().map(Point::new).collect(),
         }
     }
@@ -84,6 +94,13 @@ pub(super) struct Overview<'v> {
     /// Whether the run has passed; null until that is final.
     #[schemars(extend("optional" = true))]
     verdict: Option<RunVerdict>,
+    /// At most five; absent until the run has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<Finding>")]
+    findings: Option<&'v [Finding]>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Comparison")]
+    comparison: Option<&'v Comparison>,
     /// Whether the generator spoiled the measurement; the verdict is the worst of the reasons.
     validity: Validity,
     /// Which run this is and how it was started.
@@ -141,6 +158,8 @@ impl<'v> Overview<'v> {
             schema_version: SCHEMA_VERSION,
             akrida_version: env!("CARGO_PKG_VERSION"),
             verdict: view.verdict.exit_code.map(|code| RunVerdict::new(&view.verdict, code)),
+            findings: view.analysis.as_ref().map(|analysis| &*analysis.findings),
+            comparison: view.comparison(),
             validity: Validity::new(&view.validity),
             run: Run::new(view),
             totals: Totals::new(view),

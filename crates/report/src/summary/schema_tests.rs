@@ -10,7 +10,17 @@ use serde_json::{Map, Value, json};
 use super::Summary;
 
 /// Generated clients depend on which types have names.
-const NAMED: [&str; 5] = ["Verdict", "Samples", "RequestSample", "Line", "Distribution"];
+const NAMED: [&str; 9] = [
+    "Finding",
+    "Comparison",
+    "FigureChange",
+    "ObservedQuery",
+    "Verdict",
+    "Samples",
+    "RequestSample",
+    "Line",
+    "Distribution",
+];
 
 fn generate() -> Schema {
     let mut schema =

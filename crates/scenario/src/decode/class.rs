@@ -16,7 +16,9 @@ use super::data::InReach;
 use super::keys::{CLASS, SCENARIO, SETTINGS};
 use super::values::{Named, overridden};
 use crate::hooks::Hooks;
-use crate::model::{Iterations, Load, RequestDefaults, Task, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime};
+use crate::model::{
+    Iterations, Load, Observe, RequestDefaults, Task, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
+};
 use crate::native::Settings;
 
 /// What a document says.
@@ -28,6 +30,7 @@ pub(super) struct Document {
     pub(super) thresholds: Vec<Threshold>,
     pub(super) validity: ValidityLimits,
     pub(super) is_strict: bool,
+    pub(super) observe: Observe,
 }
 
 /// What the document says for all classes.
@@ -44,6 +47,7 @@ impl<'n> Decoder<'n> {
     pub(super) fn document(&mut self, cursor: &Cursor<'n>) -> Option<Document> {
         let object = self.object(cursor, &SCENARIO)?;
         self.declare_metrics(&object);
+        let observe = self.optional(&object, "observe", Self::observe);
         let host = self.optional(&object, "host", Self::host);
         let nothing = Defaults {
             variables: Vec::new(),
@@ -82,6 +86,7 @@ impl<'n> Decoder<'n> {
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
+            observe: observe?.unwrap_or_default(),
         })
     }
 
@@ -89,6 +94,7 @@ impl<'n> Decoder<'n> {
     pub(super) fn settings(&mut self, cursor: &Cursor<'n>) -> Option<Settings> {
         let object = self.object(cursor, &SETTINGS)?;
         self.declare_metrics(&object);
+        let observe = self.optional(&object, "observe", Self::observe);
         let host = self.optional(&object, "host", Self::address);
         let none = ConnectionRules::default();
         let connection = self.optional(&object, "connection", |decoder, at| decoder.connection(at, &none));
@@ -110,6 +116,7 @@ impl<'n> Decoder<'n> {
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
+            observe: observe?.unwrap_or_default(),
         })
     }
 

@@ -25,6 +25,7 @@ tables! {
     SCENARIO = "scenario" [
         "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
         "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "strict" "validity"
+        "observe"
         "include"
     ];
     /// The value of `setup` when it is more than steps.
@@ -119,6 +120,8 @@ tables! {
     THRESHOLD = "threshold" ["expr" "abort" "after"];
     /// The value of `validity`.
     VALIDITY = "validity" ["degraded_lag" "invalid_lag" "invalid_lost_arrivals" "accept"];
+    /// The value of `observe`.
+    OBSERVE = "observe" ["prometheus" "queries" "every" "headers"];
     /// The value of `load`.
     LOAD = "load" [
         "arrival_rate" "distribution" "max_users" "late_arrivals" "users" "warm_up" "search" "spawn_rate" "for"
@@ -142,7 +145,7 @@ tables! {
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
-    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "strict", "validity", "users"],
+    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "strict", "validity", "observe", "users"],
 };
 
 /// An entry of `users` in those settings.

@@ -20,6 +20,7 @@ pub(crate) mod keys;
 pub(crate) mod load;
 mod metrics;
 mod names;
+mod observe;
 mod parallel;
 pub(crate) mod registered;
 mod request;
@@ -158,6 +159,7 @@ pub(super) fn decode<'n>(
         thresholds: decoded.thresholds,
         validity: decoded.validity,
         is_strict: decoded.is_strict,
+        observe: decoded.observe,
         hooks: decoded.hooks,
         remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,

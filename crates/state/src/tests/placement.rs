@@ -104,7 +104,7 @@ fn a_spare_replaces_the_only_worker_before_and_after_the_launch() {
     exclude_first(&mut log);
     log.apply(Command::LaunchRun { run: RunId(1) }).unwrap();
     assert_eq!(log.kept(), [0, 65_536]);
-    assert!(RunView::from_run(log.run()).incidents.excluded_workers.is_empty(), "the run lacks nothing");
+    assert_eq!(RunView::from_run(log.run()).incidents.excluded_workers.len(), 1, "the replaced one is named");
     assert!(log.lose("b", LossReason::Died).contains(&Effect::BeginRun(RunId(1), vec![2])));
     log.register_as("c", 2, plain());
     assert_eq!((log.workers_of(1), log.run().losses().len()), (vec!["c"], 1), "a restarted worker is its own spare");

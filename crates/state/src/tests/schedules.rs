@@ -85,3 +85,32 @@ fn only_what_nothing_needs_is_deleted() {
     let refused = log.apply(Command::Library(LibraryChange::Delete { name: "shop".into() }));
     assert_eq!(refused, Err(Refusal::ScenarioIsScheduled { schedule: "nightly".into() }));
 }
+
+#[test]
+fn a_restore_does_not_repeat_what_the_lost_cluster_may_have_run() {
+    let mut log = scheduled(0);
+    let founder = member::Member {
+        id: akrida_model::ids::RaftId(1),
+        name: "m".into(),
+        host: "h".into(),
+        port: 1,
+        web_port: 2,
+        priority: 0,
+    };
+    log.state.begin_anew(founder, log.state.schedules["nightly"].settled_unix_ms + 1);
+    (1..=2).for_each(|run| _ = log.apply(next(&log, run)).unwrap());
+    assert_eq!((reported(&log), log.state.queued(RunId(2)).is_some()), (vec![1], true));
+}
+
+#[test]
+fn deleting_a_run_does_not_bring_back_the_counters_of_an_older_one() {
+    let mut log = scheduled(1);
+    for run in 1..=2 {
+        log.launch(run, requiring("yaml", 1));
+        log.end(run);
+    }
+    log.apply(Command::Library(LibraryChange::DeleteRun { run: RunId(2) })).unwrap();
+    assert_eq!(log.state.last_alone(), None);
+    log.launch(3, requiring("yaml", 1));
+    assert_eq!(log.state.last_alone(), Some(RunId(3)));
+}

@@ -1,5 +1,6 @@
 //! Whether a run has passed, and why not. Every input is stored with the run, and every output shows `RunView::verdict`.
 
+mod comparison;
 mod flaws;
 pub mod gaps;
 mod stalls;
@@ -23,8 +24,8 @@ const LISTENER_RAISED: u8 = 2;
 /// The exit code of a run whose locustfile was to choose one, and could not.
 pub const NOT_JUDGED: u8 = 2;
 
-/// The exit code of an INVALID run that is to fail.
-const INVALID: u8 = 3;
+/// The exit code of an INVALID run, or an inconclusive comparison, that is to fail.
+pub const INVALID: u8 = 3;
 
 /// Names that one reason lists.
 const LISTED_MAX: usize = 5;
@@ -59,7 +60,7 @@ impl Default for Gate {
 
 /// What a verdict needs of a run beyond the figures of its view.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Findings {
+pub struct Defects {
     /// The target, or endpoints, that had stopped answering at the end.
     pub stalls: Vec<String>,
     /// What the run has left unchecked.
@@ -101,15 +102,15 @@ impl Verdict {
     }
 }
 
-impl Findings {
+impl Defects {
     /// None before the end: requests may still be answered. A search judges each of its steps instead.
     pub(crate) fn from_run(run: &Run) -> Self {
         if run.phase() != RunPhase::Ended || run.search().is_some() {
             return Self::default();
         }
-        let mut findings = stalls::find(run);
-        findings.gaps.extend(gaps::find(run));
-        findings
+        let mut defects = stalls::find(run);
+        defects.gaps.extend(gaps::find(run));
+        defects
     }
 
     /// What can be told from the view of a master before 0.3.0.
@@ -146,12 +147,16 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
     if let Some(message) = flaws::fatal_failure(view) {
         return Verdict { exit_code: Some(1), reasons: vec![message.clone()], warnings: Vec::new(), message };
     }
-    let Findings { stalls, gaps } = view.findings.clone().unwrap_or_else(|| Findings::from_older_view(view, gate));
+    let Defects { stalls, gaps } = view.defects.clone().unwrap_or_else(|| Defects::from_older_view(view, gate));
     let mut flaws = [flaws::at_the_end(view, gate, locustfile_code.is_some()), stalls].concat();
     let mut warnings = [gaps::in_view(view, gate), gaps].concat();
+    let compared = comparison::judge(view);
+    flaws.extend(compared.flaw);
+    warnings.extend(compared.gap.into_iter().chain(find_outages(view, true)));
     if gate.is_strict {
         flaws.extend(warnings.drain(..).map(|gap| format!("strict: {gap}")));
     }
+    warnings.extend(compared.warning.into_iter().chain(find_outages(view, false)));
     let by_locustfile = judge_by_locustfile(view, locustfile_code, !flaws.is_empty());
 
     // In the order of their precedence for the exit code.
@@ -165,6 +170,10 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
         0 => warnings.extend(flaws.iter().map(|flaw| format!("allowed by --exit-code-on-error 0: {flaw}"))),
         code => causes.extend(flaws.into_iter().map(|flaw| (code, flaw))),
     }
+    match compared.inconclusive {
+        Some(open) if gate.is_strict => causes.push((INVALID, open)),
+        open => warnings.extend(open),
+    }
     let exit_code = causes.first().map_or(0, |(code, _)| *code);
     let reasons: Vec<_> = causes.into_iter().map(|(_, reason)| reason).collect();
     let message = match exit_code {
@@ -172,6 +181,13 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
         code => format!("the run has failed (exit code {code}): {}", reasons.join("; ")),
     };
     Verdict { exit_code: Some(exit_code), reasons, warnings, message }
+}
+
+fn find_outages(view: &RunView, with_threshold: bool) -> impl Iterator<Item = String> {
+    view.observed
+        .iter()
+        .filter(move |query| query.has_threshold == with_threshold)
+        .filter_map(|query| query.outage.clone())
 }
 
 fn judge_by_locustfile(view: &RunView, code: Option<u8>, has_flaws: bool) -> Option<(u8, String)> {

@@ -8,7 +8,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
 
-use super::{Findings, list};
+use super::{Defects, list};
 use crate::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
 use crate::run::Run;
 use crate::view::silence::Silence;
@@ -35,7 +35,7 @@ struct Overdue {
 }
 
 /// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
-pub(super) fn find(run: &Run) -> Findings {
+pub(super) fn find(run: &Run) -> Defects {
     let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
     let rows = run.stats().total.unanswered.0.iter();
     let overdue: BTreeMap<_, _> =
@@ -46,7 +46,7 @@ pub(super) fn find(run: &Run) -> Findings {
     let [stalled, others] =
         [stalled, others].map(|names| list(names.iter().map(|(key, overdue)| overdue.describe(key))));
     let silence = Silence::from_run(run).map(|silence| silence.to_string());
-    Findings {
+    Defects {
         stalls: silence.into_iter().chain(stalled.map(|names| format!("no answer from {names}"))).collect(),
         gaps: others
             .map(|names| format!("answers were overdue from {names}"))

@@ -10,7 +10,7 @@ use crate::view::ExceptionView;
 use crate::view::validity::Validity;
 
 fn healthy() -> RunView {
-    RunView { findings: Some(Findings::default()), ..RunView::before_the_first() }
+    RunView { defects: Some(Defects::default()), ..RunView::before_the_first() }
 }
 
 fn with_failures(thresholds: &[(&str, Outcome)]) -> RunView {
@@ -61,8 +61,8 @@ fn a_locustfile_decides_about_failures_and_not_about_thresholds_or_stalls() {
     assert_eq!(codes(healthy()), [0, 0, 7].map(Some));
     assert_eq!(codes(with_failures(&[])), [1, 0, 7].map(Some));
     assert_eq!(codes(with_failures(&[("p95 < 300ms", NoData)])), [1, 1, 7].map(Some));
-    let findings = Some(Findings { stalls: vec!["no answer".to_owned()], gaps: Vec::new() });
-    assert_eq!(codes(RunView { findings, ..healthy() }), [1, 1, 7].map(Some));
+    let defects = Some(Defects { stalls: vec!["no answer".to_owned()], gaps: Vec::new() });
+    assert_eq!(codes(RunView { defects, ..healthy() }), [1, 1, 7].map(Some));
 }
 
 #[test]
@@ -130,6 +130,6 @@ fn a_run_that_nobody_prepared_has_a_reason() {
 
 #[test]
 fn a_strict_run_does_not_pass_on_masters_that_look_for_no_gaps() {
-    let view = RunView { findings: None, ..healthy() };
+    let view = RunView { defects: None, ..healthy() };
     assert_eq!([Gate::default(), strict()].map(|gate| evaluate(&view, &gate, None).has_passed()), [true, false]);
 }

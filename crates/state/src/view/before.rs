@@ -71,7 +71,9 @@ impl RunView {
             metric_spans_s: Default::default(),
             seed: None,
             gate: None,
-            findings: None,
+            analysis: None,
+            observed: Vec::new(),
+            defects: None,
             verdict: crate::verdict::Verdict::pending(Vec::new()),
         }
     }

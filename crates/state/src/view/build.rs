@@ -1,5 +1,6 @@
 //! Builds the view of a run from the replicated state.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -10,9 +11,11 @@ use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total
 use akrida_model::stats::run::RunStats;
 use akrida_model::stats::sources::LoadSet;
 
+use super::analysis::Analysis;
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
+use super::observed::QueryView;
 use super::origin::RunOrigin;
 use super::samples::SamplesView;
 use super::search::SearchView;
@@ -24,12 +27,18 @@ use super::{
     history, idle, loads, no_requests,
 };
 use crate::run::{Run, RunPhase};
-use crate::verdict::Findings;
+use crate::verdict::Defects;
 
 impl RunView {
     /// What there is to show of a run.
     #[must_use]
     pub fn from_run(run: &Run) -> Self {
+        let view = Self::figures(run);
+        Self { analysis: Analysis::from_run(run, || Cow::Borrowed(&view)), ..view }.with_verdict(run.is_judged())
+    }
+
+    /// All but the analysis and the verdict.
+    fn figures(run: &Run) -> Self {
         let stats = run.stats();
         let users = stats.users_per_class();
         let classes = run.spec().classes.iter().cloned();
@@ -69,16 +78,23 @@ impl RunView {
                 .map(|(name, loads)| (Arc::clone(name), active_s(stats, until_us, *loads)))
                 .collect(),
             seed: run.spec().gate.as_ref().map(|_| run.spec().settings.get(SEED).unwrap_or(run.id().default_seed())),
-            ..Self::outline(run)
+            ..Self::basics(run)
         }
     }
 
     /// The verdict and what it rests on, without tables and series.
     pub(super) fn outline(run: &Run) -> Self {
+        let analysis =
+            run.spec().baseline.as_ref().and_then(|_| Analysis::from_run(run, || Cow::Owned(Self::figures(run))));
+        Self { analysis, ..Self::basics(run) }.with_verdict(run.is_judged())
+    }
+
+    fn basics(run: &Run) -> Self {
         let (stats, incidents, empty) = (run.stats(), incidents(run), Self::before_the_first());
         let failures =
             requests_of(&stats.total.endpoints).map(EndpointMeasurements::failures).fold(0, u64::saturating_add);
-        let outline = Self {
+        Self {
+            observed: QueryView::from_run(run),
             run: info(run),
             status: status(run),
             user_count: stats.users(),
@@ -92,10 +108,9 @@ impl RunView {
             loads: loads::build_views(run),
             search: SearchView::from_run(run),
             gate: run.spec().gate.clone(),
-            findings: Some(Findings::from_run(run)),
+            defects: Some(Defects::from_run(run)),
             ..empty
-        };
-        outline.with_verdict(run.is_judged())
+        }
     }
 }
 
@@ -206,11 +221,7 @@ pub(super) fn incidents(run: &Run) -> Incidents {
     });
     Incidents {
         lost_workers: lost.collect(),
-        excluded_workers: run
-            .excluded()
-            .take(if run.has_replaced_excluded() { 0 } else { usize::MAX })
-            .map(|(worker, reason)| (worker.clone(), Arc::clone(reason)))
-            .collect(),
+        excluded_workers: run.excluded().map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
         leader_changes_s: run.elections_us().iter().map(|us| seconds(*us)).collect(),
         idle_users_max: run.idle_users_max(),
         burnt_rows: run.burnt_rows(),

@@ -2,6 +2,7 @@
 //!
 //! A view is complete: whoever renders it needs nothing else, neither the state nor a clock.
 
+pub mod analysis;
 mod before;
 pub mod breakdown;
 mod brief;
@@ -13,6 +14,7 @@ pub mod line;
 pub mod loads;
 pub mod master_side;
 mod no_requests;
+pub mod observed;
 pub mod origin;
 mod request_errors;
 mod resolution;
@@ -46,7 +48,7 @@ use validity::Validity;
 
 use crate::command::StopReason;
 use crate::drill::DrillNote;
-use crate::verdict::{Findings, Gate, Verdict};
+use crate::verdict::{Defects, Gate, Verdict};
 use crate::worker::LossReason;
 
 /// A run as users see it.
@@ -138,7 +140,13 @@ pub struct RunView {
     pub gate: Option<Gate>,
     /// What the verdict has found in it; `None` from masters before 0.3.0.
     #[serde(default)]
-    pub findings: Option<Findings>,
+    pub defects: Option<Defects>,
+    /// Its estimates, findings and comparison, once it is over; `None` from masters before 0.3.0.
+    #[serde(default)]
+    pub analysis: Option<Arc<analysis::Analysis>>,
+    /// The queries that observe its target.
+    #[serde(default)]
+    pub observed: Vec<observed::QueryView>,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,

@@ -43,7 +43,7 @@ impl ExportedRun<Run> {
 #[must_use]
 pub fn select_runs(state: &ClusterState, now_unix_ms: u64) -> Vec<ExportedRun<Run>> {
     let default = state.default_run().map(|run| run.id());
-    let last_alone = state.runs().find(|run| !run.is_concurrent()).map(|run| run.id());
+    let last_alone = state.last_alone();
     let others = state.recent_runs(now_unix_ms).filter(|run| Some(run.id()) != default);
     let export = |run: &Arc<Run>| {
         let labelling = |plain, is_shown| match (Some(run.id()) == plain, is_shown) {

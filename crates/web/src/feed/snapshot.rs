@@ -138,6 +138,7 @@ pub(super) mod tests {
     use crate::cluster_handle::WebAddress;
 
     const RENDERERS: Renderers = Renderers {
+        observed: |_| Value::Null,
         summary: |_| Value::Null,
         stats_requests: |_, _| Value::Null,
         live_run: |view| view.run.id.to_string().into(),

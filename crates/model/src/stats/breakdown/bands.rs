@@ -56,6 +56,10 @@ impl Bands {
         self.counts[band] = self.counts[band].saturating_add(count);
     }
 
+    pub(super) fn to_sparse(&self) -> super::BandCounts {
+        (self.first..self.end).map(|band| (band as u32, self.counts[band])).filter(|(_, count)| *count > 0).collect()
+    }
+
     fn cover(&mut self, first: usize, end: usize) {
         (self.first, self.end) = (self.first.min(first), self.end.max(end));
     }

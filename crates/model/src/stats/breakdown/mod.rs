@@ -5,6 +5,7 @@ mod counts;
 #[cfg(test)]
 mod tests;
 mod timeline;
+mod windows;
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -22,6 +23,8 @@ pub use bands::PERCENTILES;
 pub use counts::Counts;
 pub use timeline::{COLUMNS_MAX, Span};
 use timeline::{Slot, Timeline};
+use windows::Windows;
+pub use windows::{BandCounts, TrendWindow, WindowTable};
 
 /// Size of the counts of all endpoints.
 const ENDPOINT_COUNTS_BYTES_MAX: usize = 3 * 1024 * 1024;
@@ -33,10 +36,11 @@ const LATENCIES_BYTES_MAX: usize = 4 * 1024 * 1024;
 const WORKER_COUNTS_BYTES_MAX: usize = 3 * 1024 * 1024;
 
 /// Size of a breakdown in memory and in a snapshot, without names and tags.
-pub const BYTES_MAX: usize = ENDPOINT_COUNTS_BYTES_MAX + LATENCIES_BYTES_MAX + WORKER_COUNTS_BYTES_MAX;
+pub const BYTES_MAX: usize =
+    ENDPOINT_COUNTS_BYTES_MAX + LATENCIES_BYTES_MAX + WORKER_COUNTS_BYTES_MAX + windows::BYTES_MAX;
 
 /// The time series of the endpoints and workers of a run. A copy shares all names and columns with the original.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Breakdown {
     /// The first segment of the statistics that it covers.
     first_segment: u32,
@@ -49,7 +53,15 @@ pub struct Breakdown {
     latencies: Timeline<Bands>,
     workers: Arc<BTreeMap<WorkerId, WorkerRow>>,
     worker_counts: Timeline<Counts>,
+    #[serde(default)]
+    windows: Option<Windows>,
 }
+
+crate::layout!(Breakdown {
+    first_segment, segment, endpoints, endpoint_counts, latencies, workers, worker_counts
+} since 6 {
+    windows
+});
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct WorkerRow {
@@ -98,6 +110,7 @@ impl Breakdown {
                 let slot = Slot { second, span: Span { segment, from_us: interval.from_us, to_us: interval.to_us } };
                 self.add_endpoints(slot, interval, total);
                 self.add_workers(slot, interval);
+                self.add_trends(slot, interval, total);
             }
         }
     }
@@ -139,15 +152,18 @@ impl Breakdown {
 
     /// Opens the next segment of the statistics. What came before stays as a warm-up, or is dropped.
     pub fn reset(&mut self, segment: u32, keep_series: bool) {
+        let windows = self.windows.take().map(|_| Windows::default());
         if keep_series {
             self.segment = segment;
         } else {
             *self = Self { workers: Arc::clone(&self.workers), ..Self::new(segment, segment) };
         }
+        self.windows = windows;
     }
 
     /// Shrinks the histograms of an ended run to what its [`PERCENTILES`] need. Nothing may be added afterwards.
     pub fn finish(&mut self) {
+        self.keep_latency_windows();
         self.latencies.rewrite(Bands::keep_only_percentiles);
     }
 

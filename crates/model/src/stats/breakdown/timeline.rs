@@ -94,7 +94,19 @@ impl<C: Cell> Timeline<C> {
 
     /// Doubles the width of all columns until they are within the limits, and at least `width_min_s` wide.
     pub(super) fn fit(&mut self, bytes_max: usize, width_min_s: u64) {
-        while self.doublings < 63 && (self.width_s() < width_min_s || self.exceeds(bytes_max)) {
+        self.fit_columns(COLUMNS_MAX, bytes_max, width_min_s);
+    }
+
+    /// A copy of one segment, in fewer columns.
+    pub(super) fn coarsen(&self, segment: u32, columns_max: usize, bytes_max: usize) -> Self {
+        let mut copy = Self { doublings: self.doublings, columns: self.columns.clone(), cell: PhantomData };
+        copy.columns.retain(|key, _| key.0 == segment);
+        copy.fit_columns(columns_max, bytes_max, 1);
+        copy
+    }
+
+    pub(super) fn fit_columns(&mut self, columns_max: usize, bytes_max: usize, width_min_s: u64) {
+        while self.doublings < 63 && (self.width_s() < width_min_s || self.exceeds(columns_max, bytes_max)) {
             self.doublings += 1;
             for ((segment, index), column) in std::mem::take(&mut self.columns) {
                 self.merge_column((segment, index / 2), &column);
@@ -102,9 +114,9 @@ impl<C: Cell> Timeline<C> {
         }
     }
 
-    fn exceeds(&self, bytes_max: usize) -> bool {
+    fn exceeds(&self, columns_max: usize, bytes_max: usize) -> bool {
         let bytes: usize = self.columns.values().map(|column| column.cells.len()).sum();
-        self.columns.len() > COLUMNS_MAX || (bytes > bytes_max && self.columns.len() > COLUMNS_MIN)
+        self.columns.len() > columns_max || (bytes > bytes_max && self.columns.len() > COLUMNS_MIN)
     }
 
     /// Merges the columns of each point, and replaces each cell. Reading merges no cells afterwards.

@@ -137,9 +137,13 @@ impl MasterControl for Control {
             {
                 self.files.secure(&bundle.chunks().collect::<Vec<_>>()).await?;
             }
-            if matches!(order, OperatorCommand::Start(..)) {
-                self.raise_version_for_run().await;
-            }
+            let order = match order {
+                OperatorCommand::Start(run, spec) => {
+                    self.raise_version_for_run().await;
+                    OperatorCommand::Start(run, self.with_pinned_baseline(spec).await?)
+                }
+                other => other,
+            };
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
             // Whoever is answered looks at the views next.
             answered(self.published.catch_up()).await?;

@@ -12,7 +12,7 @@ use akrida_model::ids::RunId;
 use akrida_run::recipe::Repeat;
 use akrida_state::ClusterState;
 use akrida_state::audit::Author;
-use akrida_state::cluster_version::RELEASE_0_2;
+use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_3};
 use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::library::{LibraryChange, NamedScenario};
 use akrida_state::ownership::Owner;
@@ -128,5 +128,26 @@ impl LibraryControl for Control {
 
     fn read_chunk(&self, chunk: ChunkHash) -> Answering<'_, Option<Bytes>> {
         Box::pin(self.files.read_chunk(chunk))
+    }
+}
+
+impl Control {
+    /// Gives a run the figures of its scenario's baseline.
+    pub(in crate::master) async fn with_pinned_baseline(
+        &self,
+        spec: Box<RunSpec>,
+    ) -> Result<Box<RunSpec>, ControlError> {
+        let (pinned, mut spec) = self
+            .look(|sight| {
+                let pinned = sight.state.baseline_for(&spec).filter(|_| sight.state.cluster_version() >= RELEASE_0_3);
+                (pinned.and_then(|id| sight.state.find_run(id).cloned()), spec)
+            })
+            .await?;
+        let Some(pinned) = pinned else { return Ok(spec) };
+        apart(move || {
+            spec.attach_baseline(&pinned);
+            spec
+        })
+        .await
     }
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use akrida_model::url_credentials::basic_authorization;
 use akrida_tls::client::TlsOptions;
 use akrida_tls::fault;
-use awc::error::{ConnectError, SendRequestError};
+use awc::error::{ConnectError, PayloadError, SendRequestError};
 use awc::http::StatusCode;
 use awc::http::header::{AUTHORIZATION, HttpDate, RETRY_AFTER, USER_AGENT};
 use bytes::Bytes;
@@ -14,40 +14,54 @@ use rustls::ClientConfig;
 use tokio::time::{Instant, timeout_at};
 use url::{Position, Url};
 
-use crate::VERSION;
-
 /// A longer response body is not read.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// A URL, and the TLS settings to reach it.
-pub(crate) struct Destination {
+#[derive(Clone)]
+pub struct Destination {
     url: Url,
     tls: Option<Arc<ClientConfig>>,
+    body_bytes_max: usize,
+}
+
+impl std::fmt::Debug for Destination {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Destination").finish_non_exhaustive()
+    }
 }
 
 /// A server's response.
 #[derive(Debug)]
-pub(crate) struct Response {
-    pub(crate) status: StatusCode,
-    pub(crate) retry_after: Option<Duration>,
+pub struct Response {
+    /// Its status.
+    pub status: StatusCode,
+    /// Its `Retry-After`.
+    pub retry_after: Option<Duration>,
     /// Empty if it was too long or too late.
-    pub(crate) body: Bytes,
+    pub body: Bytes,
+    /// Whether the body is missing because it exceeds the limit.
+    pub is_too_large: bool,
 }
 
 impl Destination {
     /// Reads the certificates, if the URL needs any.
-    pub(crate) fn new(url: Url, tls: &TlsOptions) -> anyhow::Result<Self> {
-        let tls = (url.scheme() == "https").then(|| akrida_tls::client::build(tls)).transpose()?;
-        Ok(Self { url, tls })
+    pub fn new(url: Url, tls: &TlsOptions) -> Result<Self, String> {
+        let tls = (url.scheme() == "https")
+            .then(|| akrida_tls::client::build(tls))
+            .transpose()
+            .map_err(|error| error.to_string())?;
+        Ok(Self { url, tls, body_bytes_max: BODY_BYTES_MAX })
+    }
+
+    /// The same with another limit for the bodies of responses.
+    #[must_use]
+    pub fn with_body_limit(self, body_bytes_max: usize) -> Self {
+        Self { body_bytes_max, ..self }
     }
 
     /// Posts on a new connection, and follows no redirect. A later header replaces an earlier one of its name.
-    pub(crate) async fn post(
-        &self,
-        headers: &[(&str, &str)],
-        body: Bytes,
-        timeout: Duration,
-    ) -> Result<Response, String> {
+    pub async fn post(&self, headers: &[(&str, &str)], body: Bytes, timeout: Duration) -> Result<Response, String> {
         let deadline = Instant::now() + timeout;
         let mut connector = awc::Connector::new().timeout(timeout).handshake_timeout(timeout);
         if let Some(tls) = &self.tls {
@@ -56,7 +70,7 @@ impl Destination {
         let client = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
         let url = format!("{}://{}", self.url.scheme(), &self.url[Position::BeforeHost..Position::AfterQuery]);
         let mut request = client.post(url).force_close().no_decompress();
-        request = request.insert_header((USER_AGENT, format!("akrida/{VERSION}")));
+        request = request.insert_header((USER_AGENT, concat!("akrida/", env!("CARGO_PKG_VERSION"))));
         if let Some(authorization) = basic_authorization(&self.url) {
             request = request.insert_header((AUTHORIZATION, authorization));
         }
@@ -65,10 +79,11 @@ impl Destination {
         let mut response = sent.map_err(|error| describe(&error))?;
         let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         let retry_after = retry_after.and_then(|value| parse_retry_after(value, SystemTime::now()));
-        let body = timeout_at(deadline, response.body().limit(BODY_BYTES_MAX)).await;
+        let body = timeout_at(deadline, response.body().limit(self.body_bytes_max)).await;
         Ok(Response {
             status: response.status(),
             retry_after,
+            is_too_large: matches!(body, Ok(Err(PayloadError::Overflow))),
             body: body.ok().and_then(Result::ok).unwrap_or_default(),
         })
     }
@@ -97,7 +112,7 @@ fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
 
 /// The wait before a retry: the backoff and up to a fifth more, by `jitter` from 0 to 1, or what the server asks for if
 /// that is longer.
-pub(crate) fn retry_delay(backoff: Duration, jitter: f64, retry_after: Option<Duration>) -> Duration {
+pub fn retry_delay(backoff: Duration, jitter: f64, retry_after: Option<Duration>) -> Duration {
     backoff.mul_f64(1.0 + jitter / 5.0).max(retry_after.unwrap_or_default())
 }
 

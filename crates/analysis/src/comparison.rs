@@ -1,0 +1,336 @@
+//! Compares a run with its baseline: the one function behind every command, route and verdict that does.
+
+use std::collections::BTreeSet;
+
+use akrida_model::stats::metrics::StreamMetric;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::estimates::{Estimate, Estimates, Figure, RunFacts, Subject, SubjectKind};
+use crate::figure_change::{FigureChange, Outcome};
+use crate::findings::{self, Finding};
+use crate::intervals::Estimator;
+
+/// Figures that the result of a run keeps of its comparison.
+const NOTABLE_MAX: usize = 100;
+
+/// Beyond this many times the run's length, an estimate of the time needed means nothing.
+const TIME_FACTOR_MAX: f64 = 100.0;
+
+/// How runs are compared.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rules {
+    /// How much worse a figure may be, in millionths.
+    pub tolerance_ppm: u64,
+    /// Metrics whose higher values are better.
+    pub higher_is_better: Vec<String>,
+    /// Names that are not judged.
+    pub ignored: Vec<String>,
+}
+
+/// A run against its baselines.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Comparison {
+    /// The ids of the baselines, separated by commas.
+    pub base: String,
+    /// The id of the new run.
+    pub new: String,
+    /// How much worse a figure may be, as a fraction.
+    pub tolerance: f64,
+    /// Whether the result is regressed.
+    pub regressed: bool,
+    /// The result as a whole.
+    pub result: Outcome,
+    /// Why, in one line.
+    pub message: String,
+    /// A line about each run, the new one last.
+    pub runs: Vec<String>,
+    /// Why the runs cannot count as unchanged.
+    pub caveats: Vec<String>,
+    /// What else limits the comparison.
+    pub notes: Vec<String>,
+    /// Names that only the new run has.
+    pub added: Vec<String>,
+    /// Names that only baselines have.
+    pub removed: Vec<String>,
+    /// If inconclusive: about how long the runs must be; null if that would not help.
+    pub run_time_needed_s: Option<f64>,
+    /// What explains a regression.
+    pub findings: Vec<Finding>,
+    /// All figures; in the summary of a run, those of the aggregate and up to 100 that decide.
+    pub figures: Vec<FigureChange>,
+    /// The metrics that are not judged.
+    pub metrics: Vec<ListedMetric>,
+}
+
+/// A metric in the baseline and in the new run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ListedMetric {
+    /// Its name.
+    pub name: String,
+    /// Which of its figures.
+    pub figure: String,
+    /// The mean of the baselines.
+    pub base: Option<f64>,
+    /// In the new run.
+    pub new: Option<f64>,
+}
+
+impl Rules {
+    /// With this tolerance, or 10 %.
+    #[must_use]
+    pub fn new(tolerance: Option<f64>) -> Self {
+        Self {
+            tolerance_ppm: (tolerance.unwrap_or(0.1) * 1e6).round() as u64,
+            higher_is_better: Vec::new(),
+            ignored: Vec::new(),
+        }
+    }
+
+    fn tolerance(&self) -> f64 {
+        self.tolerance_ppm as f64 / 1e6
+    }
+
+    fn ignores(&self, subject: &Subject) -> bool {
+        self.ignored.iter().any(|name| subject.is_named(name))
+    }
+
+    fn prefers_higher(&self, subject: &Subject, figure: Figure) -> bool {
+        let is_event_rate = matches!(StreamMetric::split(&subject.name), Some((StreamMetric::EventsPerS, _)));
+        let is_said = subject.is_higher_better || self.higher_is_better.contains(&subject.name);
+        figure == Figure::Rps || (subject.kind == SubjectKind::Metric && (is_event_rate || is_said))
+    }
+}
+
+impl Comparison {
+    /// Compares one run with a baseline of any number.
+    #[must_use]
+    pub fn between(base: &Estimates, new: &Estimates, rules: &Rules) -> Self {
+        let facts = new.runs.first().cloned().unwrap_or_default();
+        let labelled = base.runs.iter().map(|run| ("Baseline", run)).chain([("New", &facts)]);
+        let mut comparison = Self {
+            base: base.runs.iter().map(|run| &*run.id).collect::<Vec<_>>().join(","),
+            new: facts.id.clone(),
+            tolerance: rules.tolerance(),
+            regressed: false,
+            result: Outcome::NoBaseline,
+            message: "there is nothing to compare with yet".to_owned(),
+            runs: labelled
+                .map(|(label, run)| {
+                    format!(
+                        "{label}: run {} of {}, {:.0} s, {} requests, {}",
+                        run.id, run.scenario, run.elapsed_s, run.requests, run.validity
+                    )
+                })
+                .collect(),
+            caveats: Vec::new(),
+            notes: Vec::new(),
+            added: Vec::new(),
+            removed: Vec::new(),
+            run_time_needed_s: None,
+            findings: Vec::new(),
+            figures: Vec::new(),
+            metrics: Vec::new(),
+        };
+        if !base.runs.is_empty() {
+            comparison.caveats = find_caveats(&base.runs, &facts);
+            comparison.notes = find_notes(base, new, rules);
+            comparison.metrics = list_metrics(base, new);
+            comparison.add_figures(base, new, rules, facts.elapsed_s);
+            comparison.conclude(facts.elapsed_s);
+            comparison.findings = findings::explain(&comparison, base, new);
+        }
+        comparison
+    }
+
+    fn add_figures(&mut self, base: &Estimates, new: &Estimates, rules: &Rules, elapsed_s: f64) {
+        let (named, has_windows) =
+            ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
+        let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(elapsed_s);
+        for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))
+        {
+            let sides = named.each_ref().map(|side| side.get(&subject.key()).copied());
+            let is_judged = !rules.ignores(subject) && !subject.is_occasional;
+            match sides {
+                _ if subject.kind == SubjectKind::Aggregate => {}
+                [None, _] => self.added.push(subject.name.clone()),
+                [_, None] => self.removed.push(subject.name.clone()),
+                _ => {}
+            }
+            let count = sides.iter().flatten().map(|side| side.count).min().unwrap_or(0);
+            let first = self.figures.len();
+            for &figure in sides.iter().flatten().flat_map(|side| side.figures.keys()).collect::<BTreeSet<_>>() {
+                let estimates =
+                    borrow_margins(sides.map(|side| side?.figures.get(&figure).copied()), has_windows, figure);
+                let mut change = FigureChange::new(subject, figure, estimates);
+                let now = estimates[1].or((figure == Figure::Rps).then_some(zero_rate));
+                if let Some((before, now)) = estimates[0].zip(now).filter(|_| is_judged) {
+                    change.judge([before, now], count, rules.tolerance(), rules.prefers_higher(subject, figure));
+                }
+                self.figures.push(change);
+            }
+            if is_judged && sides[0].is_some() && self.figures[first..].iter().all(|one| one.result.is_none()) {
+                self.caveats.push(format!("the new run has no comparable values of {}", subject.name));
+            }
+        }
+    }
+
+    fn conclude(&mut self, elapsed_s: f64) {
+        let tolerance = format!("{} %", (self.tolerance * 1e6).round() / 1e4);
+        let count = |result| self.figures.iter().filter(|one| one.result == Some(result)).count();
+        let figures = |count| if count == 1 { "1 figure is".to_owned() } else { format!("{count} figures are") };
+        let open = Some(count(Outcome::Inconclusive))
+            .filter(|open| *open > 0)
+            .map(|open| format!("; {} inconclusive", figures(open)))
+            .unwrap_or_default();
+        let undecided = self
+            .figures
+            .iter()
+            .filter(|one| one.is_decisive)
+            .max_by(|one, other| one.time_factor.total_cmp(&other.time_factor));
+        (self.result, self.message) =
+            match (self.find_worst(), self.caveats.first(), undecided, count(Outcome::Improved)) {
+                (Some(worst), caveat, ..) => {
+                    let caveat = caveat.map(|caveat| format!("{caveat}; ")).unwrap_or_default();
+                    (
+                        Outcome::Regressed,
+                        format!(
+                            "{caveat}{} worse by more than {tolerance}: {}",
+                            figures(count(Outcome::Regressed)),
+                            worst.describe()
+                        ),
+                    )
+                }
+                (_, Some(caveat), ..) => (Outcome::Inconclusive, caveat.clone()),
+                (_, _, Some(figure), _) => {
+                    let factor = figure.time_factor.ceil().max(2.0);
+                    self.run_time_needed_s = (factor <= TIME_FACTOR_MAX).then(|| (factor * elapsed_s).round());
+                    let advice = match self.run_time_needed_s {
+                        Some(seconds) => format!("make all runs longer, about {factor} times ({seconds} s)"),
+                        None if factor.is_finite() => {
+                            format!("make all runs over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
+                        }
+                        None => "longer runs will not help: raise the tolerance, or use steadier machines".to_owned(),
+                    };
+                    (
+                        Outcome::Inconclusive,
+                        format!("{} may be worse by more than {tolerance}; {advice}", figure.title()),
+                    )
+                }
+                (.., 0) => (Outcome::Unchanged, format!("no regression of more than {tolerance} was found{open}")),
+                (.., improved) => {
+                    (Outcome::Improved, format!("{} better by more than {tolerance}{open}", figures(improved)))
+                }
+            };
+        self.regressed = self.result == Outcome::Regressed;
+    }
+
+    /// The regression that is most likely a cause of the others.
+    pub(crate) fn find_worst(&self) -> Option<&FigureChange> {
+        self.notable().first().copied().filter(|one| one.regression)
+    }
+
+    /// Regressions, then what is undecided, improvements and the aggregate.
+    #[must_use]
+    pub fn notable(&self) -> Vec<&FigureChange> {
+        let group = |one: &FigureChange| {
+            [one.regression, one.is_decisive, one.result == Some(Outcome::Improved), one.kind == SubjectKind::Aggregate]
+                .iter()
+                .position(|is| *is)
+        };
+        // Failures change latencies, and latencies change rates.
+        let order = |one: &FigureChange| {
+            (one.figure != Figure::FailRatio, one.figure == Figure::Rps, one.kind == SubjectKind::Aggregate)
+        };
+        let proven = |one: &FigureChange| {
+            one.interval.iter().flatten().fold(f64::INFINITY, |least, bound| least.min(bound.abs()))
+        };
+        let mut notable: Vec<_> = self.figures.iter().filter(|one| group(one).is_some()).collect();
+        notable.sort_by_key(|one| group(one));
+        let regressions = notable.partition_point(|one| one.regression);
+        notable[..regressions]
+            .sort_by(|one, other| order(one).cmp(&order(other)).then(proven(other).total_cmp(&proven(one))));
+        notable
+    }
+
+    /// What the result of a run keeps of it.
+    #[must_use]
+    pub fn into_brief(self) -> Self {
+        Self { figures: self.notable().into_iter().take(NOTABLE_MAX).cloned().collect(), metrics: Vec::new(), ..self }
+    }
+}
+
+/// A run without windows is taken to vary over time as the other one does.
+fn borrow_margins(estimates: [Option<Estimate>; 2], has_windows: [bool; 2], figure: Figure) -> [Option<Estimate>; 2] {
+    [0, 1].map(|side| {
+        let lends = |other: &Estimate| {
+            !has_windows[side] && has_windows[1 - side] && figure != Figure::FailRatio && other.value > 0.0
+        };
+        let (own, Some(other)) = (estimates[side]?, estimates[1 - side].filter(lends)) else { return estimates[side] };
+        let margin = own.value * other.below().min(other.above()) / other.value;
+        Some(Estimate {
+            between_runs: own.between_runs,
+            ..Estimate::from_margins(own.value, own.below().max(margin), own.above().max(margin))
+        })
+    })
+}
+
+fn find_caveats(base: &[RunFacts], new: &RunFacts) -> Vec<String> {
+    let loads = base.iter().find_map(|run| {
+        let [before, now] = run.load.describe_difference(&new.load)?;
+        Some(format!("the planned loads differ: {before} in baseline {}, and {now} in the new run", run.id))
+    });
+    let named = [("the new run".to_owned(), new)]
+        .into_iter()
+        .chain(base.iter().map(|run| (format!("baseline {}", run.id), run)));
+    let of_runs = named.filter_map(|(name, run)| {
+        let caveats = [
+            (!run.is_finished, "has not ended"),
+            (run.validity == "INVALID", "is INVALID"),
+            (run.requests == 0, "has no requests"),
+            (run.requests == run.failures, "has only failed requests"),
+        ];
+        caveats.into_iter().find_map(|(applies, caveat)| applies.then(|| format!("{name} {caveat}")))
+    });
+    loads.into_iter().chain(of_runs).collect()
+}
+
+fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
+    let runs = || base.runs.iter().chain(&new.runs);
+    let mut notes = Vec::new();
+    let older: Vec<_> =
+        runs().filter(|run| !run.has_windows && run.is_finished && run.requests > 0).map(|run| &*run.id).collect();
+    if !older.is_empty() {
+        notes.push(format!(
+            "variation over time cannot be judged for runs from before 0.3.0, so intervals may be too narrow: {}",
+            older.join(", ")
+        ));
+    }
+    if base.runs.len() == 1 {
+        notes.push("one baseline cannot show how much runs differ from each other".to_owned());
+    }
+    let scenarios: BTreeSet<_> = runs().map(|run| &*run.scenario).collect();
+    if scenarios.len() > 1 {
+        notes.push(format!("the runs are of different scenarios: {}", Vec::from_iter(scenarios).join(", ")));
+    }
+    let is_unknown = |name: &&String| !base.subjects.iter().chain(&new.subjects).any(|subject| subject.is_named(name));
+    notes.extend(
+        rules
+            .ignored
+            .iter()
+            .chain(&rules.higher_is_better)
+            .filter(is_unknown)
+            .map(|name| format!("no run has a request, transaction or trend named {name}")),
+    );
+    notes
+}
+
+fn list_metrics(base: &Estimates, new: &Estimates) -> Vec<ListedMetric> {
+    let names: BTreeSet<_> =
+        base.other_metrics.iter().chain(&new.other_metrics).map(|(name, (figure, _))| (name, figure)).collect();
+    let listed = names.into_iter().map(|(name, figure)| {
+        let [base, new] = [base, new].map(|side| side.other_metrics.get(name).filter(|(own, _)| own == figure)?.1);
+        ListedMetric { name: name.clone(), figure: figure.clone(), base, new }
+    });
+    listed.collect()
+}

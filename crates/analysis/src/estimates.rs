@@ -1,0 +1,222 @@
+//! The figures of a run, or of several baselines together, with their confidence intervals.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::load::PlannedLoad;
+
+/// What comparisons need of a run: its figures, with intervals that all hold together at a confidence of 98 %.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Estimates {
+    /// The runs that they are of.
+    pub runs: Vec<RunFacts>,
+    /// The aggregate, requests, transactions and metrics.
+    pub subjects: Vec<Subject>,
+    /// The metrics that are only listed: the name of a figure, and its value.
+    #[schemars(with = "BTreeMap<String, [serde_json::Value; 2]>")]
+    pub other_metrics: BTreeMap<String, (String, Option<f64>)>,
+}
+
+/// What decides whether a run can be compared.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RunFacts {
+    /// Its id.
+    pub id: String,
+    /// Its scenario.
+    pub scenario: String,
+    /// Its planned load.
+    pub load: PlannedLoad,
+    /// The measured time.
+    pub elapsed_s: f64,
+    /// Requests, failed ones included.
+    pub requests: u64,
+    /// Failed requests.
+    pub failures: u64,
+    /// VALID, DEGRADED or INVALID.
+    pub validity: String,
+    /// Whether it has ended.
+    pub is_finished: bool,
+    /// Whether its intervals account for variation over time.
+    pub has_windows: bool,
+}
+
+/// What a subject is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
+pub enum SubjectKind {
+    Aggregate,
+    Request,
+    Group,
+    Metric,
+}
+
+/// Something that has figures.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Subject {
+    /// What it is.
+    pub kind: SubjectKind,
+    /// Its name, after its method if it has one.
+    pub name: String,
+    /// Its samples.
+    pub count: u64,
+    /// Whether a threshold says that higher values are better.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_higher_better: bool,
+    /// Whether some of several runs lack it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_occasional: bool,
+    /// Microseconds per request in connecting, the TLS handshake, waiting for the first byte, and receiving.
+    pub phases_us: Option<[f64; 4]>,
+    /// By the name of the figure.
+    #[schemars(with = "BTreeMap<String, Estimate>")]
+    pub figures: BTreeMap<Figure, Estimate>,
+}
+
+/// A figure of a subject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
+pub enum Figure {
+    P50Us,
+    P95Us,
+    P99Us,
+    FailRatio,
+    Rps,
+    P50,
+    P95,
+    P99,
+    Mean,
+}
+
+/// A figure and its interval.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Estimate {
+    /// As measured.
+    pub value: f64,
+    /// Null if unbounded.
+    pub lower: Option<f64>,
+    /// Null if unbounded.
+    pub upper: Option<f64>,
+    /// The part of the margins that is due to differences between runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub between_runs: Option<f64>,
+}
+
+/// Size of the estimates that are stored with a run.
+const JSON_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+impl Estimates {
+    /// As they are stored with a run.
+    #[must_use]
+    pub fn to_json(&self) -> String {
+        serde_json::json!(self).to_string()
+    }
+
+    /// Reads that form.
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn from_json(text: &str) -> Result<Self, String> {
+        if text.len() > JSON_BYTES_MAX {
+            return Err(format!("the baseline's figures exceed {JSON_BYTES_MAX} bytes"));
+        }
+        serde_json::from_str(text).map_err(|error| format!("invalid figures of the baseline: {error}"))
+    }
+
+    pub(crate) fn figure_count(&self) -> usize {
+        self.subjects.iter().map(|subject| subject.figures.len()).sum()
+    }
+
+    pub(crate) fn by_name(&self) -> BTreeMap<(SubjectKind, &str), &Subject> {
+        self.subjects.iter().map(|subject| (subject.key(), subject)).collect()
+    }
+}
+
+impl Subject {
+    pub(crate) fn new(kind: SubjectKind, method: &str, name: &str, count: u64) -> Self {
+        let name = format!("{method} {name}").trim_start().to_owned();
+        Self {
+            kind,
+            name,
+            count,
+            is_higher_better: false,
+            is_occasional: false,
+            phases_us: None,
+            figures: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn key(&self) -> (SubjectKind, &str) {
+        (self.kind, &self.name)
+    }
+
+    /// Whether a user means it by this name, with or without its method.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.name.split_once(' ').is_some_and(|(_, bare)| bare == name)
+    }
+}
+
+/// Divides the time of requests, from the sums of connecting, TLS, the time to the first byte and the whole time.
+pub(crate) fn split_phases(
+    requests: u64,
+    [connect, tls, first_byte, all]: [f64; 4],
+    with_first_byte: u64,
+) -> Option<[f64; 4]> {
+    let is_complete = requests > 0 && with_first_byte >= requests - requests / 100;
+    is_complete.then(|| {
+        [connect, tls, first_byte - connect - tls, all - first_byte].map(|us| (us.max(0.0) / requests as f64).round())
+    })
+}
+
+impl Estimate {
+    pub(crate) fn new(value: f64, lower: f64, upper: Option<f64>) -> Self {
+        Self { value, lower: Some(lower), upper, between_runs: None }
+    }
+
+    pub(crate) fn from_margins(value: f64, below: f64, above: f64) -> Self {
+        let [lower, upper] = [value - below, value + above].map(|bound| bound.is_finite().then_some(bound));
+        Self { value, lower, upper, between_runs: None }
+    }
+
+    pub(crate) fn below(&self) -> f64 {
+        self.lower.map_or(f64::INFINITY, |lower| self.value - lower)
+    }
+
+    pub(crate) fn above(&self) -> f64 {
+        self.upper.map_or(f64::INFINITY, |upper| upper - self.value)
+    }
+}
+
+impl Figure {
+    pub(crate) const TIMES: [Self; 3] = [Self::P50Us, Self::P95Us, Self::P99Us];
+    pub(crate) const NUMBERS: [Self; 3] = [Self::P50, Self::P95, Self::P99];
+
+    /// Its name for people.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::P50Us | Self::P50 => "p50",
+            Self::P95Us | Self::P95 => "p95",
+            Self::P99Us | Self::P99 => "p99",
+            Self::FailRatio => "failures",
+            Self::Rps => "rate",
+            Self::Mean => "mean",
+        }
+    }
+
+    /// A value with its unit, to three digits.
+    #[must_use]
+    pub fn format(self, value: f64) -> String {
+        let (number, unit) = match self {
+            Self::P50Us | Self::P95Us | Self::P99Us => (value / 1e3, " ms"),
+            Self::FailRatio => (value * 100.0, " %"),
+            Self::Rps => (value, "/s"),
+            Self::P50 | Self::P95 | Self::P99 | Self::Mean => (value, ""),
+        };
+        let places = if number == 0.0 { 0 } else { (2.0 - libm::log10(number.abs()).floor()).clamp(0.0, 6.0) as usize };
+        format!("{number:.places$}{unit}")
+    }
+}

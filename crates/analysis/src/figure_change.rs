@@ -1,0 +1,210 @@
+//! The change of one figure, and whether it is a regression.
+
+use libm::hypot;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::distributions::square;
+use crate::estimates::{Estimate, Figure, Subject, SubjectKind};
+
+/// Less added latency never counts.
+const LATENCY_FLOOR_US: f64 = 1_000.0;
+
+/// Fewer added failures never count.
+const RATIO_FLOOR: f64 = 0.001;
+
+/// Failures are unchanged once this rise is ruled out. A tenth of a low ratio would take millions of requests.
+const RATIO_RESOLUTION: f64 = 0.01;
+
+/// A rise of failures that leaves the whole comparison open, however few the requests.
+const RATIO_SUSPECT: f64 = 0.1;
+
+/// The result for a figure or a whole comparison; only the latter can be no_baseline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
+pub enum Outcome {
+    Regressed,
+    Improved,
+    Unchanged,
+    Inconclusive,
+    NoBaseline,
+}
+
+/// One figure in the baseline and in the new run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct FigureChange {
+    /// The name of a request or transaction with its method, that of a metric, or Aggregated.
+    pub endpoint: String,
+    /// Which of these.
+    pub kind: SubjectKind,
+    /// The figure.
+    pub figure: Figure,
+    /// The mean of the baselines.
+    pub base: Option<f64>,
+    /// In the new run.
+    pub new: Option<f64>,
+    /// Whether the result is regressed.
+    pub regression: bool,
+    /// Null if it is not judged.
+    pub result: Option<Outcome>,
+    /// Whether it makes the whole comparison inconclusive.
+    pub is_decisive: bool,
+    /// From the baseline to the new run.
+    pub change: Option<f64>,
+    /// The confidence interval of the change; null where it is unbounded.
+    pub interval: [Option<f64>; 2],
+    /// Whether change and interval are fractions of the baseline, and not differences.
+    pub is_relative: bool,
+    /// How many times as long the runs must be to decide it; infinite if that would not help.
+    #[serde(skip)]
+    pub(crate) time_factor: f64,
+}
+
+impl Outcome {
+    /// For people.
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Regressed => "regressed",
+            Self::Improved => "improved",
+            Self::Unchanged => "unchanged",
+            Self::Inconclusive => "inconclusive",
+            Self::NoBaseline => "no baseline",
+        }
+    }
+}
+
+impl FigureChange {
+    pub(crate) fn new(subject: &Subject, figure: Figure, estimates: [Option<Estimate>; 2]) -> Self {
+        let [base, new] = estimates.map(|estimate| Some(estimate?.value));
+        let is_relative = figure != Figure::FailRatio && base > Some(0.0) && new >= Some(0.0);
+        let (change, interval) = match estimates {
+            [Some(base), Some(new)] if is_relative => {
+                (new.value / base.value - 1.0, bound_ratio(base, new).map(|ratio| ratio - 1.0))
+            }
+            [Some(base), Some(new)] => (new.value - base.value, bound_difference(base, new, 1.0)),
+            _ => (f64::NAN, [f64::NAN; 2]),
+        };
+        let finite = |value: f64| value.is_finite().then_some(value);
+        Self {
+            endpoint: subject.name.replace(char::is_control, "?"),
+            kind: subject.kind,
+            figure,
+            base,
+            new,
+            regression: false,
+            result: None,
+            is_decisive: false,
+            change: finite(change),
+            interval: interval.map(finite),
+            is_relative,
+            time_factor: 1.0,
+        }
+    }
+
+    /// `count` is the number of samples on the side that has fewer.
+    pub(crate) fn judge(&mut self, estimates: [Estimate; 2], count: u64, tolerance: f64, is_higher_better: bool) {
+        let between_runs = estimates[0].between_runs.unwrap_or(0.0);
+        // From here on, higher is worse.
+        let [base, new] = estimates.map(|one| {
+            if is_higher_better { Estimate::from_margins(-one.value, one.above(), one.below()) } else { one }
+        });
+        let (floor, resolution) = match self.figure {
+            Figure::P50Us | Figure::P95Us | Figure::P99Us => (LATENCY_FLOOR_US, LATENCY_FLOOR_US),
+            Figure::FailRatio => (RATIO_FLOOR, RATIO_RESOLUTION),
+            _ => (0.0, 0.0),
+        };
+        let (rise, tolerated, [least, most]) =
+            (new.value - base.value, tolerance * base.value.abs(), bound_difference(base, new, 1.0));
+        let is_beyond = rise.abs() > tolerated && rise.abs() >= floor;
+        let is_ruled_out = bound_difference(base, new, 1.0 + tolerance.copysign(base.value))[1] <= 0.0
+            || most <= resolution
+            || (self.figure == Figure::FailRatio && new.value == 0.0);
+        let result = match (is_beyond && least > 0.0, is_beyond && most < 0.0) {
+            (true, _) => Outcome::Regressed,
+            (_, true) => Outcome::Improved,
+            _ if is_ruled_out => Outcome::Unchanged,
+            _ => Outcome::Inconclusive,
+        };
+        let is_suspect = is_beyond && rise > 0.0;
+        let is_key = match (self.kind, self.figure) {
+            (SubjectKind::Aggregate, figure) => figure != Figure::P99Us || is_suspect,
+            (_, Figure::P50Us | Figure::P50 | Figure::Mean) => is_suspect,
+            (_, Figure::FailRatio) => rise >= RATIO_SUSPECT,
+            _ => false,
+        };
+        (self.result, self.regression) = (Some(result), result == Outcome::Regressed);
+        self.is_decisive = is_key && result == Outcome::Inconclusive;
+
+        let allowed = tolerated.max(resolution);
+        let (margin, room) = if is_suspect {
+            (rise - least, rise)
+        } else {
+            (most - rise, (allowed - rise).clamp(allowed / 2.0, allowed))
+        };
+        self.time_factor = if margin.is_finite() {
+            // Only the margin within runs shrinks, with the square root of their time.
+            (square(margin) - square(between_runs)).max(f64::MIN_POSITIVE)
+                / (square(room) - square(between_runs)).max(0.0)
+        } else {
+            self.samples_min() / count.max(1) as f64
+        };
+    }
+
+    /// Twice those that give a bounded interval.
+    fn samples_min(&self) -> f64 {
+        match self.figure {
+            Figure::P99Us | Figure::P99 => 1_400.0,
+            Figure::P95Us | Figure::P95 => 300.0,
+            _ => 20.0,
+        }
+    }
+
+    /// The change, or a bound of it, in words.
+    #[must_use]
+    pub fn format_change(&self, change: f64) -> String {
+        match self.figure {
+            _ if self.is_relative => format!("{:+.1} %", change * 100.0),
+            Figure::FailRatio => format!("{:+.2} pp", change * 100.0),
+            figure => format!("{}{}", if change < 0.0 { "" } else { "+" }, figure.format(change)),
+        }
+    }
+
+    /// Such as `p50 of GET /cart`.
+    #[must_use]
+    pub fn title(&self) -> String {
+        format!(
+            "{} of {}",
+            self.figure.as_str(),
+            if self.kind == SubjectKind::Aggregate { "all requests" } else { &self.endpoint }
+        )
+    }
+
+    /// The title with both values.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        let [base, new] = [self.base, self.new].map(|value| self.figure.format(value.unwrap_or(0.0)));
+        let change = self.change.map(|change| format!(" ({})", self.format_change(change)));
+        format!("{} went from {base} to {new}{}", self.title(), change.unwrap_or_default())
+    }
+}
+
+/// The interval of `new - factor × base`, by the method of variance estimates recovery (MOVER).
+fn bound_difference(base: Estimate, new: Estimate, factor: f64) -> [f64; 2] {
+    let difference = new.value - factor * base.value;
+    [difference - hypot(new.below(), factor * base.above()), difference + hypot(new.above(), factor * base.below())]
+}
+
+/// The factors at which a bound of that interval is zero.
+fn bound_ratio(base: Estimate, new: Estimate) -> [f64; 2] {
+    let lowest = |of: Estimate, to: Estimate| {
+        let (product, reduced) = (of.value * to.value, square(of.value) - square(of.below()));
+        if reduced > 0.0 {
+            reduced / (product + (square(product) - reduced * (square(to.value) - square(to.above()))).max(0.0).sqrt())
+        } else {
+            0.0
+        }
+    };
+    [lowest(new, base), 1.0 / lowest(base, new)]
+}

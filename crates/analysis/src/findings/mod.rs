@@ -1,0 +1,162 @@
+//! Findings: a few sentences on what went wrong in a run, each with the evidence for it. A healthy run has none.
+
+mod errors;
+mod over_time;
+mod workers;
+
+use akrida_model::stats::breakdown::{Counts, Span};
+use akrida_model::stats::run::RunStats;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::comparison::Comparison;
+use crate::estimates::{Estimates, Figure, SubjectKind};
+use crate::measured::MeasuredRun;
+
+const FINDINGS_MAX: usize = 5;
+
+/// A smaller difference in latency is no finding.
+const DIFFERENCE_MIN_US: f64 = 2_000.0;
+
+const PHASES: [&str; 4] = ["connecting", "the TLS handshake", "waiting for the first byte", "receiving the response"];
+
+/// A sentence that the data supports.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Finding {
+    /// What was found.
+    pub kind: FindingKind,
+    /// The sentence.
+    pub text: String,
+    /// The chart or table that shows it.
+    pub evidence: Evidence,
+    /// The request, transaction, metric or worker that it is about.
+    pub subject: Option<String>,
+}
+
+/// A kind of finding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
+pub enum FindingKind {
+    Regression,
+    Errors,
+    Saturation,
+    Phase,
+    Worker,
+    Drift,
+}
+
+/// A part of the report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
+pub enum Evidence {
+    Throughput,
+    Latency,
+    Failures,
+    Phases,
+    Workers,
+    Comparison,
+}
+
+/// A point of a series, after the warm-up.
+#[derive(Clone, Copy, Debug)]
+struct Point {
+    span: Span,
+    counts: Counts,
+}
+
+/// The findings of an ended run with so many classes of users, after those of its comparison.
+#[must_use]
+pub fn find(run: &MeasuredRun<'_>, stats: &RunStats, classes: usize, compared: &[Finding]) -> Vec<Finding> {
+    let points = stats.series.points().filter(|(_, point)| point.from_us >= stats.since_us).map(|(_, point)| Point {
+        span: Span { segment: stats.segment, from_us: point.from_us, to_us: point.to_us },
+        counts: Counts {
+            requests: point.requests,
+            failures: point.failures,
+            timed: point.requests.saturating_sub(point.untimed),
+            latency_sum_us: point.latency_sum_us,
+            max_us: 0,
+        },
+    });
+    let points: Vec<_> = points.collect();
+    // A generator at its limit causes these, too.
+    let plan = run.plan.filter(|_| run.facts.validity != "INVALID");
+    let own = [
+        errors::find(&points, &stats.total),
+        plan.and_then(|plan| over_time::find_saturation(plan, &points)),
+        run.plan.and_then(|plan| workers::find_slowest(run.breakdown, plan, classes)),
+        plan.and_then(|plan| over_time::find_drift(plan, run.breakdown)),
+        find_slow_connections(run).filter(|_| compared.iter().all(|one| one.kind != FindingKind::Phase)),
+    ];
+    compared.iter().cloned().chain(own.into_iter().flatten()).take(FINDINGS_MAX).collect()
+}
+
+fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
+    // Every run opens a connection for each user.
+    let total = run
+        .lines
+        .first()
+        .filter(|total| total.phases[0].count() >= 20 && total.requests >= 3 * run.facts.load.users)?;
+    let phases_us = total.phases_us()?;
+    let (setup_us, all_us) = (phases_us[0] + phases_us[1], phases_us.iter().sum::<f64>());
+    let text = format!(
+        "Most of the time is in connecting{}: {} of {} per request; {} of {} requests opened a connection.",
+        if phases_us[1] > 0.0 { " and the TLS handshake" } else { "" },
+        format_us(setup_us),
+        format_us(all_us),
+        total.phases[0].count(),
+        total.requests
+    );
+    (setup_us >= DIFFERENCE_MIN_US && setup_us > all_us / 2.0).then_some(Finding {
+        kind: FindingKind::Phase,
+        text,
+        evidence: Evidence::Phases,
+        subject: None,
+    })
+}
+
+/// The findings of a comparison.
+pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates) -> Vec<Finding> {
+    let Some(worst) = comparison.find_worst() else { return Vec::new() };
+    let largest = Finding {
+        kind: FindingKind::Regression,
+        text: format!("The {}.", worst.describe()),
+        evidence: Evidence::Comparison,
+        subject: (worst.kind != SubjectKind::Aggregate).then(|| worst.endpoint.clone()),
+    };
+    let named = [base.by_name(), new.by_name()];
+    let mut slower =
+        comparison.notable().into_iter().filter(|one| one.regression && Figure::TIMES.contains(&one.figure));
+    let phase = slower.find_map(|figure| {
+        let [before, now] = named.each_ref().map(|side| side.get(&(figure.kind, &*figure.endpoint))?.phases_us);
+        let added_us: Vec<_> = before?.into_iter().zip(now?).map(|(before, now)| now - before).collect();
+        let all_us: f64 = added_us.iter().sum();
+        let (phase, us) = PHASES.into_iter().zip(added_us).max_by(|one, other| one.1.total_cmp(&other.1))?;
+        let subject = (figure.kind != SubjectKind::Aggregate).then(|| figure.endpoint.clone());
+        let name = subject.as_deref().unwrap_or("all requests");
+        let text = format!(
+            "The added time of {name} is in {phase}: {} more per request, and {} in all.",
+            format_us(us),
+            format_us(all_us)
+        );
+        (all_us >= DIFFERENCE_MIN_US && us > 0.6 * all_us).then_some(Finding {
+            kind: FindingKind::Phase,
+            text,
+            evidence: Evidence::Phases,
+            subject,
+        })
+    });
+    [largest].into_iter().chain(phase).collect()
+}
+
+fn format_us(us: f64) -> String {
+    Figure::P50Us.format(us)
+}
+
+/// Seconds since the start of a run, as `2:10` or `1:02:10`.
+#[must_use]
+pub fn clock(seconds: u64) -> String {
+    let (hours, minutes, seconds) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
+    if hours > 0 { format!("{hours}:{minutes:02}:{seconds:02}") } else { format!("{minutes}:{seconds:02}") }
+}

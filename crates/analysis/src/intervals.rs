@@ -1,0 +1,178 @@
+//! The confidence interval of one figure in one run.
+
+use std::collections::BTreeMap;
+
+use akrida_model::stats::breakdown::BandCounts;
+use libm::{exp, hypot};
+
+use crate::distributions::{bisect, critical_z, deviance, square};
+use crate::estimates::Estimate;
+use crate::load::Stage;
+use crate::variation::{Batch, Variation};
+
+/// The percentiles that are compared.
+pub(crate) const QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
+
+/// A run is taken to hold this many independent periods at least. Or a target that degrades would excuse itself.
+const PERIODS_MIN: f64 = 8.0;
+
+/// By as many of its standard errors, the variance of batches may exceed that of independent samples by chance.
+const DISPERSION_ERRORS: f64 = 3.0;
+
+/// The upper margin of a wandering baseline covers both runs, since the lower one of the new run is limited.
+const SHIFT_FACTOR: f64 = std::f64::consts::SQRT_2;
+
+/// That limit, for the same reason as [`PERIODS_MIN`].
+const SHIFT_DOWN_MAX: f64 = 0.3;
+
+/// A burst of failures is taken to be at most e³ times as large, or as small, in another run.
+const BURST_LOG_MAX: f64 = 3.0;
+
+/// Computes the intervals of one run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Estimator {
+    z: f64,
+    /// Whether the run as a whole varies over time. One endpoint has too few samples to prove that of itself.
+    is_unsteady: bool,
+    /// How far the level of its endpoints typically wanders. Of many, some stay level in one run by chance.
+    pub(crate) typical_shift: f64,
+}
+
+/// The upper end of a band: the share of all values up to it, and how that share varies.
+#[derive(Debug)]
+pub(crate) struct Edge {
+    share: f64,
+    variation: Variation,
+}
+
+pub(crate) fn find_edges(stages: &[Stage], windows: &[BandCounts]) -> Vec<Edge> {
+    let mut batches = vec![Batch::default(); windows.len()];
+    let mut bands: BTreeMap<u32, Vec<(usize, f64)>> = BTreeMap::new();
+    for (window, counts) in windows.iter().enumerate() {
+        for &(band, count) in counts {
+            bands.entry(band).or_default().push((window, count as f64));
+            batches[window].weight += count as f64;
+        }
+    }
+    bands.pop_last();
+    let total: f64 = batches.iter().map(|batch| batch.weight).sum();
+    let edges = bands.into_values().filter_map(|counts| {
+        counts.into_iter().for_each(|(window, count)| batches[window].sum += count);
+        let share = batches.iter().map(|batch| batch.sum).sum::<f64>() / total;
+        Some(Edge { share, variation: Variation::measure(stages, &batches)? })
+    });
+    edges.collect()
+}
+
+impl Estimator {
+    /// For a run with so many figures, and these latencies of its endpoints.
+    pub(crate) fn new<'a>(figures: usize, latencies: impl IntoIterator<Item = &'a Vec<Edge>>) -> Self {
+        let (mut excess, mut freedom) = (0.0, 0.0_f64);
+        for Edge { share, variation } in
+            latencies.into_iter().filter_map(|edges| edges.iter().find(|edge| edge.share >= 0.5))
+        {
+            // Limited, so that one unsteady endpoint does not speak for many.
+            excess += (variation.variance / (share * (1.0 - share)) - 1.0).min(3.0) * variation.freedom;
+            freedom += variation.freedom;
+        }
+        Self {
+            z: critical_z(figures),
+            typical_shift: 0.0,
+            is_unsteady: excess > (DISPERSION_ERRORS * (2.0 * freedom).sqrt()).max(0.1 * freedom),
+        }
+    }
+
+    /// The margin that is due to variation over time, where a batch of independent samples would have this variance.
+    fn excess(self, variation: Option<Variation>, independent: f64) -> f64 {
+        let errors = if self.is_unsteady { 0.0 } else { DISPERSION_ERRORS };
+        let is_real = |one: &Variation| one.variance > independent * (1.0 + errors * (2.0 / one.freedom).sqrt());
+        variation.filter(is_real).map_or(0.0, |variation| variation.margin_beyond(independent, self.z))
+    }
+
+    /// The [`QUANTILES`] of `count` values. An interval holds the values whose rank cannot be told from the quantile.
+    pub(crate) fn percentiles(self, count: f64, value_at: &dyn Fn(f64) -> f64, edges: &[Edge]) -> [Estimate; 3] {
+        // A level that wanders moves the tail with it, also beyond the slowest request of this run.
+        let shift = SHIFT_FACTOR * self.measure_shift(count, value_at, edges).max(self.typical_shift);
+        QUANTILES.map(|quantile| {
+            let [own, sampling] = [edges, &[]].map(|edges| self.percentile(count, quantile, value_at, edges));
+            let below =
+                if quantile > 0.5 { hypot(own.below(), shift.min(SHIFT_DOWN_MAX) * own.value) } else { own.below() };
+            Estimate::from_margins(
+                own.value,
+                below.min(own.value),
+                own.above().max(hypot(sampling.above(), shift * own.value)),
+            )
+        })
+    }
+
+    /// The relative margin of the median that is due to variation over time.
+    pub(crate) fn measure_shift(self, count: f64, value_at: &dyn Fn(f64) -> f64, edges: &[Edge]) -> f64 {
+        let [own, sampling] = [edges, &[]].map(|edges| self.percentile(count, 0.5, value_at, edges));
+        Some((square(own.above()) - square(sampling.above())).sqrt() / own.value)
+            .filter(|shift| shift.is_finite())
+            .unwrap_or(0.0)
+    }
+
+    fn percentile(self, count: f64, quantile: f64, value_at: &dyn Fn(f64) -> f64, edges: &[Edge]) -> Estimate {
+        let [lower, upper] = [0.0, 1.0].map(|end| self.bound_rank(count, quantile, end, edges));
+        Estimate::new(value_at(quantile), lower.map_or(0.0, value_at), upper.map(|rank| value_at(rank + 0.5 / count)))
+    }
+
+    /// The farthest rank towards `end`, which is 0 or 1; `None` if the quantile may lie beyond all samples.
+    fn bound_rank(self, count: f64, quantile: f64, end: f64, edges: &[Edge]) -> Option<f64> {
+        let is_plausible = |rank| deviance(count, rank, quantile) < square(self.z);
+        if is_plausible(end) {
+            return None;
+        }
+        let (sampling, direction) = ((bisect(quantile, end, is_plausible) - quantile).abs(), (end - quantile).signum());
+        let excess_max = self.z * (quantile * (1.0 - quantile) / PERIODS_MIN).sqrt();
+        let split = edges.partition_point(|edge| edge.share < quantile);
+        let outward: Vec<_> =
+            if end > quantile { edges[split..].iter().collect() } else { edges[..split].iter().rev().collect() };
+        let mut reach = sampling;
+        for (at, edge) in outward.iter().enumerate() {
+            let excess = self.excess(Some(edge.variation), edge.share * (1.0 - edge.share));
+            let margin = hypot(sampling, excess.min(excess_max));
+            if at == 0 || (edge.share - quantile).abs() <= margin {
+                reach = reach.max(margin.min((outward.get(at + 1).map_or(end, |next| next.share) - quantile).abs()));
+            }
+        }
+        Some(quantile + direction * reach)
+    }
+
+    pub(crate) fn ratio(self, failures: f64, requests: f64, variation: Option<Variation>) -> Estimate {
+        let share = (failures / requests).min(1.0);
+        let [lower, upper] =
+            [0.0, 1.0].map(|end| bisect(share, end, |truth| deviance(requests, share, truth) < square(self.z)));
+        let independent = share * (1.0 - share);
+        // On the scale of odds, so that a burst is never the same as no failure.
+        let factor = exp((self.excess(variation, independent) / independent.max(f64::MIN_POSITIVE)).min(BURST_LOG_MAX));
+        let scaled = |factor: f64| share * factor / (1.0 - share + share * factor);
+        Estimate::new(share, lower.min(scaled(1.0 / factor)), Some(upper.max(scaled(factor))))
+    }
+
+    pub(crate) fn rate(self, count: f64, per_s: f64, variation: Option<Variation>) -> Estimate {
+        // The square root of a Poisson count has a standard error of a half.
+        let poisson = |sign: f64| (square((1.0 + sign * self.z / (2.0 * count.sqrt())).max(0.0)) - 1.0) * per_s;
+        // Paced users and uniform arrivals are more regular than that. Where a run ends decides about a few requests.
+        let regular = variation.filter(|one| count >= 30.0 && one.variance < per_s * (one.freedom / 100.0));
+        let regular = regular.map_or(f64::INFINITY, |one| hypot(one.margin_beyond(0.0, self.z), 2.0 * per_s / count));
+        let excess = self.excess(variation, per_s).min(per_s / 2.0);
+        let [below, above] = [-1.0, 1.0].map(|sign| hypot(poisson(sign), excess).min(regular));
+        Estimate::new(per_s, (per_s - below).max(0.0), Some(per_s + above))
+    }
+
+    /// The rate of what did not occur.
+    pub(crate) fn zero_rate(self, seconds: f64) -> Estimate {
+        Estimate::new(0.0, 0.0, (seconds > 0.0).then(|| square(self.z) / 2.0 / seconds))
+    }
+
+    /// Unbounded without a variation: polled values are never independent.
+    pub(crate) fn mean(self, mean: f64, variation: Option<Variation>) -> Estimate {
+        let margin = variation.map(|variation| variation.margin_beyond(0.0, self.z));
+        Estimate {
+            lower: margin.map(|margin| mean - margin),
+            ..Estimate::new(mean, mean, margin.map(|margin| mean + margin))
+        }
+    }
+}

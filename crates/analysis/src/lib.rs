@@ -1,0 +1,18 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
+//! Comparisons of runs, and findings.
+//!
+//! A run is reduced to [`estimates::Estimates`]: each figure with its confidence interval. Comparisons need nothing else.
+//! `docs/internals/comparisons.md` has the method. Functions come from `libm`, so all platforms get the same result.
+
+pub mod baseline;
+pub mod comparison;
+mod distributions;
+pub mod estimates;
+pub mod figure_change;
+pub mod findings;
+mod intervals;
+pub mod load;
+pub mod measured;
+pub mod summary_file;
+mod variation;

@@ -1,0 +1,210 @@
+//! Reduces the measurements of a run to its estimates.
+
+use std::collections::BTreeMap;
+
+use akrida_model::plan::Plan;
+use akrida_model::stats::breakdown::{BandCounts, Breakdown, Counts, Span, TrendWindow, WindowTable};
+use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
+
+use crate::baseline::median;
+use crate::estimates::{Estimates, Figure, RunFacts, Subject, SubjectKind, split_phases};
+use crate::intervals::{Edge, Estimator, find_edges};
+use crate::load::{Stage, find_stages};
+use crate::variation::{Batch, Variation, join_transitions};
+
+/// The measurements of a run.
+#[derive(Debug)]
+pub struct MeasuredRun<'a> {
+    /// Which run it is.
+    pub facts: RunFacts,
+    /// Its plan, if that is known.
+    pub plan: Option<&'a Plan>,
+    /// The aggregate, then requests and transactions.
+    pub lines: Vec<MeasuredLine<'a>>,
+    /// Custom metrics, stream timings and observed queries.
+    pub metrics: &'a Metrics,
+    /// The built-in metrics.
+    pub builtins: &'a Metrics,
+    /// The metrics that are observed queries.
+    pub observed: Vec<&'a str>,
+    /// The metrics that thresholds only limit from below.
+    pub higher_is_better: Vec<&'a str>,
+    /// Its series.
+    pub breakdown: &'a Breakdown,
+}
+
+/// A line of the statistics.
+#[derive(Debug)]
+pub struct MeasuredLine<'a> {
+    /// `None` for the aggregate.
+    pub key: Option<EndpointKey>,
+    /// Requests, failed ones included.
+    pub requests: u64,
+    /// Failed requests.
+    pub failures: u64,
+    /// Their rate.
+    pub per_s: f64,
+    /// Their latencies.
+    pub latency: &'a Histogram,
+    /// Connecting, TLS, the time to the first byte, and the service time.
+    pub phases: [&'a Histogram; 4],
+}
+
+impl MeasuredRun<'_> {
+    /// Its figures with their intervals.
+    #[must_use]
+    pub fn estimate(&self) -> Estimates {
+        let (counts, latencies, trends) =
+            (self.breakdown.count_windows(), self.breakdown.latency_windows(), self.breakdown.trend_windows());
+        let [latency_stages, trend_stages] =
+            [&latencies.spans, &trends.spans].map(|spans| join_transitions(find_stages(self.plan, spans)));
+        let count_stages = find_stages(self.plan, &counts.spans);
+        let lines: Vec<_> = self.lines.iter().filter(|line| line.requests > 0).collect();
+        let edges = lines
+            .iter()
+            .map(|line| find_edges(&latency_stages, &line.select(&latencies, |sum, bands| sum.extend(bands))));
+        let edges: Vec<_> = edges.collect();
+        let (judged, listed): (Vec<_>, Vec<_>) =
+            self.metrics.0.iter().partition(|(_, values)| values.kind().is_trend());
+        let mut estimator = Estimator::new(5 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
+        let of_metrics = estimator;
+        let shifts = lines.iter().zip(&edges).skip(1).map(|(line, edges)| {
+            estimator.measure_shift(line.latency.count() as f64, &|rank| line.latency_at(rank), edges)
+        });
+        // With the zero, it takes more than half of the endpoints.
+        estimator.typical_shift = median(shifts.chain([0.0]));
+
+        let of_lines = lines.iter().zip(&edges).map(|(line, edges)| {
+            let own = line.select(&counts, |sum, counts| sum.merge(*counts));
+            line.estimate(estimator, edges, &count_stages, &counts.spans, &own)
+        });
+        let of_trends = judged.into_iter().filter(|(_, values)| values.count() > 0).map(|(name, values)| {
+            self.estimate_trend(
+                of_metrics,
+                name,
+                values,
+                &trend_stages,
+                trends.rows.get(name).map_or(&[], Vec::as_slice),
+            )
+        });
+        let others = listed
+            .into_iter()
+            .chain(&self.builtins.0)
+            .map(|(name, values)| (name.to_string(), select_main_figure(values)));
+        Estimates {
+            runs: vec![RunFacts { has_windows: !latencies.spans.is_empty(), ..self.facts.clone() }],
+            subjects: of_lines.chain(of_trends).collect(),
+            other_metrics: others.collect(),
+        }
+    }
+
+    fn estimate_trend(
+        &self,
+        estimator: Estimator,
+        name: &str,
+        values: &MetricValues,
+        stages: &[Stage],
+        windows: &[TrendWindow],
+    ) -> Subject {
+        let figures = if self.observed.contains(&name) || values.min() < Some(Fixed(0)) {
+            let batches: Vec<_> =
+                windows.iter().map(|one| Batch { sum: one.sum.to_f64(), weight: one.count as f64 }).collect();
+            BTreeMap::from([(
+                Figure::Mean,
+                estimator.mean(values.mean().unwrap_or_default().to_f64(), Variation::measure(stages, &batches)),
+            )])
+        } else {
+            let (figures, scale) =
+                if values.kind() == MetricKind::Time { (Figure::TIMES, 1.0) } else { (Figure::NUMBERS, 1e6) };
+            let value_at = |rank: f64| {
+                values.percentile((rank.min(1.0) * 1e5).round() as u32).unwrap_or_default().0 as f64 / scale
+            };
+            let edges = find_edges(stages, &windows.iter().map(TrendWindow::bands).collect::<Vec<BandCounts>>());
+            figures.into_iter().zip(estimator.percentiles(values.count() as f64, &value_at, &edges)).collect()
+        };
+        Subject {
+            figures,
+            is_higher_better: self.higher_is_better.contains(&name),
+            ..Subject::new(SubjectKind::Metric, "", name, values.count())
+        }
+    }
+}
+
+impl MeasuredLine<'_> {
+    /// Its row of a table, or the sum of all requests.
+    fn select<T: Clone + Default>(&self, table: &WindowTable<EndpointKey, T>, add: fn(&mut T, &T)) -> Vec<T> {
+        if let Some(key) = &self.key {
+            return table.rows.get(key).cloned().unwrap_or_default();
+        }
+        let mut sums = vec![T::default(); table.spans.len()];
+        for (_, row) in table.rows.iter().filter(|(key, _)| key.kind == EndpointKind::Request) {
+            sums.iter_mut().zip(row).for_each(|(sum, value)| add(sum, value));
+        }
+        sums
+    }
+
+    fn latency_at(&self, rank: f64) -> f64 {
+        self.latency.quantile_us(rank).unwrap_or(0) as f64
+    }
+
+    pub(crate) fn phases_us(&self) -> Option<[f64; 4]> {
+        split_phases(self.requests, self.phases.map(|phase| phase.sum_us() as f64), self.phases[2].count())
+    }
+
+    fn estimate(
+        &self,
+        estimator: Estimator,
+        edges: &[Edge],
+        stages: &[Stage],
+        spans: &[Span],
+        counts: &[Counts],
+    ) -> Subject {
+        let mut subject = match &self.key {
+            None => Subject::new(SubjectKind::Aggregate, "", "Aggregated", self.requests),
+            Some(key) if key.kind == EndpointKind::Group => {
+                Subject::new(SubjectKind::Group, &key.method, &key.name, self.requests)
+            }
+            Some(key) => Subject::new(SubjectKind::Request, &key.method, &key.name, self.requests),
+        };
+        if !self.latency.is_empty() {
+            let value_at = |rank| self.latency_at(rank);
+            subject.figures.extend(Figure::TIMES.into_iter().zip(estimator.percentiles(
+                self.latency.count() as f64,
+                &value_at,
+                edges,
+            )));
+        }
+        let failures: Vec<_> =
+            counts.iter().map(|one| Batch { sum: one.failures as f64, weight: one.requests as f64 }).collect();
+        let failures = Variation::measure(&join_transitions(stages.to_vec()), &failures);
+        subject
+            .figures
+            .insert(Figure::FailRatio, estimator.ratio(self.failures as f64, self.requests as f64, failures));
+
+        // A rate follows the load, so a transition says nothing about its noise; nor does a stage without this request.
+        let has_requests =
+            |stage: &Stage| counts.get(stage.windows.clone()).is_some_and(|own| own.iter().any(|one| one.requests > 0));
+        let steady: Vec<_> =
+            stages.iter().filter(|stage| !stage.is_transition() && has_requests(stage)).cloned().collect();
+        let requests = counts
+            .iter()
+            .zip(spans)
+            .map(|(one, span)| Batch { sum: one.requests as f64, weight: span.width_us() as f64 / 1e6 });
+        let requests = Variation::measure(&steady, &requests.collect::<Vec<_>>());
+        subject.figures.insert(Figure::Rps, estimator.rate(self.requests as f64, self.per_s, requests));
+        Subject { phases_us: self.phases_us(), ..subject }
+    }
+}
+
+fn select_main_figure(values: &MetricValues) -> (String, Option<f64>) {
+    let (figure, value) = match values.kind() {
+        MetricKind::Time => return ("p95_us".to_owned(), values.percentile(95_000).map(|us| us.0 as f64)),
+        MetricKind::Trend => ("p95", values.percentile(95_000)),
+        MetricKind::Counter => ("value", Some(values.sum())),
+        MetricKind::Rate => ("value", values.mean()),
+        MetricKind::Gauge => ("value", values.last()),
+    };
+    (figure.to_owned(), value.map(Fixed::to_f64))
+}

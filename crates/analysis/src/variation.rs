@@ -1,0 +1,96 @@
+//! How much a figure varies between the windows of a run, beyond what its planned load explains: the method of batch means.
+
+use crate::distributions::{critical_t, square};
+use crate::load::Stage;
+
+/// A line through fewer windows of a ramp would explain any disturbance.
+const RAMP_WINDOWS_MIN: usize = 4;
+
+/// Added to the degrees of freedom of a variance. Without them, a short run could not show the largest change.
+pub(crate) const PRIOR_FREEDOM: f64 = 6.0;
+
+/// A higher correlation of neighbours cannot be told from a trend.
+const CORRELATION_MAX: f64 = 0.8;
+
+/// A sum in one window, and what it is divided by: failures and requests, or requests and seconds.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Batch {
+    pub(crate) sum: f64,
+    pub(crate) weight: f64,
+}
+
+/// The scatter of batches around the mean, or the line, of their stage.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Variation {
+    /// For a batch of weight 1.
+    pub(crate) variance: f64,
+    pub(crate) freedom: f64,
+    /// Of neighbouring batches.
+    correlation: f64,
+    weight: f64,
+}
+
+impl Stage {
+    pub(crate) fn is_transition(&self) -> bool {
+        self.windows.len() < if self.is_constant { 2 } else { RAMP_WINDOWS_MIN }
+    }
+}
+
+/// Adds each transition to a neighbour, so that a slow start counts as variation.
+pub(crate) fn join_transitions(stages: Vec<Stage>) -> Vec<Stage> {
+    let mut joined: Vec<Stage> = Vec::new();
+    for stage in stages {
+        match joined.last_mut() {
+            Some(last) if stage.is_transition() => last.windows.end = stage.windows.end,
+            Some(last) if last.is_transition() => {
+                *last = Stage { windows: last.windows.start..stage.windows.end, ..stage }
+            }
+            _ => joined.push(stage),
+        }
+    }
+    joined
+}
+
+impl Variation {
+    /// `None` with too few batches.
+    pub(crate) fn measure(stages: &[Stage], batches: &[Batch]) -> Option<Self> {
+        let (mut residuals, mut parameters) = (Vec::with_capacity(batches.len()), 0);
+        for stage in stages {
+            let own =
+                (0..).map(f64::from).zip(batches.get(stage.windows.clone())?).filter(|(_, batch)| batch.weight > 0.0);
+            let sum = |term: &dyn Fn(f64, &Batch) -> f64| own.clone().map(|(at, batch)| term(at, batch)).sum::<f64>();
+            let (count, weight) = (own.clone().count(), sum(&|_, batch| batch.weight));
+            let (mean, middle) = (sum(&|_, batch| batch.sum) / weight, sum(&|at, batch| at * batch.weight) / weight);
+            let is_ramp = !stage.is_constant && count >= RAMP_WINDOWS_MIN;
+            let slope = is_ramp.then(|| {
+                sum(&|at, batch| (at - middle) * batch.sum) / sum(&|at, batch| square(at - middle) * batch.weight)
+            });
+            let expected = |at: f64| mean + slope.unwrap_or(0.0) * (at - middle);
+            residuals.extend(own.map(|(at, batch)| (batch.sum - expected(at) * batch.weight) / batch.weight.sqrt()));
+            parameters += count.min(1) + usize::from(is_ramp);
+        }
+        let freedom = Some((residuals.len() - parameters) as f64).filter(|freedom| *freedom > 0.0)?;
+        let squares: f64 = residuals.iter().copied().map(square).sum();
+        let correlation =
+            residuals.windows(2).map(|pair| pair[0] * pair[1]).sum::<f64>() / squares.max(f64::MIN_POSITIVE);
+        Some(Self {
+            variance: squares / freedom,
+            freedom,
+            correlation,
+            weight: batches.iter().map(|batch| batch.weight).sum(),
+        })
+    }
+
+    /// The margin of the overall ratio that is due to variance beyond `explained`.
+    pub(crate) fn margin_beyond(&self, explained: f64, z: f64) -> f64 {
+        let excess = self.variance - explained;
+        if excess <= 0.0 {
+            return 0.0;
+        }
+        // Independent samples dilute the correlation of the excess, and a short series understates it.
+        let correlation = self.correlation * self.variance / excess;
+        let correlation = (correlation + (1.0 + 3.0 * correlation) / self.freedom).clamp(0.0, CORRELATION_MAX);
+        let inflation = (1.0 + correlation) / (1.0 - correlation);
+        critical_t(z, self.freedom + PRIOR_FREEDOM) * (excess * inflation.min(self.freedom) / self.weight).sqrt()
+    }
+}

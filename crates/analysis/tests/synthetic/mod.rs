@@ -1,0 +1,101 @@
+//! Runs with known truth, recorded through the statistics that real runs use.
+
+use akrida_analysis::estimates::{Estimates, RunFacts};
+use akrida_analysis::load::PlannedLoad;
+use akrida_analysis::measured::{MeasuredLine, MeasuredRun};
+use akrida_model::plan::Plan;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stats::breakdown::Breakdown;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::{EndpointMeasurements, Measurements};
+use akrida_model::stats::run::{MergedInterval, MergedIntervals};
+use fastrand::Rng;
+
+const WINDOWS: u64 = 15;
+const WINDOW_S: u64 = 4;
+pub(crate) const SECONDS: usize = (WINDOWS * WINDOW_S) as usize;
+
+pub(crate) fn normal(random: &mut Rng) -> f64 {
+    (-2.0 * (1.0 - random.f64()).ln()).sqrt() * (std::f64::consts::TAU * random.f64()).cos()
+}
+
+/// A level for each second that wanders by `deviation`, and forgets its past within 5 s.
+pub(crate) fn wander(random: &mut Rng, deviation: f64) -> Vec<f64> {
+    let (memory, mut level) = ((-0.2_f64).exp(), normal(random));
+    let next = |_| {
+        level = memory * level + (1.0 - memory * memory).sqrt() * normal(random);
+        (deviation * level).exp()
+    };
+    (0..SECONDS).map(next).collect()
+}
+
+/// A minute of Poisson arrivals. `request` gives, for an endpoint and a second, milliseconds and whether it failed.
+pub(crate) fn run(
+    random: &mut Rng,
+    endpoints: usize,
+    samples: f64,
+    mut request: impl FnMut(&mut Rng, usize, usize) -> (f64, bool),
+) -> Estimates {
+    let (mut intervals, mut total) = (MergedIntervals::default(), Measurements::default());
+    for from_s in (0..WINDOWS).map(|window| window * WINDOW_S) {
+        let mut interval = MergedInterval {
+            from_us: from_s * 1_000_000,
+            to_us: (from_s + WINDOW_S) * 1_000_000,
+            ..MergedInterval::default()
+        };
+        for endpoint in 0..endpoints {
+            let (mut measured, mut at_s) = (EndpointMeasurements::default(), from_s as f64);
+            loop {
+                at_s -= (1.0 - random.f64()).ln() * SECONDS as f64 / samples;
+                if at_s >= (from_s + WINDOW_S) as f64 {
+                    break;
+                }
+                let (ms, has_failed) = request(random, endpoint, at_s as usize);
+                if has_failed { &mut measured.failed_latency } else { &mut measured.ok_latency }
+                    .record((ms * 1e3) as u64);
+            }
+            interval.measurements.endpoints.insert(EndpointKey::request("GET", &format!("/{endpoint}")), measured);
+        }
+        total.merge(&interval.measurements);
+        intervals.seconds.insert((0, from_s), interval);
+    }
+    let mut breakdown = Breakdown::new(0, 0).with_windows();
+    breakdown.add(&intervals, &total);
+    breakdown.finish();
+    estimate(random.u64(..), &total, &breakdown)
+}
+
+fn estimate(id: u64, total: &Measurements, breakdown: &Breakdown) -> Estimates {
+    let (all, elapsed_s) = (total.total(), SECONDS as f64);
+    let rows = [(None, &all)].into_iter().chain(total.endpoints.iter().map(|(key, row)| (Some(key), row)));
+    let rows: Vec<_> = rows.map(|(key, row)| (key, row, row.latency())).collect();
+    let lines = rows.iter().map(|(key, row, latency)| MeasuredLine {
+        key: key.cloned(),
+        requests: row.requests(),
+        failures: row.failures(),
+        per_s: row.requests() as f64 / elapsed_s,
+        latency,
+        phases: [&row.connect, &row.tls, latency, latency],
+    });
+    let facts = RunFacts {
+        id: format!("{id:016x}"),
+        load: PlannedLoad::from_peak(1, None),
+        elapsed_s,
+        requests: all.requests(),
+        failures: all.failures(),
+        is_finished: true,
+        ..RunFacts::default()
+    };
+    let plan = Plan::new(1, SpawnRate::ONE_PER_SECOND, None);
+    MeasuredRun {
+        facts,
+        plan: Some(&plan),
+        lines: lines.collect(),
+        metrics: &total.metrics,
+        builtins: &total.builtins,
+        observed: Vec::new(),
+        higher_is_better: Vec::new(),
+        breakdown,
+    }
+    .estimate()
+}

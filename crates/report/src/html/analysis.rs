@@ -1,0 +1,59 @@
+//! Findings and comparisons, ready for their templates.
+
+use akrida_analysis::comparison::Comparison;
+use akrida_analysis::figure_change::{FigureChange, Outcome};
+use akrida_analysis::findings::{Evidence, Finding};
+use akrida_state::view::RunView;
+use serde_json::{Value, json};
+
+use crate::compare;
+
+/// Each finding with the id and the title of its evidence.
+pub(super) fn findings(view: &RunView, sampled_rows: &[usize]) -> Value {
+    let link = |Finding { evidence, subject, text, .. }: &Finding| {
+        let is_of_subject =
+            |row: &&usize| *subject == Some(format!("{} {}", view.errors[**row].method, view.errors[**row].name));
+        let samples = sampled_rows
+            .iter()
+            .filter(is_of_subject)
+            .max_by_key(|row| view.errors[**row].occurrences)
+            .map(|row| format!("samples-{row}"));
+        let (id, title) = match evidence {
+            Evidence::Failures => samples.as_deref().map_or(("failures", "Failures"), |id| (id, "Samples")),
+            Evidence::Throughput => ("charts", "Charts"),
+            Evidence::Latency => ("endpoints", "Charts"),
+            Evidence::Phases => ("phases", "Phases"),
+            Evidence::Workers => ("workers", "Workers"),
+            Evidence::Comparison => ("comparison", "Comparison"),
+        };
+        json!({ "text": text, "id": id, "title": title })
+    };
+    view.findings().iter().map(link).collect()
+}
+
+pub(super) fn comparison(comparison: &Comparison) -> Value {
+    let row = |figure: &FigureChange| {
+        let class = match figure.result {
+            Some(Outcome::Regressed) => "bad",
+            Some(Outcome::Improved) => "good",
+            _ if figure.is_decisive => "warn",
+            _ => "",
+        };
+        json!([class, compare::cells(figure)])
+    };
+    json!({
+        "word": comparison.result.as_str().to_uppercase(),
+        "class": match comparison.result {
+            Outcome::Regressed => "invalid",
+            Outcome::Improved | Outcome::Unchanged => "valid",
+            Outcome::Inconclusive | Outcome::NoBaseline => "degraded",
+        },
+        "message": comparison.message,
+        "caveats": comparison.caveats,
+        "findings": comparison.findings,
+        "remarks": ([comparison.runs.clone(), compare::remarks(comparison)].concat()),
+        "titles": compare::TITLES,
+        "notable": comparison.notable().into_iter().map(row).collect::<Value>(),
+        "all": comparison.figures.iter().map(row).collect::<Value>(),
+    })
+}

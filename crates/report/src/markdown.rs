@@ -1,0 +1,151 @@
+//! `--markdown FILE`: a run or a comparison, for a comment on a pull request or the summary of a job.
+
+use std::cmp::Reverse;
+
+use akrida_analysis::comparison::Comparison;
+use akrida_analysis::estimates::Figure;
+use akrida_state::view::{EndpointView, RunView};
+
+use crate::compare;
+
+/// The first line. A pipeline finds its earlier comment by it.
+pub const MARKER: &str = "<!-- akrida -->";
+
+/// Of each list and table. A run has seven, so the whole stays below 60 000; GitHub takes 65 536 characters.
+const SECTION_BYTES_MAX: usize = 7_000;
+
+const SECTION_LINES_MAX: usize = 25;
+
+/// Of a text. Escaped, it still fits a section.
+const TEXT_BYTES_MAX: usize = 600;
+
+/// Verdict, findings, comparison, thresholds and the main figures.
+#[must_use]
+pub fn of_run(view: &RunView) -> String {
+    let (verdict, validity) = (&view.verdict, &view.validity);
+    let mut text = format!(
+        "{MARKER}\n## {}: {}\n\nRun `{}`, {:.0} s, {}.\n\n",
+        verdict.as_str(),
+        escape(&view.run.scenario),
+        view.run.id,
+        view.elapsed_s,
+        validity.verdict.as_str()
+    );
+    let warnings = verdict.warnings.iter().map(|warning| format!("Warning: {warning}"));
+    let doubts =
+        validity.reasons.iter().map(|(weight, reason)| format!("{}: {reason}", crate::validity_text::label(*weight)));
+    let capacity = view.search.iter().map(|search| format!("Capacity: {}", search.conclusion()));
+    text += &list("", verdict.reasons.iter().cloned().chain(capacity).chain(warnings).chain(doubts));
+    text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
+    text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
+    let mut thresholds: Vec<_> = view.thresholds.iter().collect();
+    thresholds.sort_by_key(|result| result.verdict.is_kept());
+    text += &list("### Thresholds\n\n", thresholds.into_iter().map(ToString::to_string));
+    let mut lines: Vec<_> = view.endpoints.iter().chain(&view.groups).collect();
+    lines.sort_by_key(|line| Reverse((line.failures, line.latency.sum_us())));
+    text + "### Requests\n\n"
+        + &table(
+            ["Name", "Requests", "Failures", "Rate", "p50", "p95", "p99"],
+            [&view.total].into_iter().chain(lines).map(cells),
+        )
+}
+
+/// Result, findings and what has changed.
+#[must_use]
+pub fn of_comparison(comparison: &Comparison) -> String {
+    let findings = list("### Findings\n\n", comparison.findings.iter().map(|finding| finding.text.clone()));
+    format!(
+        "{MARKER}\n{}{findings}{}{}",
+        conclusion(comparison),
+        changes(comparison),
+        list("### Runs\n\n", comparison.runs.iter().rev().cloned())
+    )
+}
+
+fn conclusion(comparison: &Comparison) -> String {
+    let caveats = comparison.caveats.iter().skip(1).cloned();
+    list(
+        &format!("## Comparison: {}\n\n", comparison.result.as_str().to_uppercase()),
+        [comparison.message.clone()].into_iter().chain(caveats),
+    )
+}
+
+fn changes(comparison: &Comparison) -> String {
+    table(compare::TITLES, comparison.notable().into_iter().map(compare::cells))
+        + &list("", compare::remarks(comparison))
+}
+
+fn cells(line: &EndpointView) -> [String; 7] {
+    let [p50, p95, p99] = [0.5, 0.95, 0.99].map(|quantile| {
+        line.latency.quantile_us(quantile).map_or_else(|| "-".to_owned(), |us| Figure::P50Us.format(us as f64))
+    });
+    [
+        format!("{} {}", line.method, line.name),
+        line.requests.to_string(),
+        line.failures.to_string(),
+        Figure::Rps.format(line.total_rps),
+        p50,
+        p95,
+        p99,
+    ]
+}
+
+fn list(heading: &str, items: impl IntoIterator<Item = String>) -> String {
+    section(heading, items.into_iter().map(|item| format!("- {}\n", escape(&item))))
+}
+
+/// Only the first cell of a row is a user's text.
+fn table(titles: [&str; 7], rows: impl Iterator<Item = [String; 7]>) -> String {
+    let head = format!("| {} |\n|---|{}\n", titles.join(" | "), "--:|".repeat(titles.len() - 1));
+    section(
+        &head,
+        rows.map(|[name, rest @ ..]| format!("| {} | {} |\n", escape(&name).replace('|', "\\|"), rest.join(" | "))),
+    )
+}
+
+/// Empty without lines.
+fn section(head: &str, lines: impl Iterator<Item = String>) -> String {
+    let (mut text, mut omitted) = (String::new(), 0);
+    for (at, line) in lines.enumerate() {
+        if omitted == 0 && at < SECTION_LINES_MAX && text.len() + line.len() <= SECTION_BYTES_MAX {
+            text += &line
+        } else {
+            omitted += 1
+        }
+    }
+    match omitted {
+        0 if text.is_empty() => text,
+        0 => format!("{head}{text}\n"),
+        _ => format!("{head}{text}\nAnd {omitted} more.\n\n"),
+    }
+}
+
+/// Words that could be markup become code. Backslashes would not do: forges find mentions and links in the rendered text.
+fn escape(text: &str) -> String {
+    let cut =
+        text.char_indices().map(|(at, _)| at).find(|at| *at >= TEXT_BYTES_MAX).map(|end| format!("{}…", &text[..end]));
+    let text = cut.as_deref().unwrap_or(text).replace(char::is_control, " ");
+    let words: Vec<_> = text.split_whitespace().enumerate().map(|(at, word)| (is_plain(word, at == 0), word)).collect();
+    let parts = words.chunk_by(|one, next| one.0 == next.0).map(|same| {
+        let part = same.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" ");
+        // Some renderers take no long run of backticks, so it is the shortest that the text lacks.
+        let is_unused = |length: &usize| part.split(|character| character != '`').all(|run| run.len() != *length);
+        let fence = "`".repeat((1..=TEXT_BYTES_MAX).find(is_unused).unwrap_or(1));
+        match (same[0].0, part.contains('`')) {
+            (true, _) => part,
+            (false, false) => format!("`{part}`"),
+            (false, true) => format!("{fence} {part} {fence}"),
+        }
+    });
+    parts.collect::<Vec<_>>().join(" ")
+}
+
+fn is_plain(word: &str, is_first: bool) -> bool {
+    let core = word.trim_start_matches('(').trim_end_matches([')', '.', ',', ':', ';']);
+    let is_word = core.starts_with(char::is_alphabetic) && core.chars().all(|one| one.is_alphanumeric() || one == '\'');
+    let number = core.trim_start_matches(['+', '-']).trim_end_matches("/s");
+    let is_number = number.starts_with(|one: char| one.is_ascii_digit())
+        && number.chars().all(|one| one.is_ascii_digit() || ".:".contains(one));
+    // At the start, `1.` and `1)` begin a list.
+    is_word || core == "%" || (is_number && (!is_first || core == word))
+}
