@@ -6,6 +6,7 @@ const WHOLE = new Intl.NumberFormat("en-US");
 const TENTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 const HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 const MILLIONTHS = new Intl.NumberFormat("en-US", { maximumFractionDigits: 6 });
+const SIGNIFICANT = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 4 });
 
 export const NONE = "–";
 
@@ -35,6 +36,16 @@ export function shortVersion(version: string | null | undefined): string {
 
 export function rate(value: number): string {
   return TENTHS.format(value);
+}
+
+const PREFIXES = { P: 1e15, T: 1e12, G: 1e9, M: 1e6, k: 1e3, µ: 1e-6 };
+
+/** A value of unknown unit, to four digits: 0.25, 1,234, 2.5G. */
+export function significant(value: number): string {
+  const size = Math.abs(value);
+  const isPlain = size >= 1e-3 && size < 1e4;
+  const [prefix, factor] = Object.entries(PREFIXES).find(([, factor]) => !isPlain && size >= factor) ?? ["", 1];
+  return SIGNIFICANT.format(value / factor) + prefix;
 }
 
 /** Milliseconds of microseconds: whole ones, but for fast answers. */

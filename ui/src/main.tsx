@@ -10,6 +10,7 @@ import "./style/pages.css";
 import "./style/tables.css";
 import "./style/charts.css";
 import "./style/overview.css";
+import "./style/comparison.css";
 import "./style/samples.css";
 import "./style/forms.css";
 import "./style/scenario.css";

@@ -26,13 +26,21 @@ export const TITLES = {
   ...CLUSTER_TABS,
   endpoint: "Endpoint",
   samples: "Failure samples",
+  comparison: "Comparison with the baseline",
+  phases: "Request phases",
   trend: "Trend",
 };
 
 export type PageName = keyof typeof TITLES;
 
 /** Pages without a tab of their own, and the tab that they belong to. */
-const PARENTS: Partial<Record<PageName, PageName>> = { endpoint: "statistics", samples: "failures", trend: "runs" };
+const PARENTS: Partial<Record<PageName, PageName>> = {
+  endpoint: "statistics",
+  samples: "failures",
+  comparison: "overview",
+  phases: "statistics",
+  trend: "runs",
+};
 
 export function currentPage(): PageName {
   const { page } = currentAddress();

@@ -8,6 +8,7 @@ import { useMayAct } from "./identity";
 import { type PageName, showsRun } from "./page_names";
 import { Access } from "./pages/access";
 import { ApiPage } from "./pages/api";
+import { BaselineComparison } from "./pages/baseline_comparison";
 import { Charts } from "./pages/charts";
 import { ClusterPage } from "./pages/cluster";
 import { Downloads } from "./pages/downloads";
@@ -16,6 +17,7 @@ import { Exceptions } from "./pages/exceptions";
 import { Failures } from "./pages/failures";
 import { LogPage } from "./pages/logs";
 import { Overview } from "./pages/overview";
+import { PhasesPage } from "./pages/phases";
 import { QueuedRun, QueuePage } from "./pages/queue";
 import { RatioPage } from "./pages/ratios";
 import { Runs } from "./pages/runs";
@@ -99,6 +101,10 @@ function RunPage({ page, run, state, theme }: { page: PageName; run: Run; state:
       return <Statistics run={run} />;
     case "endpoint":
       return <EndpointPage run={run} {...endpoint} theme={theme} />;
+    case "comparison":
+      return <BaselineComparison run={run} />;
+    case "phases":
+      return <PhasesPage run={run} baseId={query.get("base")} />;
     case "charts":
       return <Charts run={run} points={state.series} theme={theme} />;
     case "failures":

@@ -261,12 +261,18 @@ export type SaveScenario = {
   "bundle"?: object | null;
   "load"?: {
     "arrival_rate_per_s"?: number | null;
+    "baseline"?: string | null;
+    "baseline_estimates"?: string | null;
     "exit_code_on_error"?: number | null;
     "fail_on_invalid"?: boolean;
+    "higher_is_better"?: Array<string>;
+    "ignore"?: Array<string>;
     "max_names"?: number | null;
     "max_users"?: number | null;
     "may_be_stopped"?: boolean;
     "no_samples"?: boolean;
+    "observe"?: Array<string>;
+    "observe_url"?: string | null;
     "profile"?: string | null;
     "reset_stats"?: boolean;
     "run_time_ms"?: number | null;
@@ -275,6 +281,7 @@ export type SaveScenario = {
     "stop_timeout_ms"?: number;
     "strict"?: boolean;
     "thresholds"?: Array<string>;
+    "tolerance"?: number | null;
     "trace_context"?: boolean;
     "trace_sampled"?: number | null;
     "trace_url"?: string | null;
@@ -345,17 +352,23 @@ export type SessionListed = {
 
 export type StartRun = {
   "arrival_rate_per_s"?: number | null;
+  "baseline"?: string | null;
+  "baseline_estimates"?: string | null;
   "bundle"?: object | null;
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
   "fail_on_invalid"?: boolean;
+  "higher_is_better"?: Array<string>;
   "host"?: string | null;
   "hosts_master_side"?: boolean;
+  "ignore"?: Array<string>;
   "max_names"?: number | null;
   "max_users"?: number | null;
   "may_be_stopped"?: boolean;
   "no_samples"?: boolean;
+  "observe"?: Array<string>;
+  "observe_url"?: string | null;
   "on_loss"?: OnLoss | null;
   "options"?: Record<string, Array<string>>;
   "profile"?: string | null;
@@ -370,6 +383,7 @@ export type StartRun = {
   "strict"?: boolean;
   "text"?: string | null;
   "thresholds"?: Array<string>;
+  "tolerance"?: number | null;
   "trace_context"?: boolean;
   "trace_sampled"?: number | null;
   "trace_url"?: string | null;
@@ -381,18 +395,24 @@ export type StartRun = {
 
 export type StartScenario = {
   "arrival_rate_per_s"?: number | null;
+  "baseline"?: string | null;
+  "baseline_estimates"?: string | null;
   "bundle"?: object | null;
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
   "fail_on_invalid"?: boolean;
+  "higher_is_better"?: Array<string>;
   "host"?: string | null;
   "hosts_master_side"?: boolean;
+  "ignore"?: Array<string>;
   "max_names"?: number | null;
   "max_users"?: number | null;
   "may_be_stopped"?: boolean;
   "name": string;
   "no_samples"?: boolean;
+  "observe"?: Array<string>;
+  "observe_url"?: string | null;
   "on_loss"?: OnLoss | null;
   "options"?: Record<string, Array<string>>;
   "profile"?: string | null;
@@ -407,6 +427,7 @@ export type StartScenario = {
   "strict"?: boolean;
   "text"?: string | null;
   "thresholds"?: Array<string>;
+  "tolerance"?: number | null;
   "trace_context"?: boolean;
   "trace_sampled"?: number | null;
   "trace_url"?: string | null;
@@ -530,6 +551,50 @@ export type WorkerTotals = {
   "rps": number;
 };
 
+export type Finding = {
+  "kind": "regression" | "errors" | "saturation" | "phase" | "worker" | "drift";
+  "text": string;
+  "evidence": "throughput" | "latency" | "failures" | "phases" | "workers" | "comparison";
+  "subject": string | null;
+};
+
+export type Comparison = {
+  "base": string;
+  "new": string;
+  "tolerance": number;
+  "regressed": boolean;
+  "result": "regressed" | "improved" | "unchanged" | "inconclusive" | "no_baseline";
+  "message": string;
+  "runs": Array<string>;
+  "caveats": Array<string>;
+  "notes": Array<string>;
+  "added": Array<string>;
+  "removed": Array<string>;
+  "run_time_needed_s": number | null;
+  "findings": Array<Finding>;
+  "figures": Array<FigureChange>;
+  "metrics": Array<{
+    "name": string;
+    "figure": string;
+    "base": number | null;
+    "new": number | null;
+  }>;
+};
+
+export type FigureChange = {
+  "endpoint": string;
+  "kind": "aggregate" | "request" | "group" | "metric";
+  "figure": "p50_us" | "p95_us" | "p99_us" | "fail_ratio" | "rps" | "p50" | "p95" | "p99" | "mean";
+  "base": number | null;
+  "new": number | null;
+  "regression": boolean;
+  "result": "regressed" | "improved" | "unchanged" | "inconclusive" | "no_baseline" | null;
+  "is_decisive": boolean;
+  "change": number | null;
+  "interval": [number | null, number | null];
+  "is_relative": boolean;
+};
+
 export type Verdict = "VALID" | "DEGRADED" | "INVALID";
 
 export type Distribution = {
@@ -615,6 +680,16 @@ export type RequestSample = {
   } | null;
 };
 
+export type ObservedQuery = {
+  "name": string;
+  "query": string;
+  "error": string | null;
+  "series": Array<{
+    "labels": string;
+    "points": Array<[number | null, number | null]>;
+  }>;
+};
+
 export type RunSummary = {
   "schema_version": number;
   "akrida_version": string;
@@ -624,6 +699,8 @@ export type RunSummary = {
     "reasons": Array<string>;
     "warnings": Array<string>;
   } | null;
+  "findings"?: Array<Finding>;
+  "comparison"?: Comparison;
   "validity": {
     "verdict": Verdict;
     "reasons": Array<{
@@ -918,4 +995,37 @@ export type RunSummary = {
     "p95_us": number | null;
     "p99_us": number | null;
   }>;
+  "observed"?: Array<ObservedQuery>;
+  "estimates"?: {
+    "runs": Array<{
+      "id": string;
+      "scenario": string;
+      "load": {
+        "users": number;
+        "arrivals_per_s": number;
+        "means": Array<number>;
+      };
+      "elapsed_s": number;
+      "requests": number;
+      "failures": number;
+      "validity": string;
+      "is_finished": boolean;
+      "has_windows": boolean;
+    }>;
+    "subjects": Array<{
+      "kind": "aggregate" | "request" | "group" | "metric";
+      "name": string;
+      "count": number;
+      "is_higher_better"?: boolean;
+      "is_occasional"?: boolean;
+      "phases_us": Array<number> | null;
+      "figures": Record<string, {
+        "value": number;
+        "lower": number | null;
+        "upper": number | null;
+        "between_runs"?: number | null;
+      }>;
+    }>;
+    "other_metrics": Record<string, [unknown, unknown]>;
+  };
 };

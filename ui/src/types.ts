@@ -10,10 +10,14 @@ export type Distribution = Api.Distribution;
 
 export type Figures = Omit<Line, "method" | "name">;
 
-/** What has become worse in a run since another one. */
-export interface Compared {
-  figures: { endpoint: string; figure: string; regression: boolean }[];
-}
+export type Finding = Api.Finding;
+
+export type Comparison = Api.Comparison;
+
+/** Metrics that are not judged have further figures, such as `value`. */
+export type ComparedFigure = Omit<Api.FigureChange, "figure"> & { figure: string };
+
+export type ObservedQuery = Api.ObservedQuery;
 
 export type Line = Api.Line & { current_rps?: number; current_failures_per_s?: number };
 

@@ -1,5 +1,6 @@
 import { useMemo } from "preact/hooks";
 
+import { currentAddress } from "../address";
 import { count, duration, requestName, timeSince } from "../format";
 import { useLasting } from "../lasting";
 import { Chart, type Curve, countedFromS, settled } from "../parts/chart";
@@ -7,6 +8,7 @@ import { FAILURES, LATENCIES, latencyTitle, limitsOf, P95, RATES, RPS } from "..
 import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
 import { Notice } from "../parts/notice";
+import { ObservedCharts } from "../parts/observed_charts";
 import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
 import { useRunResource } from "../series";
@@ -32,12 +34,32 @@ export function Charts({ run, points, theme }: Props) {
   const { run: head, incidents, thresholds } = run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);
   const shared = { run: head, points: shown, incidents, theme };
+  const linked = currentAddress().query.get("chart");
   return (
     <div class="charts">
       <MarkLegend run={head} incidents={incidents} />
       {run.search && <SearchChart search={run.search} theme={theme} />}
-      <Chart title="Total requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...shared} />
-      <Chart title={latencyTitle(head)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...shared} />
+      <Chart
+        title="Total requests per second"
+        curves={RATES}
+        limits={limitsOf(thresholds, "per_s")}
+        isLinked={linked === "throughput"}
+        {...shared}
+      />
+      <Chart
+        title={latencyTitle(head)}
+        curves={LATENCIES}
+        limits={limitsOf(thresholds, "us")}
+        isLinked={linked === "latency"}
+        {...shared}
+      />
+      <ObservedCharts
+        run={head}
+        startMs={shown[0]?.unix_ms ?? 0}
+        endMs={endOf(shown)}
+        incidents={incidents}
+        theme={theme}
+      />
       <Chart title="Number of users" curves={USERS} {...shared} />
       <LatencyCharts run={head} endpoints={run.endpoints} endMs={endOf(shown)} incidents={incidents} theme={theme} />
     </div>

@@ -11,20 +11,23 @@ import { useLooks } from "../hooks";
 import { mayChange, useIdentity } from "../identity";
 import { useLasting } from "../lasting";
 import { BaselineButton } from "../parts/baseline";
+import { BaselineLink, ComparisonResult } from "../parts/comparison_result";
 import { DeleteRun } from "../parts/delete_run";
+import { Findings } from "../parts/findings";
 import { useAction } from "../parts/form";
 import { Notice, Waiting } from "../parts/notice";
 import { RunsChart } from "../parts/runs_chart";
 import { SpectrumChart } from "../parts/spectrum";
 import { Badge, Thresholds, ValidityView, VerdictView } from "../parts/verdict";
 import { supportsScheduling, supportsSharing, useCluster } from "../sharing";
-import type { Compared, Latencies, Summary } from "../types";
+import type { Comparison, Latencies, Summary } from "../types";
 import { Charts, COMPARED } from "./charts";
-import { Comparison } from "./comparison";
+import { RunTable } from "./run_table";
 
 /** What a run can be saved as. */
 const FILES = {
   "report.html": "Report",
+  "report.md": "Markdown",
   "stats.csv": "Statistics",
   "history.csv": "History",
   "failures.csv": "Failures",
@@ -51,8 +54,15 @@ export function ChosenRuns({ ids, again, changed, deleted, theme }: Props) {
   const problem = summaries.problem ?? latencies.problem;
   const runs = useMemo(() => [...summaries.values].sort(baseFirst), [summaries]);
   const [first] = runs;
-  const comparisons = runs.slice(1).map(({ run }) => `api/v1/runs/${run.id}/compare?base=${first?.run.id}`);
-  const compared = useLooks<Compared>(comparisons, again);
+  const paths = runs.slice(1).map(({ run, comparison }) => {
+    // The run's own tolerance, or this page could contradict its verdict.
+    const tolerance = comparison ? `&tolerance=${comparison.tolerance}` : "";
+    return `api/v1/runs/${run.id}/compare?base=${first?.run.id}${tolerance}`;
+  });
+  const compared = useLooks<Comparison>(paths, again);
+  // During an upgrade, an earlier master may answer without a result.
+  const comparisons = paths.map((path) => compared.byPath[path]).map((answer) => (answer?.result ? answer : undefined));
+  const isOutdated = compared.values.some((answer) => !answer.result);
   const names = runs.map(({ run }, place) => `Run ${place + 1}${run.profile === null ? "" : ` (${run.profile})`}`);
   const shapes = useMemo(
     () =>
@@ -65,6 +75,20 @@ export function ChosenRuns({ ids, again, changed, deleted, theme }: Props) {
   return (
     <>
       {(runs.length === 0 || problem !== null) && <Waiting looked={{ problem }} />}
+      {runs.slice(1).map((run, index) => (
+        <section key={run.run.id} class="card compared" aria-label={`Run ${index + 2} against run 1`}>
+          <h2>
+            {names[index + 1]} against {names[0]}
+          </h2>
+          {comparisons[index] ? (
+            <ComparisonResult comparison={comparisons[index]} run={run} isComplete />
+          ) : isOutdated ? (
+            <Notice kind="hint">Upgrade all masters to compare runs here.</Notice>
+          ) : (
+            <Waiting looked={compared} />
+          )}
+        </section>
+      ))}
       <div class="cards">
         {runs.map((run, place) => (
           <RunCard
@@ -76,7 +100,7 @@ export function ChosenRuns({ ids, again, changed, deleted, theme }: Props) {
           />
         ))}
       </div>
-      {runs.length > 0 && <Comparison runs={runs} compared={comparisons.map((path) => compared.byPath[path])} />}
+      {runs.length > 0 && <RunTable runs={runs} comparisons={comparisons} />}
       {runs.length > 1 && (
         <div class="charts">
           {COMPARED.map(({ title, curve }) => (
@@ -110,7 +134,8 @@ interface CardProps {
   deleted: (id: string) => void;
 }
 
-function RunCard({ run: { run, verdict, validity, thresholds }, number, changed, deleted }: CardProps) {
+function RunCard({ run: summary, number, changed, deleted }: CardProps) {
+  const { run, verdict, validity, thresholds } = summary;
   const mayAct = mayChange(useIdentity(), run.owner);
   const cluster = useCluster();
   // Who writes notes looks at other pages for the figures. Nothing while nobody writes.
@@ -152,6 +177,8 @@ function RunCard({ run: { run, verdict, validity, thresholds }, number, changed,
         </span>
       </p>
       {verdict && <VerdictView verdict={verdict} />}
+      <Findings run={summary} />
+      <BaselineLink run={summary} />
       <ValidityView validity={validity} />
       <Thresholds thresholds={thresholds} isOver={run.status === "stopped"} />
       <p class="files">

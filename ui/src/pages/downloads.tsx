@@ -36,6 +36,11 @@ export function Downloads({ run, theme }: { run: RunHead; theme: string }) {
       title: "Report (HTML)",
       holds: "a self-contained page with tables and charts",
     },
+    {
+      path: `api/v1/runs/${run.id}/files/report.md`,
+      title: "Report (Markdown)",
+      holds: "verdict, findings and changes, for a pull request",
+    },
     ...ofLocust.map((file) => ({ ...file, path: `${file.path}?run=${run.id}` })),
     ...(supportsSharing(useCluster()) ? SERIES : []).map((file) => ({
       ...file,

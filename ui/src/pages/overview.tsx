@@ -5,12 +5,14 @@ import { endpointLink, linkTo } from "../address";
 import { count, dateTime, ms, percent, requestName, runTitle, shortVersion } from "../format";
 import { RunAgain } from "../forms/run_again";
 import { Chart, settled } from "../parts/chart";
+import { BaselineLink } from "../parts/comparison_result";
 import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
+import { Findings } from "../parts/findings";
 import { Tiles } from "../parts/tiles";
 import { Badge, Thresholds, ValidityBadge, VerdictBadge } from "../parts/verdict";
 import type { Line, Point, Run, Threshold } from "../types";
 
-/** Rows of each list, and the height of the charts, with which the page fits a screen of 1400 × 900. */
+/** Rows of each list, and the height of the charts, with which a page without findings fits 1400 × 900. */
 const ROWS_MAX = 5;
 const CHART_HEIGHT_PX = 215;
 
@@ -89,10 +91,12 @@ function Headline({ run: whole }: { run: Run }) {
         ))}
         <p class="muted">{facts.filter(Boolean).join(" · ")}</p>
       </div>
+      <BaselineLink run={whole} />
       <a href={linkTo("statistics")} title={validity.reasons.map(({ reason }) => reason).join("\n")}>
         Validity <ValidityBadge verdict={validity.verdict} />
       </a>
       {run.status === "stopped" && <RunAgain run={run} />}
+      <Findings run={whole} />
     </section>
   );
 }

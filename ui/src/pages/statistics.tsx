@@ -1,6 +1,8 @@
-import { endpointLink } from "../address";
+import { endpointLink, linkTo } from "../address";
 import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
+import { BaselineLink } from "../parts/comparison_result";
+import { Findings } from "../parts/findings";
 import { HooksView } from "../parts/hooks";
 import { LoadView } from "../parts/load";
 import { Metrics } from "../parts/metrics";
@@ -136,6 +138,7 @@ export function Statistics({ run }: { run: Run }) {
               <input type="search" value={text} onInput={(event) => setText(event.currentTarget.value)} />
             </label>
             <Verdicts run={run} />
+            <a href={linkTo("phases")}>Request phases</a>
           </>
         }
       />
@@ -168,6 +171,8 @@ export function Statistics({ run }: { run: Run }) {
           <section class="card">
             <h2>Verdict</h2>
             <VerdictView verdict={run.verdict} />
+            <Findings run={run} />
+            <BaselineLink run={run} />
           </section>
         )}
         <section class="card">

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
@@ -9,6 +10,9 @@ interface CurveStyle {
   label: string;
   /** The name of a CSS variable. */
   color: string;
+  dash?: number[];
+  /** The CSS border style that stands for the dash in the legend. */
+  border?: string;
   show: (value: number) => string;
 }
 
@@ -29,6 +33,7 @@ interface Props {
   limits?: Limit[];
   theme: string;
   height?: number;
+  isLinked?: boolean;
 }
 
 /** Seconds between two marks of the time axis: labels have no fractions. */
@@ -52,6 +57,8 @@ interface TimeChartProps extends Props {
   data: uPlot.AlignedData;
   curves: CurveStyle[];
   points: number;
+  formatTick?: (value: number) => string;
+  children?: ComponentChildren;
 }
 
 /** Curves over the time of a run. All charts of a run share one cursor and one zoom. */
@@ -65,20 +72,35 @@ export function TimeChart({
   limits = NO_LIMITS,
   theme,
   height,
+  isLinked = false,
+  formatTick,
+  children,
 }: TimeChartProps) {
   const drawn = useRef({ run, incidents, limits });
   drawn.current = { run, incidents, limits };
   const options = (element: HTMLElement): Options => {
     return {
       ...timeOptions(element),
-      scales: { x: { time: true }, y: { range: (_, __, max) => [0, topOf(max, drawn.current.limits)] } },
-      axes: [timeAxis(element), figureAxis(element)],
+      scales: {
+        x: { time: true },
+        y: {
+          range: (_, min, max) => [Math.min(min * 1.1, 0), min < 0 && max <= 0 ? 0 : topOf(max, drawn.current.limits)],
+        },
+      },
+      axes: [timeAxis(element), figureAxis(element, formatTick)],
+      legend: {
+        markers: {
+          width: curves.some(({ border }) => border === "double") ? 3 : 2,
+          dash: (_, series) => curves[series - 1]?.border ?? "solid",
+        },
+      },
       series: [
         { label: "Time", value: (made, at) => shownOr(at ?? made.data[0].at(-2), momentOf(drawn.current.run)) },
         ...curves.map((curve) => ({
           label: curve.label,
           stroke: colorOf(element, curve.color),
           width: 2,
+          dash: (curve.dash ?? []).map((length) => length * devicePixelRatio),
           points: { show: false, size: 4, fill: colorOf(element, curve.color), filter: isolatedPoints },
           // Without a cursor the newest figure is shown.
           value: (made: uPlot, value: number | null, place: number, at: number | null) =>
@@ -105,7 +127,10 @@ export function TimeChart({
       options={options}
       of={run.id}
       remade={[theme, curves, run.id]}
-    />
+      isLinked={isLinked}
+    >
+      {children}
+    </Plot>
   );
 }
 
@@ -137,8 +162,11 @@ function timeOfDay(at: number, place: number, all: number[]): string {
   return isSameDay ? time(at * 1_000) : `${time(at * 1_000)}\n${day}`;
 }
 
-export function figureAxis(element: HTMLElement): uPlot.Axis {
-  return { ...axisOf(element), size: 64, values: (_, splits) => splits.map((value) => value.toLocaleString("en-US")) };
+export function figureAxis(
+  element: HTMLElement,
+  format = (value: number) => value.toLocaleString("en-US"),
+): uPlot.Axis {
+  return { ...axisOf(element), size: 64, values: (_, splits) => splits.map(format) };
 }
 
 /** Tells the seconds of a chart as people read them. */

@@ -34,5 +34,12 @@ export function looksOf(element: HTMLElement, place: number): uPlot.Series {
   };
 }
 
+const COLORS = 5;
+
+/** Twenty different looks: each colour, then each again with the next dash. */
+export function seriesLooks(index: number): Looks {
+  return { ...at(Math.floor(index / COLORS)), color: `--curve-${(index % COLORS) + 1}` };
+}
+
 /** The legend of such curves. The first series has none: it is what they stand above. */
 export const LEGEND: uPlot.Legend = { markers: { width: 3, dash: (_, series) => at(series - 1).border } };

@@ -21,6 +21,8 @@ interface Props {
   height?: number | undefined;
   /** What the picture is of: who looks at a part of it finds that part again after a look at other pages. */
   of?: string;
+  /** Whether a link led to this chart, which then takes the focus. */
+  isLinked?: boolean;
   /** Beside the title. */
   children?: ComponentChildren;
 }
@@ -36,7 +38,7 @@ const HEIGHT = 260;
 const parts = new Map<string, Part>();
 
 /** A figure with a title that can be saved as an image. */
-export function Plot({ title, label, data, options, remade, points, height = HEIGHT, of, children }: Props) {
+export function Plot({ title, label, data, options, remade, points, height = HEIGHT, of, isLinked, children }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [isPart, setIsPart] = useState(false);
@@ -78,6 +80,16 @@ export function Plot({ title, label, data, options, remade, points, height = HEI
       setData(plot.current, data);
     }
   }, [data]);
+
+  useEffect(() => {
+    if (isLinked) {
+      // The charts have their height by the next frame.
+      requestAnimationFrame(() => {
+        box.current?.focus({ preventScroll: true });
+        box.current?.scrollIntoView({ block: "center" });
+      });
+    }
+  }, [isLinked]);
 
   return (
     <figure class="chart" data-points={points}>

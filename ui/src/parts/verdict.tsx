@@ -1,5 +1,5 @@
 import { observed } from "../format";
-import type { Threshold, Validity, Verdict } from "../types";
+import type { Comparison, Threshold, Validity, Verdict } from "../types";
 import { LongList } from "./long_list";
 
 const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", no_data: "no data" };
@@ -18,6 +18,19 @@ export function Badge({ word, tone }: { word: string; tone: "good" | "warning" |
 
 export function VerdictBadge({ verdict: { passed } }: { verdict: Verdict }) {
   return <Badge word={passed ? "Passed" : "Failed"} tone={passed ? "good" : "bad"} />;
+}
+
+const RESULT_TONES = {
+  regressed: "bad",
+  improved: "good",
+  unchanged: "good",
+  inconclusive: "warning",
+  no_baseline: "calm",
+} as const;
+
+/** The result of a comparison, or of one of its figures. */
+export function ResultBadge({ result }: { result: Comparison["result"] }) {
+  return <Badge word={result.replace("_", " ")} tone={RESULT_TONES[result]} />;
 }
 
 /** Whether a run has passed, and why not. */

@@ -38,7 +38,7 @@ fn site_with_failures() -> (Site, Value) {
     (site, summary)
 }
 
-fn assert_inert(browser: &Browser) {
+pub(super) fn assert_inert(browser: &Browser) {
     assert_eq!(browser.value("document.title"), "Akrida");
     assert_eq!(browser.value("document.querySelectorAll('main script, main img').length"), 0);
 }
@@ -55,8 +55,10 @@ fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
     assert_eq!(browser.text(".headline > .badge"), "Failed", "all thresholds pass, but none of them limits failures");
     assert_eq!(shown_count(&browser, "[data-tile=requests] strong"), summary["totals"]["requests"]);
     assert_eq!(browser.value("innerWidth"), 1_400);
+    browser.run("document.querySelector('.findings').hidden = true;");
     let bottom = browser.value("document.querySelector('main').getBoundingClientRect().bottom");
-    assert!(bottom.as_f64() <= Some(900.0), "the overview ends at {bottom} px");
+    assert!(bottom.as_f64() <= Some(900.0), "without findings, the overview ends at {bottom} px");
+    browser.run("document.querySelector('.findings').hidden = false;");
     assert_usable(&browser, "the overview");
     assert_inert(&browser);
 

@@ -28,9 +28,9 @@ pub(in crate::system::ui) fn await_marks_of_masters(site: &Site, browser: &Brows
     let path = format!("/api/v1/runs/{new}/compare?base={base}");
     let compared = site.cluster.try_get(site.cluster.leader(), &path).expect("an answer").json();
     let figures = compared["figures"].as_array().expect("a list").iter();
-    // A request that is gone has no figure that could be marked.
-    let worse = figures.filter(|line| line["regression"] == true && !line["new"].is_null()).count();
-    let marks = "document.querySelectorAll('[aria-label=Comparison] [aria-label=worse]').length";
+    let worse = figures.filter(|line| line["result"] == "regressed" && line["kind"] != "metric").count();
+    browser.await_that(&format!("document.querySelector('.result .badge')?.innerText === {}", compared["result"]));
+    let marks = "document.querySelectorAll('[aria-label=Comparison] [aria-label=regressed]').length";
     browser.await_that(&format!("{marks} === {worse}"));
 }
 

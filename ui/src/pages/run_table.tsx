@@ -1,15 +1,16 @@
+import { figureKey, formatChange, formatInterval, subjectOf } from "../comparison";
 import { count, ms, NONE, percent, rate, requestName } from "../format";
 import { useIsNarrow } from "../hooks";
 import { Path } from "../parts/path";
 import { primaryFirst } from "../parts/table";
-import type { Compared, Figures, Summary } from "../types";
+import type { ComparedFigure, Comparison, Figures, Summary } from "../types";
 
 interface Measure {
   title: string;
   of: (figures: Figures) => number | null;
   show: (value: number) => string;
   /** What masters call it when they compare runs; they do not compare counts. */
-  key?: string;
+  key?: ComparedFigure["figure"];
   isPrimary?: boolean;
 }
 
@@ -24,22 +25,42 @@ const MEASURES: Measure[] = [
 
 interface Props {
   runs: Summary[];
-  /** What masters say of each run but the first, as `akrida runs compare` does; nothing as long as it is not known. */
-  compared: (Compared | undefined)[];
+  /** Of each run but the first, once the masters have answered. */
+  comparisons: (Comparison | undefined)[];
+}
+
+interface Row {
+  kind: ComparedFigure["kind"];
+  title: string;
+  /** Its name in comparisons. */
+  endpoint: string;
+  /** By run. */
+  figures: (Figures | undefined)[];
+}
+
+function rowsOf(runs: Summary[], kind: "request" | "group"): Row[] {
+  const lines = runs.map((run) => (kind === "group" ? run.groups : run.endpoints));
+  const byName = lines.map((own) => new Map(own.map((line) => [requestName(line), line])));
+  const all = new Map(byName.flatMap((own) => [...own]));
+  return [...all].map(([title, line]) => ({
+    kind,
+    title,
+    endpoint: subjectOf(line),
+    figures: byName.map((own) => own.get(title)),
+  }));
 }
 
 /** Runs line by line, the later ones with their difference to the first. */
-export function Comparison({ runs, compared }: Props) {
+export function RunTable({ runs, comparisons }: Props) {
   const measures = useIsNarrow() ? primaryFirst(MEASURES) : MEASURES;
-  const worse = [undefined, ...compared].map((of) => {
-    const lines = of?.figures.filter((line) => line.regression) ?? [];
-    return new Set(lines.map((line) => `${line.figure} ${line.endpoint}`));
-  });
-  const names = new Map(runs.flatMap((run) => run.endpoints).map((line) => [requestName(line), line]));
-  const rows = [...names.keys()].map((key) => ({
-    title: key,
-    figures: runs.map((run) => run.endpoints.find((line) => requestName(line) === key)),
-  }));
+  const changes = [undefined, ...comparisons].map((of) => new Map(of?.figures.map((row) => [figureKey(row), row])));
+  const rows = [...rowsOf(runs, "request"), ...rowsOf(runs, "group")];
+  const total: Row = {
+    kind: "aggregate",
+    title: "Aggregated",
+    endpoint: "Aggregated",
+    figures: runs.map((run) => run.totals),
+  };
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached with the keyboard.
     <section class="scroll comparison" tabIndex={0} aria-label="Comparison">
@@ -62,12 +83,12 @@ export function Comparison({ runs, compared }: Props) {
           </tr>
         </thead>
         {rows.map((row) => (
-          <tbody key={row.title}>
-            <Rows title={row.title} figures={row.figures} worse={worse} measures={measures} />
+          <tbody key={`${row.kind} ${row.title}`}>
+            <Rows row={row} changes={changes} measures={measures} />
           </tbody>
         ))}
         <tfoot>
-          <Rows title="Aggregated" figures={runs.map((run) => run.totals)} worse={worse} measures={measures} />
+          <Rows row={total} changes={changes} measures={measures} />
         </tfoot>
       </table>
     </section>
@@ -75,17 +96,14 @@ export function Comparison({ runs, compared }: Props) {
 }
 
 interface RowsProps {
-  title: string;
-  figures: (Figures | undefined)[];
-  /** The figures of each run that are worse than those of the first, with their request. */
-  worse: Set<string>[];
+  row: Row;
+  /** The compared figures of each run, by `figureKey`. */
+  changes: Map<string, ComparedFigure>[];
   measures: Measure[];
 }
 
 /** A line of each run. */
-function Rows({ title, figures, worse, measures }: RowsProps) {
-  // Masters write names without line breaks and the like.
-  const endpoint = title.replace(/\p{Cc}/gu, "?");
+function Rows({ row: { kind, title, endpoint, figures }, changes, measures }: RowsProps) {
   return (
     <>
       {figures.map((of, place) => (
@@ -99,14 +117,7 @@ function Rows({ title, figures, worse, measures }: RowsProps) {
           {measures.map((measure) => (
             <td class="figure" key={measure.title}>
               {shown(measure, of)}
-              {place > 0 && (
-                <Change
-                  measure={measure}
-                  from={figures[0]}
-                  to={of}
-                  isBad={worse[place]?.has(`${measure.key} ${endpoint}`) === true}
-                />
-              )}
+              {measure.key && <Change row={changes[place]?.get(figureKey({ kind, endpoint, figure: measure.key }))} />}
             </td>
           ))}
         </tr>
@@ -120,30 +131,28 @@ function shown(measure: Measure, figures: Figures | undefined): string {
   return value === null ? NONE : measure.show(value);
 }
 
-interface ChangeProps {
-  measure: Measure;
-  from: Figures | undefined;
-  to: Figures | undefined;
-  isBad: boolean;
-}
+const MARKS = {
+  regressed: { symbol: "⚠", tone: "bad" },
+  improved: { symbol: "✓", tone: "improved" },
+  inconclusive: { symbol: "?", tone: "muted" },
+  unchanged: null,
+  no_baseline: null,
+};
 
-/** By how much a figure differs from that of the first run. */
-function Change({ measure, from, to, isBad }: ChangeProps) {
-  const [before, after] = [from && measure.of(from), to && measure.of(to)];
-  if (typeof before !== "number" || typeof after !== "number") {
+function Change({ row }: { row: ComparedFigure | undefined }) {
+  if (row === undefined || (row.change === null && row.result === null)) {
     return null;
   }
-  const change = after / before - 1;
-  const sign = change > 0 ? "+" : change < 0 ? "−" : "±";
+  const mark = row.result && MARKS[row.result];
+  const result = row.result ?? "not judged";
   return (
-    <span class={isBad ? "change bad" : "change muted"}>
-      {isBad && (
-        <span role="img" aria-label="worse">
-          ⚠{" "}
+    <span class={`change ${mark?.tone ?? "muted"}`} title={`${result}: ${formatInterval(row)}`}>
+      {mark && (
+        <span role="img" aria-label={result}>
+          {mark.symbol}{" "}
         </span>
       )}
-      {before !== 0 &&
-        `${sign}${Math.abs(change) < 0.1 ? percent(Math.abs(change)) : `${count(Math.round(Math.abs(change) * 100))} %`}`}
+      {formatChange(row, row.change)}
     </span>
   );
 }
