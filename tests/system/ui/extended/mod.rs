@@ -2,10 +2,12 @@
 
 pub(super) mod accessibility;
 mod charts;
+mod comparisons;
 mod drill_down;
 mod drills;
 mod editing;
 mod logs;
+mod observed;
 mod paper;
 mod returning;
 mod runs;
