@@ -118,6 +118,10 @@ impl Run {
             effects.extend(self.replace(position, time_ms));
         }
         effects.extend(self.end_if_nobody_is_left(time_ms));
+        if self.participants[position].replaces.is_some() {
+            // Until now, they were left to this spare.
+            self.note_idle_users();
+        }
         effects
     }
 

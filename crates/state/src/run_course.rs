@@ -52,6 +52,10 @@ impl Run {
     pub(super) fn plan_changed(&mut self) -> Vec<Effect> {
         let mut effects = vec![Effect::UpdateRun(self.id)];
         effects.extend(self.keep_within_bounds());
+        if self.spec.gate.is_some() {
+            // More users may lack a worker although no slot has moved.
+            self.note_idle_users();
+        }
         effects
     }
 

@@ -72,7 +72,7 @@ fn seeds_hold_8_of_8() {
 /// Faults that are too rare for the seeds above: delayed reports of plan time, and load missing in long intervals.
 #[test]
 fn seeds_with_rare_faults_hold() {
-    for seed in [1_444, 7_477, 9_029, 10_862, 12_369, 15_121, 15_129, 19_569] {
+    for seed in [1_444, 7_477, 9_029, 10_752, 10_862, 12_369, 15_121, 15_129, 19_569] {
         run_seeds(seed..seed + 1);
     }
 }
