@@ -88,7 +88,7 @@ fn a_run_is_repeated_with_its_own_version_after_the_name_and_the_leader_have_cha
     cluster.kill_master(leader);
     cluster.leader_other_than(Some(leader));
     expect(&cluster, "bob", "scenarios start shop", 1);
-    assert!(expect(&cluster, "eve", "runs compare baseline latest", 1).contains("WORSE"));
+    assert!(expect(&cluster, "eve", "runs compare baseline latest", 1).contains("REGRESSED"));
     expect(&cluster, "bob", "runs again previous", 0);
 
     let requests = || fs::read_to_string(log.path()).unwrap();

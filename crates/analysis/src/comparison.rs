@@ -159,7 +159,7 @@ impl Comparison {
             }
             let count = sides.iter().flatten().map(|side| side.count).min().unwrap_or(0);
             let first = self.figures.len();
-            for &figure in sides.iter().flatten().flat_map(|side| side.figures.keys()).collect::<BTreeSet<_>>() {
+            for figure in select_figures(sides) {
                 let estimates =
                     borrow_margins(sides.map(|side| side?.figures.get(&figure).copied()), has_windows, figure);
                 let mut change = FigureChange::new(subject, figure, estimates);
@@ -260,6 +260,17 @@ impl Comparison {
     }
 }
 
+/// A trend is compared by its percentiles if both sides have them, and otherwise by its mean.
+fn select_figures(sides: [Option<&Subject>; 2]) -> BTreeSet<Figure> {
+    let present = sides.into_iter().flatten();
+    let unused = if present.clone().all(|side| side.figures.contains_key(&Figure::P50)) {
+        &[Figure::Mean][..]
+    } else {
+        &Figure::NUMBERS
+    };
+    present.flat_map(|side| side.figures.keys().copied()).filter(|figure| !unused.contains(figure)).collect()
+}
+
 /// A run without windows is taken to vary over time as the other one does.
 fn borrow_margins(estimates: [Option<Estimate>; 2], has_windows: [bool; 2], figure: Figure) -> [Option<Estimate>; 2] {
     [0, 1].map(|side| {
@@ -305,6 +316,10 @@ fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
             "variation over time cannot be judged for runs from before 0.3.0, so intervals may be too narrow: {}",
             older.join(", ")
         ));
+    }
+    let degraded: Vec<_> = runs().filter(|run| run.validity == "DEGRADED").map(|run| &*run.id).collect();
+    if !degraded.is_empty() {
+        notes.push(format!("the generator may have affected the figures of DEGRADED runs: {}", degraded.join(", ")));
     }
     if base.runs.len() == 1 {
         notes.push("one baseline cannot show how much runs differ from each other".to_owned());

@@ -121,7 +121,10 @@ impl FigureChange {
         let is_ruled_out = bound_difference(base, new, 1.0 + tolerance.copysign(base.value))[1] <= 0.0
             || most <= resolution
             || (self.figure == Figure::FailRatio && new.value == 0.0);
-        let result = match (is_beyond && least > 0.0, is_beyond && most < 0.0) {
+        // A smoke test has too few requests for an interval, and needs none for this.
+        let is_broken =
+            self.figure == Figure::FailRatio && rise >= 1.0 && (count >= 3 || self.kind == SubjectKind::Aggregate);
+        let result = match (is_broken || (is_beyond && least > 0.0), is_beyond && most < 0.0) {
             (true, _) => Outcome::Regressed,
             (_, true) => Outcome::Improved,
             _ if is_ruled_out => Outcome::Unchanged,
@@ -185,7 +188,8 @@ impl FigureChange {
     #[must_use]
     pub fn describe(&self) -> String {
         let [base, new] = [self.base, self.new].map(|value| self.figure.format(value.unwrap_or(0.0)));
-        let change = self.change.map(|change| format!(" ({})", self.format_change(change)));
+        let change =
+            self.change.filter(|_| self.is_relative).map(|change| format!(" ({})", self.format_change(change)));
         format!("{} went from {base} to {new}{}", self.title(), change.unwrap_or_default())
     }
 }

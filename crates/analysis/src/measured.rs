@@ -108,22 +108,20 @@ impl MeasuredRun<'_> {
         stages: &[Stage],
         windows: &[TrendWindow],
     ) -> Subject {
-        let figures = if self.observed.contains(&name) || values.min() < Some(Fixed(0)) {
-            let batches: Vec<_> =
-                windows.iter().map(|one| Batch { sum: one.sum.to_f64(), weight: one.count as f64 }).collect();
-            BTreeMap::from([(
-                Figure::Mean,
-                estimator.mean(values.mean().unwrap_or_default().to_f64(), Variation::measure(stages, &batches)),
-            )])
-        } else {
-            let (figures, scale) =
+        let batches: Vec<_> =
+            windows.iter().map(|one| Batch { sum: one.sum.to_f64(), weight: one.count as f64 }).collect();
+        let mean = estimator.mean(values.mean().unwrap_or_default().to_f64(), Variation::measure(stages, &batches));
+        // Another run may have negative values, and so no other figure.
+        let mut figures = BTreeMap::from_iter((values.kind() == MetricKind::Trend).then_some((Figure::Mean, mean)));
+        if !self.observed.contains(&name) && values.min() >= Some(Fixed(0)) {
+            let (names, scale) =
                 if values.kind() == MetricKind::Time { (Figure::TIMES, 1.0) } else { (Figure::NUMBERS, 1e6) };
             let value_at = |rank: f64| {
                 values.percentile((rank.min(1.0) * 1e5).round() as u32).unwrap_or_default().0 as f64 / scale
             };
             let edges = find_edges(stages, &windows.iter().map(TrendWindow::bands).collect::<Vec<BandCounts>>());
-            figures.into_iter().zip(estimator.percentiles(values.count() as f64, &value_at, &edges)).collect()
-        };
+            figures.extend(names.into_iter().zip(estimator.percentiles(values.count() as f64, &value_at, &edges)));
+        }
         Subject {
             figures,
             is_higher_better: self.higher_is_better.contains(&name),

@@ -87,8 +87,8 @@ pub(crate) fn remarks(comparison: &Comparison) -> Vec<String> {
         .filter(|(_, names)| !names.is_empty())
         .map(|(label, names)| {
             let (first, rest) = names.split_at(names.len().min(NAMES_MAX));
-            let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-            format!("{label}: {}{more}", first.join(", "))
+            let more = if rest.is_empty() { "" } else { ", …" };
+            format!("{label} ({}): {}{more}", names.len(), first.join(", "))
         });
     names.chain(comparison.notes.iter().map(|note| format!("Note: {note}"))).collect()
 }

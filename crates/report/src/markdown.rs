@@ -125,16 +125,23 @@ fn escape(text: &str) -> String {
     let cut =
         text.char_indices().map(|(at, _)| at).find(|at| *at >= TEXT_BYTES_MAX).map(|end| format!("{}…", &text[..end]));
     let text = cut.as_deref().unwrap_or(text).replace(char::is_control, " ");
-    let words: Vec<_> = text.split_whitespace().enumerate().map(|(at, word)| (is_plain(word, at == 0), word)).collect();
+    let mut is_quoted = false;
+    let words = text.split_whitespace().enumerate().map(|(at, word)| {
+        is_quoted ^= word.matches('"').count() % 2 == 1;
+        (!is_quoted && is_plain(word, at == 0), word)
+    });
+    let words: Vec<_> = words.collect();
     let parts = words.chunk_by(|one, next| one.0 == next.0).map(|same| {
         let part = same.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(" ");
+        let core = Some(part.trim_end_matches(['.', ',', ';'])).filter(|core| !core.is_empty()).unwrap_or(&part);
+        let end = &part[core.len()..];
         // Some renderers take no long run of backticks, so it is the shortest that the text lacks.
         let is_unused = |length: &usize| part.split(|character| character != '`').all(|run| run.len() != *length);
         let fence = "`".repeat((1..=TEXT_BYTES_MAX).find(is_unused).unwrap_or(1));
         match (same[0].0, part.contains('`')) {
             (true, _) => part,
-            (false, false) => format!("`{part}`"),
-            (false, true) => format!("{fence} {part} {fence}"),
+            (false, false) => format!("`{core}`{end}"),
+            (false, true) => format!("{fence} {core} {fence}{end}"),
         }
     });
     parts.collect::<Vec<_>>().join(" ")
@@ -142,7 +149,7 @@ fn escape(text: &str) -> String {
 
 fn is_plain(word: &str, is_first: bool) -> bool {
     let core = word.trim_start_matches('(').trim_end_matches([')', '.', ',', ':', ';']);
-    let is_word = core.starts_with(char::is_alphabetic) && core.chars().all(|one| one.is_alphanumeric() || one == '\'');
+    let is_word = core.contains(char::is_alphabetic) && core.chars().all(|one| one.is_alphanumeric() || one == '\'');
     let number = core.trim_start_matches(['+', '-']).trim_end_matches("/s");
     let is_number = number.starts_with(|one: char| one.is_ascii_digit())
         && number.chars().all(|one| one.is_ascii_digit() || ".:".contains(one));

@@ -34,10 +34,13 @@ pub fn queries(view: &RunView) -> Vec<ObservedQuery> {
     let convert = |QueryView { name, query, every_s, results, .. }: &QueryView| {
         let step_s = results.width_s().max(*every_s);
         let series = results.series().map(|(labels, means)| {
-            let stretches = means.chunk_by(|one, next| next.0 - one.0 <= 2 * step_s).flat_map(|stretch| {
-                let gap = (unix_ms(stretch[0].0.saturating_sub(step_s)), None);
-                [gap].into_iter().chain(stretch.iter().map(|(second, mean)| (unix_ms(*second), Some(mean.to_f64()))))
-            });
+            let stretches =
+                means.chunk_by(|one, next| next.0 - one.0 <= step_s + results.width_s()).flat_map(|stretch| {
+                    let gap = (unix_ms(stretch[0].0.saturating_sub(step_s)), None);
+                    [gap]
+                        .into_iter()
+                        .chain(stretch.iter().map(|(second, mean)| (unix_ms(*second), Some(mean.to_f64()))))
+                });
             ObservedSeries { labels: Arc::clone(labels), points: stretches.skip(1).collect() }
         });
         ObservedQuery {

@@ -173,7 +173,7 @@ fn runs_and_the_cluster_are_looked_at_and_changed() {
     assert!(place.output(&["runs", "show"]).1.contains("Aggregated"));
     let (code, compared, _) = place.output(&["runs", "compare", &run, "latest"]);
     assert_eq!(code, Some(0), "{compared}");
-    assert!(compared.contains("Nothing is worse by more than 10 %"), "{compared}");
+    assert!(compared.contains("INCONCLUSIVE: the new run has not ended"), "{compared}");
     assert_eq!(place.output(&["runs", "show", "0000000000000001"]).0, Some(1));
     let export = ["runs", "export", "--summary-json", "e.json", "--html", "e.html", "--junit", "e.xml"];
     assert_eq!(place.output(&export).0, Some(0));

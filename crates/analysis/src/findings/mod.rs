@@ -136,8 +136,8 @@ pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates
         let subject = (figure.kind != SubjectKind::Aggregate).then(|| figure.endpoint.clone());
         let name = subject.as_deref().unwrap_or("all requests");
         let text = format!(
-            "The added time of {name} is in {phase}: {} more per request, and {} in all.",
-            format_us(us),
+            "The added time of {name} is in {phase}: {} of the {} that a request takes longer.",
+            format_us(us.min(all_us)),
             format_us(all_us)
         );
         (all_us >= DIFFERENCE_MIN_US && us > 0.6 * all_us).then_some(Finding {
