@@ -31,7 +31,7 @@ pub(crate) fn find_values(arguments: &[OsString], flag: &str) -> Vec<PathBuf> {
 
 /// Removes those that are reports: an invalid command line may name any file. A link or a mounted file is emptied.
 pub(crate) fn clear<'a>(files: impl IntoIterator<Item = &'a PathBuf>) {
-    // A run may replace its own baseline, but only with its result.
+    // Such a run is refused, which must not cost the baseline.
     let baselines = find_values(&std::env::args_os().collect::<Vec<_>>(), "--baseline");
     let is_baseline =
         |file: &Path| baselines.iter().any(|baseline| baseline.canonicalize().ok() == file.canonicalize().ok());

@@ -75,6 +75,13 @@ pub(super) fn check(
         .map_err(|message| Problem::new(effective.origin("config-users"), "config-users", message));
     let class_changes = or_noted(class_changes, &mut problems);
     let problem = |key, message| Problem::new(effective.origin(key), key, message);
+    let summary = flags.output.summary_json.as_ref().and_then(|file| file.canonicalize().ok());
+    if summary.is_some() && flags.analysis.baseline.iter().any(|file| file.canonicalize().ok() == summary) {
+        problems.push(problem(
+            "baseline",
+            "--summary-json names the same file, so a slow run would become the baseline".to_owned(),
+        ));
+    }
     let baseline = if role == Role::Worker { Ok(None) } else { flags.analysis.read_baseline() };
     let baseline_estimates = or_noted(baseline.map_err(|message| problem("baseline", message)), &mut problems);
     let observed_server =

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use libm::hypot;
 
 use crate::distributions::{critical_t, critical_z, square};
-use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind};
+use crate::estimates::{Estimate, Estimates, Figure, RunFacts, Subject, SubjectKind};
 use crate::variation::PRIOR_FREEDOM;
 
 const RUN_EFFECT_ENDPOINTS_MIN: usize = 5;
@@ -27,7 +27,10 @@ pub fn pool(mut runs: Vec<Estimates>) -> Estimates {
         (name.clone(), (figure.clone(), Some(mean(values)).filter(|mean| mean.is_finite())))
     });
     Estimates {
-        runs: runs.iter().flat_map(|run| run.runs.clone()).collect(),
+        runs: runs
+            .iter()
+            .filter_map(|run| Some(RunFacts { is_outlier: is_outlier(run, &runs, z), ..run.runs.first()?.clone() }))
+            .collect(),
         subjects: subjects
             .values()
             .map(|all| Subject { is_occasional: all.len() < runs.len(), ..pool_subject(all, z, run_effect) })
@@ -48,6 +51,18 @@ fn measure_run_effect(subjects: &[&Vec<&Subject>], runs: usize, z: f64) -> f64 {
     let level = |run: usize| median(medians.iter().map(|of_runs| of_runs[run] / mean(of_runs.iter().copied())));
     let levels: Vec<_> = (0..runs).map(|run| Estimate::from_margins(level(run), 0.0, 0.0)).collect();
     pool_figure(&levels, z, 0.0).above()
+}
+
+/// Whether the aggregate of a run is far worse than that of all others. It stays, since it may be what the machines do.
+fn is_outlier(run: &Estimates, all: &[Estimates], z: f64) -> bool {
+    [Figure::P50Us, Figure::P95Us, Figure::FailRatio].iter().any(|figure| {
+        let of = |run: &Estimates| run.subjects.first()?.figures.get(figure).copied();
+        let others: Vec<_> = all.iter().filter(|other| !std::ptr::eq(*other, run)).filter_map(of).collect();
+        let rest = (others.len() >= 2).then(|| pool_figure(&others, z, 0.0));
+        of(run)
+            .zip(rest)
+            .is_some_and(|(own, rest)| own.value - rest.value > hypot(own.below(), rest.above()).max(rest.value / 4.0))
+    })
 }
 
 fn pool_subject(all: &[&Subject], z: f64, run_effect: f64) -> Subject {

@@ -6,7 +6,8 @@ use akrida_model::stats::metrics::StreamMetric;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::estimates::{Estimate, Estimates, Figure, RunFacts, Subject, SubjectKind};
+use crate::caveats::{find_caveats, find_changed_streams, find_notes};
+use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
 use crate::intervals::Estimator;
@@ -91,7 +92,7 @@ impl Rules {
         self.tolerance_ppm as f64 / 1e6
     }
 
-    fn ignores(&self, subject: &Subject) -> bool {
+    pub(crate) fn ignores(&self, subject: &Subject) -> bool {
         self.ignored.iter().any(|name| subject.is_named(name))
     }
 
@@ -137,7 +138,17 @@ impl Comparison {
             comparison.notes = find_notes(base, new, rules);
             comparison.metrics = list_metrics(base, new);
             comparison.add_figures(base, new, rules, facts.elapsed_s);
+            comparison.caveats.extend(find_changed_streams(base, new, rules));
             comparison.conclude(facts.elapsed_s);
+            if let Some(stall) = facts
+                .stalls
+                .first()
+                .filter(|_| base.runs.iter().all(|run| run.stalls.is_empty()) && !comparison.regressed)
+            {
+                (comparison.result, comparison.regressed, comparison.run_time_needed_s) =
+                    (Outcome::Regressed, true, None);
+                comparison.message = format!("unlike in the baselines, {stall}");
+            }
             comparison.findings = findings::explain(&comparison, base, new);
         }
         comparison
@@ -163,8 +174,9 @@ impl Comparison {
                 let estimates =
                     borrow_margins(sides.map(|side| side?.figures.get(&figure).copied()), has_windows, figure);
                 let mut change = FigureChange::new(subject, figure, estimates);
+                let is_best_end = rules.prefers_higher(subject, figure) && matches!(figure, Figure::P95 | Figure::P99);
                 let now = estimates[1].or((figure == Figure::Rps).then_some(zero_rate));
-                if let Some((before, now)) = estimates[0].zip(now).filter(|_| is_judged) {
+                if let Some((before, now)) = estimates[0].zip(now).filter(|_| is_judged && !is_best_end) {
                     change.judge([before, now], count, rules.tolerance(), rules.prefers_higher(subject, figure));
                 }
                 self.figures.push(change);
@@ -183,11 +195,15 @@ impl Comparison {
             .filter(|open| *open > 0)
             .map(|open| format!("; {} inconclusive", figures(open)))
             .unwrap_or_default();
+        // What looks worst, or else what takes longest to decide.
+        let urgency = |one: &FigureChange| {
+            (one.is_suspect, if one.is_suspect { one.change.unwrap_or(0.0).abs() } else { one.time_factor })
+        };
         let undecided = self
             .figures
             .iter()
             .filter(|one| one.is_decisive)
-            .max_by(|one, other| one.time_factor.total_cmp(&other.time_factor));
+            .reduce(|first, next| if urgency(next) > urgency(first) { next } else { first });
         (self.result, self.message) =
             match (self.find_worst(), self.caveats.first(), undecided, count(Outcome::Improved)) {
                 (Some(worst), caveat, ..) => {
@@ -210,12 +226,16 @@ impl Comparison {
                         None if factor.is_finite() => {
                             format!("make all runs over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
                         }
-                        None => "longer runs will not help: raise the tolerance, or use steadier machines".to_owned(),
+                        None => {
+                            "the tolerance is below the variation between runs, so longer ones may not help".to_owned()
+                        }
                     };
-                    (
-                        Outcome::Inconclusive,
-                        format!("{} may be worse by more than {tolerance}; {advice}", figure.title()),
-                    )
+                    let doubt = if figure.is_suspect {
+                        format!("{}, which may be chance", figure.describe())
+                    } else {
+                        format!("{} may be worse by more than {tolerance}", figure.title())
+                    };
+                    (Outcome::Inconclusive, format!("{doubt}; {advice}"))
                 }
                 (.., 0) => (Outcome::Unchanged, format!("no regression of more than {tolerance} was found{open}")),
                 (.., improved) => {
@@ -284,60 +304,6 @@ fn borrow_margins(estimates: [Option<Estimate>; 2], has_windows: [bool; 2], figu
             ..Estimate::from_margins(own.value, own.below().max(margin), own.above().max(margin))
         })
     })
-}
-
-fn find_caveats(base: &[RunFacts], new: &RunFacts) -> Vec<String> {
-    let loads = base.iter().find_map(|run| {
-        let [before, now] = run.load.describe_difference(&new.load)?;
-        Some(format!("the planned loads differ: {before} in baseline {}, and {now} in the new run", run.id))
-    });
-    let named = [("the new run".to_owned(), new)]
-        .into_iter()
-        .chain(base.iter().map(|run| (format!("baseline {}", run.id), run)));
-    let of_runs = named.filter_map(|(name, run)| {
-        let caveats = [
-            (!run.is_finished, "has not ended"),
-            (run.validity == "INVALID", "is INVALID"),
-            (run.requests == 0, "has no requests"),
-            (run.requests == run.failures, "has only failed requests"),
-        ];
-        caveats.into_iter().find_map(|(applies, caveat)| applies.then(|| format!("{name} {caveat}")))
-    });
-    loads.into_iter().chain(of_runs).collect()
-}
-
-fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
-    let runs = || base.runs.iter().chain(&new.runs);
-    let mut notes = Vec::new();
-    let older: Vec<_> =
-        runs().filter(|run| !run.has_windows && run.is_finished && run.requests > 0).map(|run| &*run.id).collect();
-    if !older.is_empty() {
-        notes.push(format!(
-            "variation over time cannot be judged for runs from before 0.3.0, so intervals may be too narrow: {}",
-            older.join(", ")
-        ));
-    }
-    let degraded: Vec<_> = runs().filter(|run| run.validity == "DEGRADED").map(|run| &*run.id).collect();
-    if !degraded.is_empty() {
-        notes.push(format!("the generator may have affected the figures of DEGRADED runs: {}", degraded.join(", ")));
-    }
-    if base.runs.len() == 1 {
-        notes.push("one baseline cannot show how much runs differ from each other".to_owned());
-    }
-    let scenarios: BTreeSet<_> = runs().map(|run| &*run.scenario).collect();
-    if scenarios.len() > 1 {
-        notes.push(format!("the runs are of different scenarios: {}", Vec::from_iter(scenarios).join(", ")));
-    }
-    let is_unknown = |name: &&String| !base.subjects.iter().chain(&new.subjects).any(|subject| subject.is_named(name));
-    notes.extend(
-        rules
-            .ignored
-            .iter()
-            .chain(&rules.higher_is_better)
-            .filter(is_unknown)
-            .map(|name| format!("no run has a request, transaction or trend named {name}")),
-    );
-    notes
 }
 
 fn list_metrics(base: &Estimates, new: &Estimates) -> Vec<ListedMetric> {

@@ -40,6 +40,15 @@ pub struct RunFacts {
     pub is_finished: bool,
     /// Whether its intervals account for variation over time.
     pub has_windows: bool,
+    /// Requests that were overdue at its end; the failure ratios here include them.
+    #[serde(default)]
+    pub overdue: u64,
+    /// What had stopped answering.
+    #[serde(default)]
+    pub stalls: Vec<String>,
+    /// Whether it is clearly worse than the other baselines.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_outlier: bool,
 }
 
 /// What a subject is.

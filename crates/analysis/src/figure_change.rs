@@ -19,6 +19,10 @@ const RATIO_RESOLUTION: f64 = 0.01;
 /// A rise of failures that leaves the whole comparison open, however few the requests.
 const RATIO_SUSPECT: f64 = 0.1;
 
+/// The part of a margin that rules a regression out, at 90 to 99 %. Each figure must pass that, so it needs no correction
+/// for their number.
+const SINGLE_TEST: f64 = 0.5;
+
 /// The result for a figure or a whole comparison; only the latter can be no_baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -59,6 +63,9 @@ pub struct FigureChange {
     /// How many times as long the runs must be to decide it; infinite if that would not help.
     #[serde(skip)]
     pub(crate) time_factor: f64,
+    /// Whether it is worse beyond the tolerance, by chance or not.
+    #[serde(skip)]
+    pub(crate) is_suspect: bool,
 }
 
 impl Outcome {
@@ -100,6 +107,7 @@ impl FigureChange {
             interval: interval.map(finite),
             is_relative,
             time_factor: 1.0,
+            is_suspect: false,
         }
     }
 
@@ -118,8 +126,10 @@ impl FigureChange {
         let (rise, tolerated, [least, most]) =
             (new.value - base.value, tolerance * base.value.abs(), bound_difference(base, new, 1.0));
         let is_beyond = rise.abs() > tolerated && rise.abs() >= floor;
-        let is_ruled_out = bound_difference(base, new, 1.0 + tolerance.copysign(base.value))[1] <= 0.0
-            || most <= resolution
+        let [near_base, near_new] = [base, new]
+            .map(|one| Estimate::from_margins(one.value, one.below() * SINGLE_TEST, one.above() * SINGLE_TEST));
+        let is_ruled_out = bound_difference(near_base, near_new, 1.0 + tolerance.copysign(base.value))[1] <= 0.0
+            || rise + (most - rise) * SINGLE_TEST <= resolution
             || (self.figure == Figure::FailRatio && new.value == 0.0);
         // A smoke test has too few requests for an interval, and needs none for this.
         let is_broken =
@@ -133,18 +143,22 @@ impl FigureChange {
         let is_suspect = is_beyond && rise > 0.0;
         let is_key = match (self.kind, self.figure) {
             (SubjectKind::Aggregate, figure) => figure != Figure::P99Us || is_suspect,
-            (_, Figure::P50Us | Figure::P50 | Figure::Mean) => is_suspect,
+            (_, Figure::P50Us | Figure::P50 | Figure::Mean) => {
+                is_suspect && (rise > (rise - least) * SINGLE_TEST || rise > base.value.abs())
+            }
+            (_, Figure::P95Us | Figure::P95) => is_suspect && rise - new.below() > base.value.abs(),
             (_, Figure::FailRatio) => rise >= RATIO_SUSPECT,
             _ => false,
         };
         (self.result, self.regression) = (Some(result), result == Outcome::Regressed);
+        self.is_suspect = is_suspect;
         self.is_decisive = is_key && result == Outcome::Inconclusive;
 
         let allowed = tolerated.max(resolution);
         let (margin, room) = if is_suspect {
             (rise - least, rise)
         } else {
-            (most - rise, (allowed - rise).clamp(allowed / 2.0, allowed))
+            (most - rise, (allowed - rise).clamp(allowed / 2.0, allowed) / SINGLE_TEST)
         };
         self.time_factor = if margin.is_finite() {
             // Only the margin within runs shrinks, with the square root of their time.

@@ -6,6 +6,7 @@
 //! `docs/internals/comparisons.md` has the method. Functions come from `libm`, so all platforms get the same result.
 
 pub mod baseline;
+mod caveats;
 pub mod comparison;
 mod distributions;
 pub mod estimates;

@@ -44,6 +44,8 @@ pub struct MeasuredLine<'a> {
     pub requests: u64,
     /// Failed requests.
     pub failures: u64,
+    /// Unanswered requests that a timeout would have made failures.
+    pub overdue: u64,
     /// Their rate.
     pub per_s: f64,
     /// Their latencies.
@@ -177,9 +179,10 @@ impl MeasuredLine<'_> {
         let failures: Vec<_> =
             counts.iter().map(|one| Batch { sum: one.failures as f64, weight: one.requests as f64 }).collect();
         let failures = Variation::measure(&join_transitions(stages.to_vec()), &failures);
-        subject
-            .figures
-            .insert(Figure::FailRatio, estimator.ratio(self.failures as f64, self.requests as f64, failures));
+        subject.figures.insert(
+            Figure::FailRatio,
+            estimator.ratio((self.failures + self.overdue) as f64, (self.requests + self.overdue) as f64, failures),
+        );
 
         // A rate follows the load, so a transition says nothing about its noise; nor does a stage without this request.
         let has_requests =

@@ -137,7 +137,7 @@ impl Summary {
             failures: self.totals.failures,
             validity: self.validity.verdict.to_uppercase(),
             is_finished: self.run.status == "stopped",
-            has_windows: known.has_windows,
+            ..known
         };
         Estimates { runs: vec![facts], ..estimates }
     }

@@ -103,3 +103,17 @@ fn a_request_that_went_is_a_regression_until_a_baseline_lacks_it() {
     assert_eq!([&went, &came, &compare(&pool(vec![one.clone(), two]), &one)].map(is_flagged), [true, false, false]);
     assert_eq!([went.removed, came.added], [["GET /1"]; 2]);
 }
+
+#[test]
+fn a_bad_baseline_is_named() {
+    let runs: Vec<_> = (0..).zip([50.0, 51.0, 49.0, 120.0]).map(|(seed, ms)| run(seed, 1_000.0, |_| ms)).collect();
+    let notes = compare(&pool(runs.clone()), &runs[0]).notes;
+    assert!(notes.len() == 1 && notes[0].contains(&runs[3].runs[0].id), "{notes:?}");
+}
+
+#[test]
+fn a_target_that_newly_stops_answering_has_regressed() {
+    let [base, mut new] = [1, 2].map(|seed| run(seed, 8_000.0, |_| 50.0));
+    new.runs[0].stalls.push("no answer from GET /0".to_owned());
+    assert_eq!([compare(&base, &new).result, compare(&new, &new).result], [Regressed, Inconclusive]);
+}

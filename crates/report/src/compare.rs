@@ -72,7 +72,7 @@ pub(crate) fn cells(figure: &FigureChange) -> [String; TITLES.len()] {
     });
     let interval = match bounds {
         [Some(lower), Some(upper)] => format!("{lower} to {upper}"),
-        [Some(lower), None] => format!("from {lower}"),
+        [Some(lower), None] => format!("{lower} or more"),
         [None, Some(upper)] => format!("up to {upper}"),
         [None, None] => "-".to_owned(),
     };

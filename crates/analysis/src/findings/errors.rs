@@ -15,6 +15,7 @@ const DEVIANCE_MIN: f64 = 20.0;
 
 const FAILURES_MIN: u64 = 5;
 const RISE_MIN: f64 = 5.0;
+const ENDPOINT_RATIO_MIN: f64 = 0.1;
 const STEADY_RATIO_MIN: f64 = 0.01;
 
 pub(super) fn find(points: &[Point], total: &Measurements) -> Option<Finding> {
@@ -29,7 +30,23 @@ pub(super) fn find(points: &[Point], total: &Measurements) -> Option<Finding> {
             format!("Errors rose at {} from {} to {} of requests", clock(at_s), ratio(before), ratio(after))
         }
         None if all.fail_ratio() >= STEADY_RATIO_MIN => format!("{} of requests failed", ratio(all)),
-        None => return None,
+        None => {
+            let failing = total
+                .endpoints
+                .iter()
+                .filter(|(key, measured)| key.kind == EndpointKind::Request && measured.failures() >= FAILURES_MIN);
+            let (key, counts) = failing
+                .map(|(key, measured)| (key, Counts::of_endpoint(measured)))
+                .filter(|(_, counts)| counts.fail_ratio() >= ENDPOINT_RATIO_MIN)
+                .max_by_key(|(_, counts)| counts.failures)?;
+            let text = format!("{} of the requests of {key} failed.", ratio(counts));
+            return Some(Finding {
+                kind: FindingKind::Errors,
+                text,
+                evidence: Evidence::Failures,
+                subject: Some(key.to_string()),
+            });
+        }
     };
     let by_both = find_common(total, |key| {
         (format!("\"{:.120}\" on {}", key.text, key.endpoint), Some(key.endpoint.to_string()))

@@ -111,8 +111,9 @@ pub(super) fn find_drift(plan: &Plan, breakdown: &Breakdown) -> Option<Finding> 
         .collect();
     let (key, [first_us, last_us]) =
         drifting.iter().max_by(|(_, one), (_, other)| (one[1] - one[0]).total_cmp(&(other[1] - other[0])))?;
-    let others =
-        Some(drifting.len() - 1).filter(|others| *others > 0).map(|others| format!(", and that of {others} more"));
+    let others = Some(drifting.len() - 1)
+        .filter(|others| *others > 0)
+        .map(|others| format!("; {} endpoints drift in all", others + 1));
     let [from, to] = [spans[constant.start].from_us, spans[constant.end - 1].to_us].map(|us| clock(us / 1_000_000));
     let text = format!(
         "Latency drifts under constant load: from {from} to {to}, the median of {key} rose from {} to {}{}.",

@@ -71,6 +71,7 @@ fn estimate(id: u64, total: &Measurements, breakdown: &Breakdown) -> Estimates {
     let rows: Vec<_> = rows.map(|(key, row)| (key, row, row.latency())).collect();
     let lines = rows.iter().map(|(key, row, latency)| MeasuredLine {
         key: key.cloned(),
+        overdue: 0,
         requests: row.requests(),
         failures: row.failures(),
         per_s: row.requests() as f64 / elapsed_s,

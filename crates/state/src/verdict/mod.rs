@@ -3,7 +3,7 @@
 mod comparison;
 mod flaws;
 pub mod gaps;
-mod stalls;
+pub(crate) mod stalls;
 #[cfg(test)]
 mod tests;
 

@@ -127,3 +127,15 @@ impl Overdue {
         format!("{key} ({count} unanswered for up to {:.1} s, {answered} ended{hint})", *oldest_us as f64 / 1e6)
     }
 }
+
+/// The overdue requests by name.
+pub(crate) fn count_overdue(run: &Run) -> BTreeMap<&EndpointKey, u64> {
+    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
+    run.stats()
+        .total
+        .unanswered
+        .0
+        .iter()
+        .filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?.count)))
+        .collect()
+}

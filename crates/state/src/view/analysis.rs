@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{EndpointView, RunView, Status};
 use crate::baselines::BaselineMode;
 use crate::run::Run;
+use crate::verdict::stalls::count_overdue;
 
 /// What is derived from the final figures of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -57,6 +58,12 @@ impl Analysis {
             ..view.to_measured()
         };
         measured.facts.load = measured.facts.load.with_means(&spec.plan, stats.since_us..run.measured_until_us());
+        let overdue = count_overdue(run);
+        measured.facts.overdue = overdue.values().sum();
+        for line in &mut measured.lines {
+            line.overdue =
+                line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
+        }
         let estimates = measured.estimate();
         let comparison = spec.baseline.as_ref().filter(|baseline| baseline.mode != BaselineMode::Off).map(|baseline| {
             // They were checked when the run was submitted.
@@ -119,7 +126,8 @@ impl RunView {
                 failures: self.total.failures,
                 validity: self.validity.verdict.as_str().to_owned(),
                 is_finished: self.status == Status::Stopped,
-                has_windows: false,
+                stalls: self.defects.iter().flat_map(|defects| defects.stalls.clone()).collect(),
+                ..RunFacts::default()
             },
             plan: None,
             lines: [self.total.to_measured(None)].into_iter().chain(requests).chain(groups).collect(),
@@ -140,6 +148,7 @@ impl EndpointView {
             key,
             requests: self.requests,
             failures: self.failures,
+            overdue: 0,
             per_s: self.total_rps,
             latency: &self.latency,
             phases,
