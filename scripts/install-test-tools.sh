@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda a Kubernetes control plane
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint and a Kubernetes control plane
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -26,6 +26,8 @@ readonly CLIENT_LIBRARIES=(geventhttpclient==2.7.0 requests==2.34.2 urllib3==2.8
 readonly OLDER_GEVENTHTTPCLIENT_VERSION=2.6.2
 readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wsproto==1.3.2)
+readonly COMPARISON_TEST_PACKAGES=(cmarkgfm==2025.10.22 jsonschema==4.26.0 pyyaml==6.0.5)
+readonly ACTIONLINT_VERSION=1.7.12
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
@@ -61,9 +63,11 @@ readonly PACKAGES=(
 readonly FULL_PACKAGES=(
   adduser:adduser
   ip:iproute2
+  jq:jq
   keepalived:keepalived
   nft:nftables
   strace:strace
+  unzip:unzip
   valgrind:valgrind
   vde_switch:vde-switch
   wirefilter:vde-wirefilter
@@ -154,17 +158,18 @@ install_newman() {
   npm install --prefix "$prefix" --silent --ignore-scripts --no-audit --no-fund --save-exact "newman@$NEWMAN_VERSION"
 }
 
-# Debian has no package of Kubernetes' API server.
-install_control_plane() {
-  local prefix="$TOOLS/kubernetes" installer
-  if [[ "$(cat "$prefix/installed" 2>/dev/null)" == "${CONTROL_PLANE_PACKAGES[*]}" ]]; then return; fi
+# install_conda NAME PACKAGE...: programs that Debian lacks, from conda-forge, under target/tools.
+install_conda() {
+  local prefix="$TOOLS/$1" installer
+  shift
+  if [[ "$(cat "$prefix/installed" 2>/dev/null)" == "$*" ]]; then return; fi
   if ! installer="$(command -v micromamba || command -v mamba || command -v conda)"; then
-    echo "missing: micromamba, mamba or conda, for ${CONTROL_PLANE_PACKAGES[*]}; install one and start again"
+    echo "missing: micromamba, mamba or conda, for $*; install one and start again"
     return 1
   fi
   rm -rf "$prefix"
-  "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "${CONTROL_PLANE_PACKAGES[@]}"
-  echo "${CONTROL_PLANE_PACKAGES[*]}" >"$prefix/installed"
+  "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@"
+  echo "$*" >"$prefix/installed"
 }
 
 check_toolchain() {
@@ -193,6 +198,7 @@ install_packages
 install_python locust "locust==$LOCUST_VERSION" "${CLIENT_LIBRARIES[@]}"
 install_oldest_locust
 install_python verdicts "${VERDICT_TEST_PACKAGES[@]}"
+install_python comparisons "${VERDICT_TEST_PACKAGES[@]}" "${COMPARISON_TEST_PACKAGES[@]}"
 install_python locust-plugins "locust==$LOCUST_VERSION" "locust-plugins==$LOCUST_PLUGINS_VERSION" "${CLIENT_LIBRARIES[@]}"
 install_deployment_tools
 install_python lint "ruff==$RUFF_VERSION" "mypy==$MYPY_VERSION"
@@ -208,5 +214,6 @@ if "$is_full"; then
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
-  install_control_plane
+  install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"
+  install_conda actionlint "actionlint==$ACTIONLINT_VERSION"
 fi

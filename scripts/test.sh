@@ -148,6 +148,7 @@ default_steps() {
   tests differential env AKRIDA=target/ci/akrida target/tools/locust/bin/pytest tests/differential "${pytest_options[@]}"
   tests verdicts env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/verdicts "${pytest_options[@]}"
   tests unattended env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/unattended "${pytest_options[@]}"
+  tests comparisons env AKRIDA=target/ci/akrida target/tools/comparisons/bin/pytest tests/comparisons "${pytest_options[@]}"
 }
 
 full_steps() {
