@@ -47,10 +47,10 @@ def test_a_strict_run_passes_on_the_first_day(target, tmp_path):
 
 
 @extended
-def test_a_run_may_replace_its_own_baseline(recorded, target, tmp_path):
+def test_a_run_does_not_replace_its_own_baseline(recorded, tmp_path):
     shutil.copy(recorded("base"), tmp_path / "summary.json")
-    target.routes["pay"] = SLOW
-    assert outcome(run(tmp_path, target, scenario(), "--baseline", "summary.json")) == (1, "regressed")
+    assert "same file" in refusal("--baseline", "summary.json", "--summary-json", "./summary.json", cwd=tmp_path)
+    assert (tmp_path / "summary.json").read_bytes() == recorded("base").read_bytes()
 
 
 @extended

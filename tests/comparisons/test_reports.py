@@ -69,5 +69,6 @@ def test_markdown_of_1000_long_names_fits_a_comment(target, tmp_path):
     assert len(run(tmp_path, target, names("new"), "--baseline", "base")["endpoints"]) == 1000
     comparison = compare("base", "summary.json", *FILES, cwd=tmp_path, code=1)
     assert len(comparison["added"]) == len(comparison["removed"]) == 1000
-    for name in ("base/report.md", "report.md", "compared.md"):
+    assert "Added (1000)" in rendered(tmp_path / "compared.md").text
+    for name in ("base/report.md", "report.md"):
         assert re.search(r"\d+ more", rendered(tmp_path / name).text)

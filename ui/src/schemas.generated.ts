@@ -1011,6 +1011,9 @@ export type RunSummary = {
       "validity": string;
       "is_finished": boolean;
       "has_windows": boolean;
+      "overdue": number;
+      "stalls": Array<string>;
+      "is_outlier"?: boolean;
     }>;
     "subjects": Array<{
       "kind": "aggregate" | "request" | "group" | "metric";

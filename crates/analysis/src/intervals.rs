@@ -19,6 +19,9 @@ const PERIODS_MIN: f64 = 8.0;
 /// By as many of its standard errors, the variance of batches may exceed that of independent samples by chance.
 const DISPERSION_ERRORS: f64 = 3.0;
 
+/// The same for all endpoints together, which is one test and not hundreds.
+const RUN_DISPERSION_ERRORS: f64 = 2.0;
+
 /// The upper margin of a wandering baseline covers both runs, since the lower one of the new run is limited.
 const SHIFT_FACTOR: f64 = std::f64::consts::SQRT_2;
 
@@ -78,7 +81,7 @@ impl Estimator {
         Self {
             z: critical_z(figures),
             typical_shift: 0.0,
-            is_unsteady: excess > (DISPERSION_ERRORS * (2.0 * freedom).sqrt()).max(0.1 * freedom),
+            is_unsteady: excess > (RUN_DISPERSION_ERRORS * (2.0 * freedom).sqrt()).max(0.1 * freedom),
         }
     }
 
