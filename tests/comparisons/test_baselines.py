@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from clusters import GRACEFUL, wait_for
-from outputs import assert_exported, compare, figures, finding
+from outputs import assert_exported, compare, figures, finding, refusal
 from shops import HEALTHY, LOCUSTFILE, SLOW, TOLERANT, arrivals, run, scenario, single
 
 extended = pytest.mark.extended

@@ -1,10 +1,12 @@
 """What `akrida compare` makes of runs that differ in one known way."""
 
+import itertools
 import json
 
 import pytest
+from broken_target import hang
 from outputs import akrida, compare, figures, finding
-from shops import SLOW, TOLERANT, arrivals, run, single
+from shops import HEALTHY, SLOW, TOLERANT, arrivals, run, single
 
 extended = pytest.mark.extended
 
@@ -114,3 +116,29 @@ def test_a_caveat_comes_first_and_is_inconclusive(recorded, variant, word):
 def test_a_short_run_is_told_how_long_to_be(recorded):
     comparison = compare(recorded("base"), recorded("short"), *TOLERANT, "--strict", code=3)
     assert comparison["run_time_needed_s"] > 1
+
+
+@extended
+def test_requests_that_hang_count_as_failures(target, tmp_path):
+    text = single(load=arrivals(100, 6))
+    run(tmp_path / "base", target, text)
+    turns = itertools.cycle([HEALTHY] * 15 + [hang])
+    target.routes["pay"] = lambda reply: next(turns)(reply)
+    assert run(tmp_path, target, text)["totals"]["failures"] == 0
+    comparison = compare("base", "summary.json", *TOLERANT, cwd=tmp_path, code=1)
+    assert ("GET /pay", "fail_ratio") in figures(comparison, "regressed")
+
+
+@extended
+def test_streams_that_end_early_are_no_improvement(target, tmp_path):
+    def one_event(reply):
+        reply.begin()
+        reply.write(b"data: word\n\n")
+        reply.end()
+
+    text = single({"get": "/chat", "stream": "sse"})
+    run(tmp_path / "base", target, text)
+    target.routes["chat"] = one_event
+    run(tmp_path, target, text)
+    comparison = compare("base", "summary.json", *TOLERANT, "--strict", cwd=tmp_path, code=3)
+    assert any("instead of 3" in caveat for caveat in comparison["caveats"])
