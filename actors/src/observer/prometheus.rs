@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_http::destination::Destination;
+use akrida_model::limits::METRIC_VALUE_MAX;
 use akrida_model::observe::{SERIES_MAX, ServerAccess};
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::observed::TEXT_CHARS_MAX;
@@ -83,9 +84,16 @@ fn parse(status: u16, body: &[u8]) -> Result<Vector, QueryError> {
     };
     let values = series.into_iter().filter(|(_, sample)| sample[1] != "NaN").map(|(labels, sample)| {
         let text = sample[1].as_str().unwrap_or_default();
+        // Dropped, these would let a threshold pass.
+        let max = Fixed::whole(METRIC_VALUE_MAX);
+        let value = match text {
+            "+Inf" => Ok(max),
+            "-Inf" => Ok(Fixed(-max.0)),
+            _ => text.parse(),
+        };
         Ok((
             labels,
-            text.parse()
+            value
                 .and_then(Fixed::within_range)
                 .map_err(|reason| QueryError::Unavailable(format!("its value {text:?} {reason}")))?,
         ))
@@ -106,4 +114,18 @@ fn format_labels(metric: &Value) -> Arc<str> {
     let pairs: Vec<_> = labels.iter().map(|(label, value)| format!("{label}={:?}", format!("{value:.80}"))).collect();
     let text = if pairs.is_empty() { name.to_owned() } else { format!("{name}{{{}}}", pairs.join(", ")) };
     format!("{text:.TEXT_CHARS_MAX$}").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn infinity_is_the_largest_value_and_nan_is_none() {
+        let scalar = |value| {
+            parse(200, format!(r#"{{"data": {{"resultType": "scalar", "result": [1, "{value}"]}}}}"#).as_bytes())
+        };
+        assert_eq!(scalar("+Inf"), Ok(vec![("".into(), Fixed::whole(METRIC_VALUE_MAX))]));
+        assert_eq!(scalar("NaN"), Err(QueryError::Unavailable("its result is empty".to_owned())));
+    }
 }

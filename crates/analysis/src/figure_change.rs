@@ -141,11 +141,10 @@ impl FigureChange {
             _ => Outcome::Inconclusive,
         };
         let is_suspect = is_beyond && rise > 0.0;
+        let is_probable = is_suspect && (rise > (rise - least) * SINGLE_TEST || rise > base.value.abs());
         let is_key = match (self.kind, self.figure) {
-            (SubjectKind::Aggregate, figure) => figure != Figure::P99Us || is_suspect,
-            (_, Figure::P50Us | Figure::P50 | Figure::Mean) => {
-                is_suspect && (rise > (rise - least) * SINGLE_TEST || rise > base.value.abs())
-            }
+            (SubjectKind::Aggregate, figure) => figure != Figure::P99Us || is_probable,
+            (_, Figure::P50Us | Figure::P50 | Figure::Mean) => is_probable,
             (_, Figure::P95Us | Figure::P95) => is_suspect && rise - new.below() > base.value.abs(),
             (_, Figure::FailRatio) => rise >= RATIO_SUSPECT,
             _ => false,
