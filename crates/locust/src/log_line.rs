@@ -5,7 +5,7 @@ use tracing::Level;
 use crate::limits::LINE_BYTES_MAX;
 
 /// The target of lines that name no level, such as those of `print`. They are shown whatever else is logged, as in Locust.
-const PRINTED: &str = "crate::printed";
+const PRINTED: &str = "akrida_locust::printed";
 
 /// What stands between the parts of a traceback whose exception has another one as its cause.
 const BETWEEN_TRACEBACKS: [&str; 2] =
