@@ -124,7 +124,7 @@ def test_requests_that_hang_count_as_failures(target, tmp_path):
     run(tmp_path / "base", target, text)
     turns = itertools.cycle([HEALTHY] * 15 + [hang])
     target.routes["pay"] = lambda reply: next(turns)(reply)
-    assert run(tmp_path, target, text)["totals"]["failures"] == 0
+    assert run(tmp_path, target, text, "--stop-timeout", "2s")["totals"]["failures"] == 0
     comparison = compare("base", "summary.json", *TOLERANT, cwd=tmp_path, code=1)
     assert ("GET /pay", "fail_ratio") in figures(comparison, "regressed")
 
