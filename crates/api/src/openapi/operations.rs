@@ -1,6 +1,7 @@
 //! The operations of the OpenAPI document: each path with its methods.
 
 use utoipa::openapi::Ref;
+use utoipa::openapi::schema::ArrayBuilder;
 
 use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
@@ -58,7 +59,7 @@ fn runs(api: &mut Writer) {
         .fails(&[400])
         .gives_as(200, JSON, anything());
     api.get("getRunObserved", paths::RUN_OBSERVED, "The series of the queries that observe the target of a run.")
-        .gives_as(200, JSON, anything());
+        .gives_as(200, JSON, ArrayBuilder::new().items(Ref::from_schema_name("ObservedQuery")).build());
     api.get("getRunSamples", paths::RUN_SAMPLES, "Samples of the failed and the slowest requests of a run.")
         .asked::<String>("method", "Only those of this method.")
         .asked::<String>("name", "Only those of this name.")
