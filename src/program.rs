@@ -95,7 +95,7 @@ pub(crate) fn refused(error: &CliError, arguments: &[OsString]) -> ExitCode {
         let printed = print_all(error.text()).map(|()| Exit::Passed);
         return concluded(printed);
     }
-    stale_reports::clear(stale_reports::find_in(arguments).iter().chain(&error.reports));
+    stale_reports::clear(&stale_reports::find_in(&[&error.arguments, arguments].concat()));
     print_to_stderr(error.text());
     error.exit().into()
 }

@@ -16,7 +16,9 @@ const HEAD_BYTES: u64 = 128;
 
 /// The files that arguments name, even if others of them are invalid.
 pub(crate) fn find_in(arguments: &[OsString]) -> Vec<PathBuf> {
-    FLAGS.iter().flat_map(|flag| find_values(arguments, flag)).collect()
+    // In `compare --markdown a.json`, the name of the report was forgotten, and the file is an input.
+    let find = |(flag, mark)| find_values(arguments, flag).into_iter().filter(move |file| has_mark(file, &[mark]));
+    FLAGS.into_iter().zip(MARKS).flat_map(find).filter(|file| !is_baseline(file, arguments)).collect()
 }
 
 /// The values of one flag, likewise.
@@ -31,11 +33,9 @@ pub(crate) fn find_values(arguments: &[OsString], flag: &str) -> Vec<PathBuf> {
 
 /// Removes those that are reports: an invalid command line may name any file. A link or a mounted file is emptied.
 pub(crate) fn clear<'a>(files: impl IntoIterator<Item = &'a PathBuf>) {
-    // Such a run is refused, which must not cost the baseline.
-    let baselines = find_values(&std::env::args_os().collect::<Vec<_>>(), "--baseline");
-    let is_baseline =
-        |file: &Path| baselines.iter().any(|baseline| baseline.canonicalize().ok() == file.canonicalize().ok());
-    for file in files.into_iter().filter(|file| is_report(file) && !is_baseline(file)) {
+    // With a locustfile, this comes before the options are checked.
+    let typed: Vec<_> = std::env::args_os().collect();
+    for file in files.into_iter().filter(|file| has_mark(file, &MARKS) && !is_baseline(file, &typed)) {
         if (file.is_symlink() || fs::remove_file(file).is_err())
             && let Err(error) = File::options().write(true).truncate(true).open(file)
         {
@@ -47,9 +47,14 @@ pub(crate) fn clear<'a>(files: impl IntoIterator<Item = &'a PathBuf>) {
     }
 }
 
-fn is_report(file: &Path) -> bool {
+fn has_mark(file: &Path, marks: &[&str]) -> bool {
     let mut head = Vec::new();
     file.is_file()
         && File::open(file).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head)).is_ok()
-        && MARKS.iter().any(|mark| String::from_utf8_lossy(&head).contains(mark))
+        && marks.iter().any(|mark| String::from_utf8_lossy(&head).contains(mark))
+}
+
+/// A run that would replace its baseline is refused, which must not cost that file.
+fn is_baseline(file: &Path, arguments: &[OsString]) -> bool {
+    find_values(arguments, "--baseline").iter().any(|baseline| baseline.canonicalize().ok() == file.canonicalize().ok())
 }

@@ -2,7 +2,6 @@
 
 use std::ffi::OsString;
 use std::fmt;
-use std::path::PathBuf;
 
 use akrida_cluster::exit::Exit;
 use akrida_kind::option_problem::Problem;
@@ -12,8 +11,8 @@ use akrida_kind::option_problem::Problem;
 pub struct CliError {
     exit: Exit,
     text: String,
-    /// The verdict files that the rejected options name.
-    pub(crate) reports: Vec<PathBuf>,
+    /// The rejected options, with those of files and variables.
+    pub(crate) arguments: Vec<OsString>,
 }
 
 impl CliError {
@@ -30,17 +29,17 @@ impl CliError {
             }
         };
         text.push_str("\nFor more, try 'akrida --help'.\n");
-        Self { exit: Exit::Usage, text, reports: Vec::new() }
+        Self { exit: Exit::Usage, text, arguments: Vec::new() }
     }
 
     /// Text that was asked for.
     pub(crate) fn of_answer(text: String) -> Self {
-        Self { exit: Exit::Passed, text, reports: Vec::new() }
+        Self { exit: Exit::Passed, text, arguments: Vec::new() }
     }
 
     /// The same for options that came to these arguments.
-    pub(super) fn with_reports_in(self, arguments: &[OsString]) -> Self {
-        Self { reports: crate::stale_reports::find_in(arguments), ..self }
+    pub(super) fn with_arguments(self, arguments: &[OsString]) -> Self {
+        Self { arguments: arguments.to_vec(), ..self }
     }
 
     /// The problems in one line.
@@ -65,7 +64,7 @@ impl CliError {
 impl From<clap::Error> for CliError {
     fn from(error: clap::Error) -> Self {
         let exit = if error.use_stderr() { Exit::Usage } else { Exit::Passed };
-        Self { exit, text: error.render().to_string(), reports: Vec::new() }
+        Self { exit, text: error.render().to_string(), arguments: Vec::new() }
     }
 }
 

@@ -309,7 +309,7 @@ fn parse_layers(
     let all_options_are_usable = value_problems.iter().all(|problem| flags::removed::refusal(&problem.key).is_none());
     problems.extend(value_problems);
     let effective = Effective::from_settings(settings);
-    let reject = |problems: &[Problem]| CliError::of_problems(problems).with_reports_in(&effective.arguments());
+    let reject = |problems: &[Problem]| CliError::of_problems(problems).with_arguments(&effective.arguments());
     let flags = match typed(effective.arguments(), command) {
         Ok(flags) => flags,
         Err(error) => {

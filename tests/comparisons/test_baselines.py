@@ -50,6 +50,8 @@ def test_a_strict_run_passes_on_the_first_day(target, tmp_path):
 def test_a_run_does_not_replace_its_own_baseline(recorded, tmp_path):
     shutil.copy(recorded("base"), tmp_path / "summary.json")
     assert "same file" in refusal("--baseline", "summary.json", "--summary-json", "./summary.json", cwd=tmp_path)
+    (tmp_path / "options.conf").write_text("baseline = summary.json\n")
+    assert "same file" in refusal("--config", "options.conf", "--summary-json", "summary.json", cwd=tmp_path)
     assert (tmp_path / "summary.json").read_bytes() == recorded("base").read_bytes()
 
 
@@ -157,3 +159,9 @@ def test_a_scheduled_run_fails_on_a_regression(cluster, pinned):
     summary = cluster.api(f"runs/{event['run']['id']}")
     assert outcome(summary) == (1, "regressed") and summary["comparison"]["tolerance"] == 0.5
     assert event["verdict"] == summary["verdict"]
+
+
+def test_a_forgotten_report_name_does_not_cost_the_summary(recorded, tmp_path):
+    shutil.copy(recorded("base"), tmp_path / "a.json")
+    assert "PATH" in refusal("compare", "--markdown", "a.json", cwd=tmp_path)
+    assert (tmp_path / "a.json").exists()
