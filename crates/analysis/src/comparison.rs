@@ -139,16 +139,8 @@ impl Comparison {
             comparison.metrics = list_metrics(base, new);
             comparison.add_figures(base, new, rules, facts.elapsed_s);
             comparison.caveats.extend(find_changed_streams(base, new, rules));
-            comparison.conclude(facts.elapsed_s);
-            if let Some(stall) = facts
-                .stalls
-                .first()
-                .filter(|_| base.runs.iter().all(|run| run.stalls.is_empty()) && !comparison.regressed)
-            {
-                (comparison.result, comparison.regressed, comparison.run_time_needed_s) =
-                    (Outcome::Regressed, true, None);
-                comparison.message = format!("unlike in the baselines, {stall}");
-            }
+            let new_stall = facts.stalls.first().filter(|_| base.runs.iter().all(|run| run.stalls.is_empty()));
+            comparison.conclude(facts.elapsed_s, new_stall.map(String::as_str));
             comparison.findings = findings::explain(&comparison, base, new);
         }
         comparison
@@ -187,7 +179,7 @@ impl Comparison {
         }
     }
 
-    fn conclude(&mut self, elapsed_s: f64) {
+    fn conclude(&mut self, elapsed_s: f64, new_stall: Option<&str>) {
         let tolerance = format!("{} %", (self.tolerance * 1e6).round() / 1e4);
         let count = |result| self.figures.iter().filter(|one| one.result == Some(result)).count();
         let figures = |count| if count == 1 { "1 figure is".to_owned() } else { format!("{count} figures are") };
@@ -204,44 +196,37 @@ impl Comparison {
             .iter()
             .filter(|one| one.is_decisive)
             .reduce(|first, next| if urgency(next) > urgency(first) { next } else { first });
-        (self.result, self.message) =
-            match (self.find_worst(), self.caveats.first(), undecided, count(Outcome::Improved)) {
-                (Some(worst), caveat, ..) => {
-                    let caveat = caveat.map(|caveat| format!("{caveat}; ")).unwrap_or_default();
-                    (
-                        Outcome::Regressed,
-                        format!(
-                            "{caveat}{} worse by more than {tolerance}: {}",
-                            figures(count(Outcome::Regressed)),
-                            worst.describe()
-                        ),
-                    )
-                }
-                (_, Some(caveat), ..) => (Outcome::Inconclusive, caveat.clone()),
-                (_, _, Some(figure), _) => {
-                    let factor = figure.time_factor.ceil().max(2.0);
-                    self.run_time_needed_s = (factor <= TIME_FACTOR_MAX).then(|| (factor * elapsed_s).round());
-                    let advice = match self.run_time_needed_s {
-                        Some(seconds) => format!("make all runs longer, about {factor} times ({seconds} s)"),
-                        None if factor.is_finite() => {
-                            format!("make all runs over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
-                        }
-                        None => {
-                            "the tolerance is below the variation between runs, so longer ones may not help".to_owned()
-                        }
-                    };
-                    let doubt = if figure.is_suspect {
-                        format!("{}, which may be chance", figure.describe())
-                    } else {
-                        format!("{} may be worse by more than {tolerance}", figure.title())
-                    };
-                    (Outcome::Inconclusive, format!("{doubt}; {advice}"))
-                }
-                (.., 0) => (Outcome::Unchanged, format!("no regression of more than {tolerance} was found{open}")),
-                (.., improved) => {
-                    (Outcome::Improved, format!("{} better by more than {tolerance}{open}", figures(improved)))
-                }
-            };
+        let worse = |worst: &FigureChange| {
+            format!("{} worse by more than {tolerance}: {}", figures(count(Outcome::Regressed)), worst.describe())
+        };
+        let regression =
+            self.find_worst().map(worse).or_else(|| Some(format!("unlike in the baselines, {}", new_stall?)));
+        (self.result, self.message) = match (regression, self.caveats.first(), undecided, count(Outcome::Improved)) {
+            (Some(regression), Some(caveat), ..) => (Outcome::Regressed, format!("{caveat}; {regression}")),
+            (Some(regression), None, ..) => (Outcome::Regressed, regression),
+            (_, Some(caveat), ..) => (Outcome::Inconclusive, caveat.clone()),
+            (_, _, Some(figure), _) => {
+                let factor = figure.time_factor.ceil().max(2.0);
+                self.run_time_needed_s = (factor <= TIME_FACTOR_MAX).then(|| (factor * elapsed_s).round());
+                let advice = match self.run_time_needed_s {
+                    Some(seconds) => format!("make all runs longer, about {factor} times ({seconds} s)"),
+                    None if factor.is_finite() => {
+                        format!("make all runs over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
+                    }
+                    None => "the tolerance is below the variation between runs, so longer ones may not help".to_owned(),
+                };
+                let doubt = if figure.is_suspect {
+                    format!("{}, which may be chance", figure.describe())
+                } else {
+                    format!("{} may be worse by more than {tolerance}", figure.title())
+                };
+                (Outcome::Inconclusive, format!("{doubt}; {advice}"))
+            }
+            (.., 0) => (Outcome::Unchanged, format!("no regression of more than {tolerance} was found{open}")),
+            (.., improved) => {
+                (Outcome::Improved, format!("{} better by more than {tolerance}{open}", figures(improved)))
+            }
+        };
         self.regressed = self.result == Outcome::Regressed;
     }
 

@@ -116,4 +116,6 @@ fn a_target_that_newly_stops_answering_has_regressed() {
     let [base, mut new] = [1, 2].map(|seed| run(seed, 8_000.0, |_| 50.0));
     new.runs[0].stalls.push("no answer from GET /0".to_owned());
     assert_eq!([compare(&base, &new).result, compare(&new, &new).result], [Regressed, Inconclusive]);
+    new.runs[0].validity = "INVALID".to_owned();
+    assert!(compare(&base, &new).message.starts_with("the new run is INVALID; unlike"));
 }

@@ -122,8 +122,9 @@ fn section(head: &str, lines: impl Iterator<Item = String>) -> String {
 
 /// Words that could be markup become code. Backslashes would not do: forges find mentions and links in the rendered text.
 fn escape(text: &str) -> String {
-    let cut =
-        text.char_indices().map(|(at, _)| at).find(|at| *at >= TEXT_BYTES_MAX).map(|end| format!("{}…", &text[..end]));
+    let cut = Some(text.ceil_char_boundary(TEXT_BYTES_MAX))
+        .filter(|end| *end < text.len())
+        .map(|end| format!("{}…", &text[..end]));
     let text = cut.as_deref().unwrap_or(text).replace(char::is_control, " ");
     let mut is_quoted = false;
     let words = text.split_whitespace().enumerate().map(|(at, word)| {

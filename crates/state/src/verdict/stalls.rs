@@ -37,9 +37,7 @@ struct Overdue {
 /// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
 pub(super) fn find(run: &Run) -> Defects {
     let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
-    let rows = run.stats().total.unanswered.0.iter();
-    let overdue: BTreeMap<_, _> =
-        rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?))).collect();
+    let overdue = find_all_overdue(run, measured_us);
     let last_answers_us = find_last_answers_us(run, &overdue);
     let (stalled, others): (Vec<_>, Vec<_>) =
         overdue.iter().partition(|(key, overdue)| overdue.is_stall(last_answers_us.get(**key).copied(), measured_us));
@@ -131,11 +129,10 @@ impl Overdue {
 /// The overdue requests by name.
 pub(crate) fn count_overdue(run: &Run) -> BTreeMap<&EndpointKey, u64> {
     let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
-    run.stats()
-        .total
-        .unanswered
-        .0
-        .iter()
-        .filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?.count)))
-        .collect()
+    find_all_overdue(run, measured_us).into_iter().map(|(key, overdue)| (key, overdue.count)).collect()
+}
+
+fn find_all_overdue(run: &Run, measured_us: u64) -> BTreeMap<&EndpointKey, Overdue> {
+    let rows = run.stats().total.unanswered.0.iter();
+    rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?))).collect()
 }
