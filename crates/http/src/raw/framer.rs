@@ -74,7 +74,7 @@ impl Framer {
                     let is_worth_parsing =
                         rest.len() <= added || memchr(b'\n', &piece[piece.len() - added..]).is_some();
                     match is_worth_parsing.then(|| head::parse(rest, self.answers_head)) {
-                        Some(Ok(Some(head))) => self.take_head(head),
+                        Some(Ok(Some(head))) if head.bytes < HEAD_BYTES_MAX => self.take_head(head),
                         None | Some(Ok(None)) if rest.len() < HEAD_BYTES_MAX => return Progress::Partial,
                         _ => self.state = State::Unknown,
                     }
@@ -300,6 +300,15 @@ mod tests {
             read_bytes in 1_usize..80,
         ) {
             prop_assert!(follow(text.as_bytes(), read_bytes).1.is_none_or(|body| body.len() < text.len()));
+        }
+    }
+
+    #[test]
+    fn a_head_past_the_limit_is_unknown_however_it_is_split() {
+        let response =
+            format!("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nX: {}\r\n\r\n", "a".repeat(HEAD_BYTES_MAX + 5_000));
+        for read_bytes in [1_000, response.len()] {
+            assert_eq!(follow(response.as_bytes(), read_bytes).0, Progress::Unknown);
         }
     }
 }
