@@ -5,6 +5,8 @@ use std::time::Duration;
 use akrida_http::observe::{Event, Sent};
 use akrida_kind::debug::{DebugEvent, Exchange, Outcome, Times};
 use akrida_model::http::headers::Headers;
+use akrida_samples::exchange::parse_head;
+use akrida_samples::mask::find_in_message;
 use akrida_scenario::response::ResponseView;
 use bytes::Bytes;
 
@@ -59,4 +61,19 @@ impl Headers for HeaderList {
     fn set_cookie(&self, _: &str) -> Option<String> {
         None
     }
+}
+
+/// The credentials in an exchange.
+pub(super) fn find_secrets(event: &DebugEvent) -> Vec<String> {
+    let DebugEvent::Exchange(exchange) = event else { return Vec::new() };
+    let request = &exchange.request;
+    let mut found = find_in_message(&[], request.url.as_bytes());
+    found.extend(find_in_message(
+        &parse_head(request.head.as_bytes()),
+        request.body.as_ref().map_or(&[], |body| &body.start),
+    ));
+    if let Outcome::Response { headers, body, .. } = &exchange.outcome {
+        found.extend(find_in_message(headers, body.as_ref().map_or(&[], |body| &body.start)));
+    }
+    found
 }

@@ -13,6 +13,9 @@ use std::sync::Arc;
 
 use akrida_http::observe::{Event, Observer};
 use akrida_kind::debug::DebugEvent;
+use akrida_samples::mask::Masker;
+use akrida_scenario::secrets::SecretRules;
+use akrida_users::lifecycle::watched::find_secrets;
 use akrida_users::shared::setup_values::SetupValues;
 use text::Shown;
 
@@ -30,6 +33,9 @@ pub struct DebugPrinter {
     setup_values: Arc<SetupValues>,
     /// The output of a hook that runs: a response shows a value before a step extracts it.
     withheld: RefCell<Option<String>>,
+    masker: RefCell<Masker>,
+    /// If secrets are extracted: responses whose extractions are not known yet.
+    pending: RefCell<Option<String>>,
 }
 
 impl DebugPrinter {
@@ -38,7 +44,11 @@ impl DebugPrinter {
     pub fn new(shows_secrets: bool, body_bytes: Option<u64>) -> Self {
         let usual = Shown::default();
         let body_bytes = body_bytes.map_or(usual.body_bytes, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
-        Self { shown: Shown { secrets: shows_secrets, body_bytes }, ..Self::default() }
+        Self {
+            shown: Shown { secrets: shows_secrets, body_bytes },
+            masker: Masker::from_environment([]).into(),
+            ..Self::default()
+        }
     }
 
     /// Failed samples, errors of the scenario and limits of this machine so far.
@@ -50,6 +60,12 @@ impl DebugPrinter {
     /// The values that it masks.
     pub(crate) fn setup_values(&self) -> Arc<SetupValues> {
         Arc::clone(&self.setup_values)
+    }
+
+    /// Masks the secrets of a scenario.
+    pub(crate) fn apply(&self, rules: &SecretRules) {
+        rules.values.iter().for_each(|value| self.masker.borrow_mut().add(value));
+        self.pending.replace((rules.has_extracted && !self.shown.secrets).then(String::new));
     }
 
     /// Prints nothing until [`Self::release`], when the values of a hook are known.
@@ -70,7 +86,7 @@ impl DebugPrinter {
                 withheld.push_str(if withheld.len() < WITHHELD_BYTES_MAX { text } else { "" });
                 "".into()
             }
-            None => self.setup_values.mask(text),
+            None => self.masker.borrow().mask_values(&self.setup_values.mask(text)),
         };
         self.write(shown.as_bytes(), failed);
     }
@@ -78,7 +94,11 @@ impl DebugPrinter {
     /// Writes what the user of a locustfile has done.
     pub(crate) fn show(&self, event: DebugEvent) {
         let failed = matches!(event, DebugEvent::Sample { failure: Some(_), .. } | DebugEvent::Exception(_));
-        self.write(&locust::output(event, self.shown), failed);
+        self.masker.borrow_mut().learn(&locust::find_secrets(&event));
+        match String::from_utf8(locust::output(event, self.shown)) {
+            Ok(text) => self.write_masked(&text, failed),
+            Err(binary) => self.write(binary.as_bytes(), failed),
+        }
     }
 
     fn write(&self, output: &[u8], failed: bool) {
@@ -105,6 +125,25 @@ impl Observer for DebugPrinter {
             Event::Raises(_) | Event::Limited(_) => true,
             _ => false,
         };
-        self.write_masked(&self.lines(event), failed);
+        self.masker.borrow_mut().learn(&find_secrets(event));
+        let precedes_extraction = matches!(
+            event,
+            Event::Receives(..)
+                | Event::ReceivesMessage(_)
+                | Event::ReceivesEvent(_)
+                | Event::SkipsEvent
+                | Event::CallEnds(..)
+                | Event::Checks { .. }
+                | Event::Extracts { .. }
+        );
+        let mut lines = self.lines(event);
+        if let Some(pending) = self.pending.borrow_mut().as_mut() {
+            pending.push_str(&lines);
+            if precedes_extraction && pending.len() < WITHHELD_BYTES_MAX {
+                return;
+            }
+            lines = std::mem::take(pending);
+        }
+        self.write_masked(&lines, failed);
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent, Took};
 use akrida_http::response::Response;
-use akrida_samples::mask::mask_header;
+use akrida_samples::mask::{Masker, mask_header};
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
 use akrida_template::value::json;
@@ -68,7 +68,7 @@ pub(super) fn format_event(event: &Event<'_>, shown: Shown) -> String {
         Event::Raises(message) => format!("  FAILED  {message}\n"),
         Event::Limited(fault) => format!("  FAILED  this machine is at its limit: {fault}\n"),
         Event::StopsUser => "  stop_user\n".to_owned(),
-        Event::Variables(_) => String::new(),
+        Event::Variables(_) | Event::Secrets(_) => String::new(),
     }
 }
 
@@ -150,7 +150,10 @@ fn body(content: &[u8], longer: bool, mark: char, shown: Shown) -> String {
     };
     let end = text.floor_char_boundary(shown.body_bytes);
     let mut lines = format!("{mark}\n");
-    for line in text[..end].lines() {
+    // The ellipsis marks the start of a secret that the cut has split.
+    let start = [&text[..end], if end < text.len() { "…" } else { "" }].concat();
+    let start = if shown.secrets { start } else { Masker::default().mask_text(&start) };
+    for line in start.lines() {
         let _ = writeln!(lines, "{mark} {line}");
     }
     if !is_text {

@@ -125,6 +125,7 @@ impl Engine {
         let hooks = self.begin_hooks(assignment.run, assignment.has_hooks);
         Box::pin(async move {
             let prepared = options.prepared(assignment.bundle.as_ref()).await?;
+            links.capture.add_secrets(&prepared.scenario.secrets.values);
             match &hooks {
                 Some(hooks) => _ = hooks.prepared.set(prepared.clone()),
                 None if prepared.scenario.hooks.plan.is_empty() => {}

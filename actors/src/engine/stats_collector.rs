@@ -70,7 +70,7 @@ impl Handler<Drain> for StatsCollector {
         let began = Instant::now();
         let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
         let mut recording = self.context.recorder.borrow_mut().take();
-        self.context.setup_values.iter().for_each(|values| values.mask_measurements(&mut recording.rest));
+
         if self.context.sampler.borrow().is_reset_due() {
             self.context.recorder.borrow_mut().reset(self.context.clock.now_us());
         }
@@ -80,7 +80,7 @@ impl Handler<Drain> for StatsCollector {
         }
         let (context, cpu_permille, handover) = (Rc::clone(&self.context), self.cpu.permille(), began.elapsed());
         Box::pin(async move {
-            let (samples, longest_slice) = render_in_slices(candidates, &context).await;
+            let (samples, longest_slice) = render_in_slices(candidates).await;
             let pause = handover.max(longest_slice);
             if pause > PAUSE_NOTED {
                 recording.record_schedule_lag(pause.as_micros() as u64);
@@ -91,7 +91,7 @@ impl Handler<Drain> for StatsCollector {
 }
 
 /// Requests and responses cannot leave their thread. Also returns the length of the longest slice.
-async fn render_in_slices(candidates: Vec<Candidate>, context: &SharedContext) -> (Samples, Duration) {
+async fn render_in_slices(candidates: Vec<Candidate>) -> (Samples, Duration) {
     let (mut samples, mut longest, mut candidates) = (Samples::default(), Duration::ZERO, candidates.into_iter());
     while candidates.len() > 0 {
         let yielded = Instant::now();
@@ -99,7 +99,7 @@ async fn render_in_slices(candidates: Vec<Candidate>, context: &SharedContext) -
         // On a saturated event loop the turns are long, and the delta must not wait for thousands of them.
         let (began, slice) = (Instant::now(), SLICE.max(yielded.elapsed() / 4));
         for candidate in candidates.by_ref() {
-            candidate.render(&mut samples, |text| context.mask(text));
+            candidate.render(&mut samples);
             if began.elapsed() >= slice {
                 break;
             }

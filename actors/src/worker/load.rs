@@ -125,7 +125,7 @@ impl Load {
         let (drained, capture) = (self.users.drain(segment), Arc::clone(&self.capture));
         Box::pin(async move {
             let mut sealed = drained.await;
-            sealed.measurements.samples = capture.take(ends_segment);
+            capture.complete(&mut sealed.measurements, ends_segment);
             sealed
         })
     }

@@ -82,6 +82,8 @@ pub enum Event<'a> {
     Limited(&'a str),
     /// A `stop_user` step.
     StopsUser,
+    /// The secrets that the user knows now.
+    Secrets(&'a [String]),
     /// A step is over; these are the variables now.
     Variables(&'a [(Arc<str>, Value)]),
 }

@@ -76,6 +76,7 @@ impl Captured {
         for (request, url, status, traceparent) in self.lines {
             capture.log(LogEntry {
                 ended: request.ended(),
+                secrets: Vec::new(),
                 endpoint: key(&request.method, &request.name),
                 latency_us: request.latency_ms.map(us),
                 content_bytes: request.content_bytes,
@@ -87,7 +88,9 @@ impl Captured {
         }
         let mut samples = Samples::default();
         for (request, exchange) in &self.failures {
-            samples.add_failure(request.error_key(), request.to_sample(exchange.as_ref(), now));
+            let sample = request.to_sample(exchange.as_ref(), now);
+            capture.learn_from(&sample);
+            samples.add_failure(request.error_key(), sample);
         }
         for (request, exchange) in &self.slowest {
             samples.add_slow(key(&request.method, &request.name), request.to_sample(exchange.as_ref(), now));

@@ -23,7 +23,11 @@ pub struct LocustfileKind;
 impl TestKind for LocustfileKind {
     fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
         let feeders = data::read_sent(&outline_in(bundle)?, bundle, read_large)?;
-        Ok(Arc::new(with_feeders(Arc::unwrap_or_clone(bundled(bundle)?), feeders)))
+        let mut scenario = with_feeders(Arc::unwrap_or_clone(bundled(bundle)?), feeders);
+        let options =
+            self.take_secrets(&mut bundle.clone()).into_iter().flat_map(|secrets| secrets.values.into_values());
+        scenario.secrets.values.extend(options.filter_map(|value| value.as_str().map(str::to_owned)));
+        Ok(Arc::new(scenario))
     }
 
     fn check_plain_worker(&self, Bundle { name, .. }: &Bundle) -> anyhow::Result<()> {

@@ -42,6 +42,7 @@ pub mod plan;
 pub mod receiver;
 pub mod rows;
 pub mod samples;
+mod secret_forms;
 pub mod secret_names;
 pub mod settings;
 pub mod stats;

@@ -1,11 +1,13 @@
-//! Masks the values of a setup in texts that people read.
+//! Masks secret values in texts that people read.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
+use std::ops::Bound::{Included, Unbounded};
 
 use serde_json::Value;
 
 use crate::hooks::HookValues;
+use crate::secret_forms::encode;
 use crate::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
 
 /// Shorter values stay readable: masking `7` or `true` would garble every text.
@@ -17,17 +19,79 @@ const PREFIX_BYTES_MIN: usize = 16;
 /// Sets of values that stay masked. Requests in flight still carry those from before a refresh.
 const GENERATIONS_MAX: usize = 4;
 
-/// Secrets by their first bytes.
-type Index = BTreeMap<[u8; SECRET_BYTES_MIN], BTreeSet<String>>;
+/// Encoded values after which [`Secrets::insert`] begins a new set.
+const GENERATION_FORMS_MAX: usize = 20_000;
+
+/// Secrets in each of their encodings.
+#[derive(Default)]
+struct Index {
+    forms: BTreeSet<String>,
+    /// Rules out most positions of a text at once.
+    starts: BTreeSet<[u8; SECRET_BYTES_MIN]>,
+}
+
+impl Index {
+    fn len(&self) -> usize {
+        self.forms.len()
+    }
+
+    fn insert(&mut self, secret: &str) {
+        if secret.len() < SECRET_BYTES_MIN || self.forms.contains(secret) {
+            return;
+        }
+        for form in encode(secret) {
+            if let Some(start) = form.as_bytes().first_chunk() {
+                self.starts.insert(*start);
+                self.forms.insert(form);
+            }
+        }
+    }
+
+    /// The length of the secret at the start of a text, whole or truncated.
+    fn match_length(&self, text: &str) -> Option<usize> {
+        text.as_bytes().first_chunk().filter(|start| self.starts.contains(*start))?;
+        let start = &text[..text.floor_char_boundary(SECRET_BYTES_MIN)];
+        let candidates =
+            self.forms.range::<str, _>((Included(start), Unbounded)).take_while(|form| form.starts_with(start));
+        let lengths = candidates.filter_map(|secret| {
+            let common = text.bytes().zip(secret.bytes()).take_while(|(ours, theirs)| ours == theirs).count();
+            let common = text.floor_char_boundary(common);
+            // All URLs of a server begin alike.
+            let is_long_start = common >= PREFIX_BYTES_MIN && !secret.starts_with("http");
+            (common == secret.len() || is_long_start || text[common..].starts_with('…')).then_some(common)
+        });
+        lengths.max()
+    }
+}
 
 /// The texts to mask.
 #[derive(Default)]
 pub struct Secrets(VecDeque<Index>);
 
 impl Secrets {
+    /// Masks these values.
+    #[must_use]
+    pub fn from_values<'v>(values: impl IntoIterator<Item = &'v String>) -> Self {
+        let mut secrets = Self::default();
+        values.into_iter().for_each(|value| secrets.insert(value));
+        secrets
+    }
+
+    /// Masks one more value. After thousands of others it is forgotten.
+    pub fn insert(&mut self, value: &str) {
+        if value.len() < SECRET_BYTES_MIN {
+            return;
+        }
+        if self.0.front().is_none_or(|newest| newest.len() >= GENERATION_FORMS_MAX) {
+            self.0.push_front(Index::default());
+            self.0.truncate(GENERATIONS_MAX);
+        }
+        self.0[0].insert(value);
+    }
+
     /// Adds all strings and numbers in these values, also in the forms that they have in JSON and in URLs.
     pub fn add(&mut self, values: &HookValues) {
-        let mut index = Index::new();
+        let mut index = Index::default();
         collect(&serde_json::from_str(&values.0).unwrap_or_default(), &mut index);
         self.0.push_front(index);
         self.0.truncate(GENERATIONS_MAX);
@@ -36,40 +100,21 @@ impl Secrets {
     /// The text with `***` in place of each secret.
     #[must_use]
     pub fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        if self.0.is_empty() {
+            return Cow::Borrowed(text);
+        }
         let (mut masked, mut copied) = (String::new(), 0);
         for (at, _) in text.char_indices() {
-            if at >= copied
-                && let Some(length) = self.match_length(&text[at..])
-            {
+            let Some(length) = self.0.iter().filter_map(|index| index.match_length(&text[at..])).max() else {
+                continue;
+            };
+            // Secrets may overlap.
+            if at >= copied {
                 masked.extend([&text[copied..at], "***"]);
-                copied = at + length;
             }
+            copied = copied.max(at + length);
         }
         if copied == 0 { Cow::Borrowed(text) } else { Cow::Owned(masked + &text[copied..]) }
-    }
-
-    /// Masks the texts of failures and exceptions. Those that become equal are counted together.
-    pub fn mask_measurements(&self, measurements: &mut Measurements) {
-        for (key, count) in std::mem::take(&mut measurements.errors) {
-            let key = ErrorKey { text: self.mask(&key.text).into(), ..key };
-            measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
-        }
-        for (key, count) in std::mem::take(&mut measurements.exceptions) {
-            let key = ExceptionKey { message: self.mask(&key.message).into(), ..key };
-            measurements.merge(&Measurements { exceptions: [(key, count)].into(), ..Measurements::default() });
-        }
-    }
-
-    /// The bytes of the longest secret that a text starts with.
-    fn match_length(&self, text: &str) -> Option<usize> {
-        let start = text.as_bytes().first_chunk::<SECRET_BYTES_MIN>()?;
-        let candidates = self.0.iter().filter_map(|index| index.get(start)).flatten();
-        let lengths = candidates.filter_map(|secret| {
-            let common = text.bytes().zip(secret.bytes()).take_while(|(ours, theirs)| ours == theirs).count();
-            let common = text.floor_char_boundary(common);
-            (common >= secret.len().min(PREFIX_BYTES_MIN) || text[common..].starts_with('…')).then_some(common)
-        });
-        lengths.max()
     }
 }
 
@@ -83,21 +128,21 @@ fn collect(value: &Value, index: &mut Index) {
     match value {
         Value::Array(items) => items.iter().for_each(|item| collect(item, index)),
         Value::Object(members) => members.values().for_each(|member| collect(member, index)),
-        Value::Number(number) => insert(&number.to_string(), index),
-        Value::String(text) => {
-            let quoted = value.to_string();
-            let in_form: String = url::form_urlencoded::byte_serialize(text.as_bytes()).collect();
-            let in_url = in_form.replace('+', "%20");
-            let forms = [&quoted[1..quoted.len() - 1], in_form.as_str(), in_url.as_str()];
-            text.lines().chain(forms).for_each(|form| insert(form, index));
-        }
+        Value::Number(number) => index.insert(&number.to_string()),
+        Value::String(text) => index.insert(text),
         Value::Null | Value::Bool(_) => {}
     }
 }
 
-fn insert(secret: &str, index: &mut Index) {
-    if let Some(start) = secret.as_bytes().first_chunk() {
-        index.entry(*start).or_default().insert(secret.to_owned());
+/// Masks the texts of failures and exceptions. Those that become equal are counted together.
+pub fn mask_measurements(measurements: &mut Measurements, mask: impl Fn(&str) -> String) {
+    for (key, count) in std::mem::take(&mut measurements.errors) {
+        let key = ErrorKey { text: mask(&key.text).into(), ..key };
+        measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
+    }
+    for (key, count) in std::mem::take(&mut measurements.exceptions) {
+        let key = ExceptionKey { message: mask(&key.message).into(), traceback: mask(&key.traceback).into() };
+        measurements.merge(&Measurements { exceptions: [(key, count)].into(), ..Measurements::default() });
     }
 }
 
@@ -135,8 +180,33 @@ mod tests {
         recorder.record_exception("bad first-token", "");
         recorder.record_exception("bad second-token", "");
         let mut measured = recorder.drain();
-        secrets.mask_measurements(&mut measured);
+        mask_measurements(&mut measured, |text| secrets.mask(text).into_owned());
         let exceptions: Vec<_> = measured.exceptions.iter().map(|(key, seen)| (&*key.message, seen.count)).collect();
         assert_eq!(exceptions, [("bad ***", 2)]);
+    }
+
+    #[test]
+    fn each_usual_encoding_is_masked() {
+        let secrets = Secrets::from_values(&["k/ö \"<y>+Zq7".to_owned()]);
+        for text in [
+            "k%2F%C3%B6%20%22%3Cy%3E%2BZq7",
+            "k%2f%c3%b6+%22%3cy%3e%2bZq7",
+            "k/%C3%B6%20%22%3Cy%3E+Zq7",
+            r#"k\/\u00f6 \"<y>+Zq7"#,
+            r#"k/ö \"\u003cy\u003e+Zq7"#,
+            r#"k/ö \\\"<y>+Zq7"#,
+            "k/ö &quot;&lt;y&gt;+Zq7",
+        ] {
+            assert_eq!(secrets.mask(text), "***", "{text}");
+        }
+    }
+
+    #[test]
+    fn overlapping_secrets_are_masked_whole_and_a_url_hides_no_other() {
+        let secrets = Secrets::from_values(&["abcdefg", "efghijk", "https://shop.test/hook/1"].map(String::from));
+        assert_eq!(
+            secrets.mask("abcdefghijk https://shop.test/hook/1 https://shop.test/a"),
+            "*** *** https://shop.test/a"
+        );
     }
 }

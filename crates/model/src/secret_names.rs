@@ -19,6 +19,24 @@ pub fn is_secret_field(name: &str) -> bool {
         || ["pwd", "pw", "pass", "pin", "otp", "sessionid", "authorization"].contains(&&*name)
 }
 
+/// Secret beside those of `is_secret_field`. A sample loses little by one name too many.
+const SECRET_NAMES: [&str; 7] = ["auth", "credential", "credentials", "jwt", "session", "sid", "sig"];
+const SECRET_ENDINGS: [&str; 8] =
+    ["accesskey", "cookie", "privatekey", "sessid", "sessionid", "signature", "subscriptionkey", "token"];
+
+/// Whether a field or an environment variable of this name holds a credential.
+#[must_use]
+pub fn is_secret_name(name: &str) -> bool {
+    // Of `user[pin]` and `user.pin`, the last part decides.
+    let name = name.to_ascii_lowercase().replace("%5b", "[").replace("%5d", "]");
+    let last = name.trim_end_matches(']').rsplit(['[', '.']).next().unwrap_or_default();
+    let letters: String = last.chars().filter(char::is_ascii_alphanumeric).collect();
+    is_secret_field(&name)
+        || is_secret_field(last)
+        || SECRET_NAMES.contains(&&*letters)
+        || SECRET_ENDINGS.iter().any(|ending| letters.ends_with(ending))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,11 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
+use akrida_model::masking::{Secrets, mask_measurements};
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
+use akrida_model::stats::measurements::Measurements;
 
 use crate::exchange::cut;
 use crate::limits::NAME_BYTES_MAX;
-use crate::mask::Masker;
+use crate::mask::{Masker, find_credentials};
 use crate::outbox::Outbox;
 use crate::request_log::{LogEntry, LogSelection, RequestLog, RunLog};
 
@@ -122,6 +124,31 @@ impl RunCapture {
             *sample = Arc::new(masker.mask_sample(sample));
         }
         masker.add_setup_values(values);
+    }
+
+    /// Masks the secrets that are part of the test.
+    pub fn add_secrets<'v>(&self, values: impl IntoIterator<Item = &'v String>) {
+        let mut masker = self.run.masker();
+        values.into_iter().for_each(|value| masker.add(value));
+    }
+
+    /// Masks those credentials of a sample that its failure quotes. For users in other processes, which mask nothing.
+    pub fn learn_from(&self, sample: &RequestSample) {
+        let (text, mut found) = (sample.error.as_deref().unwrap_or_default(), find_credentials(sample));
+        found.retain(|value| Secrets::from_values([value]).mask(text) != text);
+        self.run.masker().learn(&found);
+    }
+
+    /// Masks the failures and exceptions of a delta, and adds its samples.
+    pub fn complete(&self, measurements: &mut Measurements, ends_segment: bool) {
+        mask_measurements(measurements, |text| self.mask(text));
+        measurements.samples = self.take(ends_segment);
+    }
+
+    /// Masks the secrets of the run in a text.
+    #[must_use]
+    pub fn mask(&self, text: &str) -> String {
+        self.run.masker().mask_values(text)
     }
 
     /// The statistics are reset after the next delta. Call it before the samplers are drained for that.

@@ -4,24 +4,7 @@
 
 use std::ops::Range;
 
-use akrida_model::secret_names::is_secret_field;
-
-/// Secret beside those of `is_secret_field`. A sample loses little by one name too many.
-const SECRET_NAMES: [&str; 7] = ["auth", "credential", "credentials", "jwt", "session", "sid", "sig"];
-const SECRET_ENDINGS: [&str; 8] =
-    ["accesskey", "cookie", "privatekey", "sessid", "sessionid", "signature", "subscriptionkey", "token"];
-
-/// Whether a field or an environment variable of this name holds a credential.
-pub(crate) fn is_secret_name(name: &str) -> bool {
-    // Of `user[pin]` and `user.pin`, the last part decides.
-    let name = name.to_ascii_lowercase().replace("%5b", "[").replace("%5d", "]");
-    let last = name.trim_end_matches(']').rsplit(['[', '.']).next().unwrap_or_default();
-    let letters: String = last.chars().filter(char::is_ascii_alphanumeric).collect();
-    is_secret_field(&name)
-        || is_secret_field(last)
-        || SECRET_NAMES.contains(&&*letters)
-        || SECRET_ENDINGS.iter().any(|ending| letters.ends_with(ending))
-}
+use akrida_model::secret_names::is_secret_name;
 
 /// Where a text has credentials, in order and without overlaps.
 pub(crate) fn find_secrets(text: &str) -> Vec<Range<usize>> {
@@ -80,6 +63,9 @@ fn secret_value(text: &str, name: Range<usize>) -> Option<Range<usize>> {
     }
     let value = if is_quoted { rest[1..].trim_start() } else { rest[1..].trim_start_matches(' ') };
     let range = value_at(text, text.len() - value.len(), separator);
+    if separator == ':' && is_explanation(before, is_quoted, &text[range.clone()]) {
+        return None;
+    }
     (!matches!(text[range.clone()].trim_end(), "null" | "true" | "false")).then_some(range)
 }
 
@@ -139,4 +125,17 @@ fn closing_bracket(text: &str, start: usize) -> usize {
         at += 1;
     }
     text.len()
+}
+
+/// Whether the words after a name say what is wrong with it, as in `Invalid token: signature mismatch`.
+fn is_explanation(before: &str, is_quoted: bool, value: &str) -> bool {
+    let is_word = |word: &str| word.trim_end_matches(['.', ',']).chars().skip(1).all(|letter| letter.is_lowercase());
+    if is_quoted {
+        return ["must ", "is ", "can't ", "cannot ", "should "]
+            .iter()
+            .any(|start| value.trim_start_matches(['[', '"']).starts_with(start));
+    }
+    before.strip_suffix(' ').is_some_and(|before| before.ends_with(char::is_alphabetic))
+        && (value.contains(' ') || value == "expired")
+        && value.split(' ').all(is_word)
 }

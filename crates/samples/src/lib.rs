@@ -9,6 +9,7 @@
 
 pub mod capture;
 pub mod exchange;
+pub mod failure_texts;
 mod fields;
 pub mod limits;
 pub mod mask;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use akrida_model::hooks::HookValues;
 use akrida_model::masking::Secrets;
 use akrida_model::samples::{Message, RequestSample};
-use akrida_model::secret_names::is_secret_header;
+use akrida_model::secret_names::{is_secret_header, is_secret_name};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use url::form_urlencoded;
 
-use crate::exchange::cut;
-use crate::fields::{find_secrets, is_secret_name};
+use crate::exchange::{BodyStart, cut, received_response};
+use crate::fields::find_secrets;
 use crate::limits::{HEADER_BYTES_MAX, NAME_BYTES_MAX, TEXT_BYTES_MAX};
 
 const MASK: &str = "***";
@@ -20,7 +20,10 @@ const MASK: &str = "***";
 #[derive(Debug, Default)]
 pub struct Masker {
     of_setup: Secrets,
-    of_environment: Secrets,
+    /// From the environment and the test.
+    fixed: Secrets,
+    /// Found while the test runs.
+    learned: Secrets,
 }
 
 impl Masker {
@@ -32,7 +35,26 @@ impl Masker {
             name == "PWD" || name.ends_with("_FILE") || ["http://", "https://"].iter().any(|url| value.starts_with(url))
         };
         let secret = variables.into_iter().filter(|(name, value)| is_secret_name(name) && !is_location(name, value));
-        Self { of_environment: secrets_of(secret.map(|(_, value)| value).collect()), of_setup: Secrets::default() }
+        let mut masker = Self::default();
+        secret.for_each(|(_, value)| masker.add(&value));
+        masker
+    }
+
+    /// Masks the secret environment variables of this process, and such ones among `more`.
+    #[must_use]
+    pub fn from_environment(more: impl IntoIterator<Item = (String, String)>) -> Self {
+        let own = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        Self::new(own.chain(more))
+    }
+
+    /// Masks a value from now on.
+    pub fn add(&mut self, value: &str) {
+        self.fixed.insert(value);
+    }
+
+    /// Masks values of which there may be any number, until thousands of others have followed.
+    pub fn learn(&mut self, values: &[String]) {
+        values.iter().for_each(|value| self.learned.insert(value));
     }
 
     /// Masks the values of a setup from now on.
@@ -50,12 +72,9 @@ impl Masker {
     /// since servers quote what they reject. The text of the failure stays as in the statistics.
     #[must_use]
     pub fn mask_sample(&self, sample: &RequestSample) -> RequestSample {
-        let (mut sample, mut found) = (sample.clone(), Vec::new());
-        if let Some(request) = &mut sample.request {
-            request.url = mask_fields(&request.url, &mut found);
-        }
-        messages_of(&mut sample).for_each(|message| mask_by_names(message, &mut found));
-        let found = secrets_of(found);
+        let mut sample = sample.clone();
+        let found = Secrets::from_values(&mask_named(&mut sample));
+        sample.error = sample.error.map(|text| self.mask_values(&text).into());
         let mask = |text: &str| self.mask_values(&found.mask(text));
         if let Some(request) = &mut sample.request {
             request.url = cut(&mask(&request.url), TEXT_BYTES_MAX);
@@ -65,17 +84,61 @@ impl Masker {
         sample
     }
 
-    fn mask_values(&self, text: &str) -> String {
-        self.of_environment.mask(&self.of_setup.mask(text)).into_owned()
+    /// Masks known values alone: in our own messages, `token:` is followed by a reason.
+    #[must_use]
+    pub fn mask_values(&self, text: &str) -> String {
+        self.learned.mask(&self.fixed.mask(&self.of_setup.mask(text))).into_owned()
     }
 }
 
-fn secrets_of(values: Vec<String>) -> Secrets {
-    let mut secrets = Secrets::default();
-    if !values.is_empty() {
-        secrets.add(&HookValues(serde_json::Value::from(values).to_string().into()));
+/// Masks what has the name of a credential, and returns it.
+fn mask_named(sample: &mut RequestSample) -> Vec<String> {
+    let mut found = Vec::new();
+    if let Some(request) = &mut sample.request {
+        request.url = mask_fields(&request.url, &mut found);
     }
-    secrets
+    messages_of(sample).for_each(|message| mask_by_names(message, &mut found));
+    found
+}
+
+/// The values in a sample that have the name of a credential.
+pub(crate) fn find_credentials(sample: &RequestSample) -> Vec<String> {
+    mask_named(&mut sample.clone())
+}
+
+/// The values in headers and a body that have the name of a credential.
+#[must_use]
+pub fn find_in_message(headers: &[(String, String)], body: &[u8]) -> Vec<String> {
+    let mut found = Vec::new();
+    mask_by_names(&mut received_response(0, headers, &BodyStart::default()).message, &mut found);
+    mask_fields(&String::from_utf8_lossy(body), &mut found);
+    found
+}
+
+/// Masks the secrets that only the sample's user knows.
+pub(crate) fn mask_own(sample: &mut RequestSample, mut values: Vec<String>) {
+    if values.is_empty() {
+        return;
+    }
+    // Once a part of a credential is masked, the rest could not be recognised where it is quoted.
+    values.extend(mask_named(sample));
+    let secrets = Secrets::from_values(&values);
+    let mask = |text: &str| secrets.mask(text).into_owned();
+    if let Some(request) = &mut sample.request {
+        request.url = mask(&request.url);
+    }
+    for message in messages_of(sample) {
+        message.head = message.headers().map(|(name, value)| format!("{name}: {}\n", mask(value))).collect();
+        message.body = mask_body(message, mask);
+    }
+}
+
+fn mask_body(message: &Message, mask: impl Fn(&str) -> String) -> String {
+    if !message.is_truncated {
+        return mask(&message.body);
+    }
+    // The ellipsis marks the start of a secret that the cut has split.
+    mask(&format!("{}…", message.body)).trim_end_matches('…').to_owned()
 }
 
 fn messages_of(sample: &mut RequestSample) -> impl Iterator<Item = &mut Message> {
@@ -104,9 +167,7 @@ fn mask_and_cut(message: &mut Message, mask: impl Fn(&str) -> String) {
         }
         head.extend([&*line, "\n"]);
     }
-    // The ellipsis marks the start of a secret that the cut has split.
-    let body = if message.is_truncated { mask(&format!("{}…", message.body)) } else { mask(&message.body) };
-    let body = body.strip_suffix('…').filter(|_| message.is_truncated).unwrap_or(&body);
+    let body = mask_body(message, mask);
     message.is_truncated |= body.len() > TEXT_BYTES_MAX;
     (message.head, message.body) = (head, body[..body.floor_char_boundary(TEXT_BYTES_MAX)].to_owned());
 }
@@ -132,7 +193,9 @@ fn mask_secret_header(name: &str, value: &str, found: &mut Vec<String>) -> Optio
         "authorization" | "proxy-authorization" => match value.split_once(' ') {
             Some((scheme, credentials)) => {
                 let basic = BASE64.decode(credentials).ok().and_then(|pair| String::from_utf8(pair).ok());
-                found.extend(basic.and_then(|pair| Some(pair.split_once(':')?.1.to_owned())));
+                // Some APIs take their key as the user name.
+                let pair = basic.as_deref().and_then(|pair| pair.split_once(':'));
+                found.extend(pair.map(|(user, password)| if password.is_empty() { user } else { password }.to_owned()));
                 format!("{scheme} {}", hide(credentials, found))
             }
             None => hide(value, found).to_owned(),
@@ -267,5 +330,13 @@ mod tests {
                 prop_assert!(!masked.contains('Z') && masked.contains("after"), "{}", masked);
             }
         }
+    }
+
+    #[test]
+    fn the_reason_after_a_secret_name_stays() {
+        for text in ["Invalid token: signature mismatch", r#"{"errors":{"password":["must have 8 characters"]}}"#] {
+            assert_eq!(Masker::default().mask_text(text), text);
+        }
+        assert_eq!(Masker::default().mask_text("Invalid token: aB3dE9 given"), "Invalid token: ***");
     }
 }

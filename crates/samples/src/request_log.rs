@@ -10,6 +10,7 @@ use std::thread;
 use std::time::SystemTime;
 
 use akrida_model::ids::RunId;
+use akrida_model::masking::Secrets;
 use akrida_model::samples::PPM;
 use akrida_model::stats::endpoint::EndpointKey;
 use jiff::Timestamp;
@@ -18,7 +19,7 @@ use serde::Serialize;
 use crate::capture::lock;
 use crate::exchange::{ExchangeOutline, cut};
 use crate::limits::{LOG_BATCH_LINES_MAX, LOG_GATHER, LOG_QUEUE_BYTES_MAX, TEXT_BYTES_MAX};
-use crate::mask::Masker;
+use crate::mask::{Masker, find_in_message};
 
 /// Which requests are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,12 +63,15 @@ pub struct LogEntry {
     pub user_class: Option<Arc<str>>,
     /// Its URL, status and trace.
     pub exchange: ExchangeOutline,
+    /// The secrets of its user.
+    pub secrets: Vec<String>,
 }
 
 impl LogEntry {
     fn bytes(&self) -> usize {
         let texts = [self.exchange.url.as_deref(), self.error.as_deref(), Some(&self.endpoint.name)];
-        size_of::<Queued>() + texts.into_iter().flatten().map(str::len).sum::<usize>()
+        size_of::<Queued>()
+            + texts.into_iter().flatten().chain(self.secrets.iter().map(String::as_str)).map(str::len).sum::<usize>()
     }
 }
 
@@ -140,6 +144,8 @@ impl RunLog {
 
     fn format(&self, entry: &LogEntry, out: &mut Vec<u8>) {
         let (masker, ExchangeOutline { url, status, trace }) = (self.masker(), &entry.exchange);
+        let quoted = entry.error.as_ref().and(url.as_ref()).map(|url| find_in_message(&[], url.as_bytes()));
+        let own = Secrets::from_values(entry.secrets.iter().chain(quoted.iter().flatten()));
         let line = Line {
             time: format!("{:.6}", Timestamp::try_from(entry.ended).unwrap_or_default()),
             run: &self.run,
@@ -147,12 +153,12 @@ impl RunLog {
             user: entry.user,
             user_class: entry.user_class.as_deref(),
             method: &entry.endpoint.method,
-            name: masker.mask_text(&entry.endpoint.name),
-            url: url.as_deref().map(|url| cut(&masker.mask_text(url), TEXT_BYTES_MAX)),
+            name: masker.mask_text(&own.mask(&entry.endpoint.name)),
+            url: url.as_deref().map(|url| cut(&masker.mask_text(&own.mask(url)), TEXT_BYTES_MAX)),
             status: *status,
             latency_us: entry.latency_us,
             content_bytes: entry.content_bytes,
-            error: entry.error.as_deref().map(|error| masker.mask_text(error)),
+            error: entry.error.as_deref().map(|error| masker.mask_values(&own.mask(error))),
             trace_id: trace.map(|trace| trace.id()),
             trace_sampled: trace.map(|trace| trace.is_sampled),
         };
@@ -262,6 +268,7 @@ mod tests {
             ended: SystemTime::UNIX_EPOCH + Duration::from_millis(1_500),
             endpoint: EndpointKey::request("GET", "/a"),
             latency_us: Some(7),
+            secrets: Vec::new(),
             content_bytes: 3,
             error: Some("two\nlines".into()),
             user: Some(1),

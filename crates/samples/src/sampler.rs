@@ -1,6 +1,5 @@
 //! Selects the samples of one arbiter. A request that succeeds and is not among the slowest costs one comparison.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -14,6 +13,7 @@ use akrida_model::stats::recorder::Sample;
 use crate::capture::RunCapture;
 use crate::exchange::{Exchange, HeldExchange, cut};
 use crate::limits::{KINDS_MAX, UNMASKED_BYTES_MAX};
+use crate::mask::mask_own;
 use crate::request_log::{LogEntry, LogSelection};
 
 /// A request that is over.
@@ -28,7 +28,12 @@ pub struct Observation<'a> {
     pub user_class: &'a Arc<str>,
     /// `None` if nothing was sent, or by a client that is not ours.
     pub exchange: Option<&'a dyn Exchange>,
+    /// Takes a cheap copy of what its user knows.
+    pub hold_secrets: &'a dyn Fn() -> HeldSecrets,
 }
+
+/// Lists the secrets of a user whose request turned out to be shown.
+pub type HeldSecrets = Box<dyn FnOnce() -> Vec<String>>;
 
 /// Holds the candidates of one interval, and remembers what earlier intervals have kept.
 #[derive(Default)]
@@ -61,6 +66,7 @@ struct Held {
     endpoint: EndpointKey,
     sample: RequestSample,
     exchange: Option<HeldExchange>,
+    secrets: HeldSecrets,
 }
 
 impl Sampler {
@@ -155,10 +161,9 @@ pub struct Candidate {
 }
 
 impl Candidate {
-    /// Adds it to samples. `mask` does to the text of a failure what the statistics do to it, so that both have the same
-    /// key.
-    pub fn render(self, samples: &mut Samples, mask: impl Fn(&str) -> Cow<'_, str>) {
-        let (endpoint, sample) = self.held.render(mask);
+    /// Adds it to samples.
+    pub fn render(self, samples: &mut Samples) {
+        let (endpoint, sample) = self.held.render();
         if self.is_slow {
             samples.add_slow(endpoint, sample);
         } else {
@@ -185,13 +190,19 @@ impl Held {
             error: error.cloned(),
             ..RequestSample::default()
         };
-        Self { endpoint: seen.endpoint.clone(), sample, exchange: seen.exchange.map(Exchange::hold) }
+        Self {
+            endpoint: seen.endpoint.clone(),
+            sample,
+            exchange: seen.exchange.map(Exchange::hold),
+            secrets: (seen.hold_secrets)(),
+        }
     }
 
-    fn render(self, mask: impl Fn(&str) -> Cow<'_, str>) -> (EndpointKey, Arc<RequestSample>) {
+    fn render(self) -> (EndpointKey, Arc<RequestSample>) {
         let (request, response) = self.exchange.map(|render| render()).unzip();
-        let error = self.sample.error.as_deref().map(|text| mask(text).into());
-        (self.endpoint, Arc::new(RequestSample { error, request, response: response.flatten(), ..self.sample }))
+        let mut sample = RequestSample { request, response: response.flatten(), ..self.sample };
+        mask_own(&mut sample, (self.secrets)());
+        (self.endpoint, Arc::new(sample))
     }
 }
 
@@ -202,6 +213,7 @@ fn log_entry(seen: &Observation<'_>, error: Option<Arc<str>>) -> LogEntry {
     }
     LogEntry {
         ended: SystemTime::now(),
+        secrets: (seen.hold_secrets)()(),
         endpoint: seen.endpoint.clone(),
         latency_us: Some(seen.sample.latency_us),
         content_bytes: seen.sample.content_bytes,
@@ -239,14 +251,21 @@ mod tests {
         let key = EndpointKey::request("GET", "/");
         let (endpoint, phases) = (Recorder::default().endpoint(&key), Phases::default());
         let sample = Sample { endpoint, latency_us, failure, content_bytes: 0, phases, lag_us: None, ended_us };
-        let seen = Observation { sample: &sample, endpoint: &key, user: 0, user_class: &"A".into(), exchange: None };
+        let seen = Observation {
+            sample: &sample,
+            endpoint: &key,
+            user: 0,
+            user_class: &"A".into(),
+            exchange: None,
+            hold_secrets: &|| Box::new(Vec::new),
+        };
         sampler.is_interested(&sample).then(|| sampler.observe(&seen)).is_some()
     }
 
     /// The times of the failures and of the slowest requests in the next delta.
     fn delta(sampler: &mut Sampler) -> (Vec<u64>, Vec<u64>) {
         let mut samples = Samples::default();
-        sampler.take().into_iter().for_each(|candidate| candidate.render(&mut samples, |text| text.into()));
+        sampler.take().into_iter().for_each(|candidate| candidate.render(&mut samples));
         sampler.capture.submit(&samples);
         let Samples { failures, slowest, .. } = sampler.capture.take(false);
         let times = |lists: Vec<SampleList>| lists.concat().iter().map(|sample| sample.ended_us).collect();

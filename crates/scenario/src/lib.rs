@@ -29,6 +29,7 @@ pub mod ratio;
 pub mod render;
 pub mod response;
 pub mod schema;
+pub mod secrets;
 pub mod select;
 pub mod step_kind;
 pub mod stream;

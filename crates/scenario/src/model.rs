@@ -24,6 +24,7 @@ use crate::hooks::Hooks;
 use crate::limits;
 use crate::loads::StartAfter;
 use crate::metrics::Recording;
+use crate::secrets::SecretRules;
 use crate::stream::StreamedRequest;
 use crate::websocket::WebSocket;
 
@@ -52,6 +53,8 @@ pub struct Scenario {
     pub observe: Observe,
     /// Its setup, refresh and teardown.
     pub hooks: Hooks,
+    /// Which values are secret.
+    pub secrets: SecretRules,
     /// Warnings about its file, and about how a part of it was selected.
     pub remarks: Vec<String>,
     /// The compiled templates that the steps refer to.

@@ -23,6 +23,7 @@ use crate::loads::{SHARE_CONFLICT, conflicts};
 use crate::model::{
     Iterations, Load, Observe, RequestDefaults, Scenario, Task, TaskBody, TaskOrder, TaskSet, UserClass, WaitTime,
 };
+use crate::secrets::SecretRules;
 use crate::{ReadFile, Source, decode};
 
 /// What a program says beside its users.
@@ -48,6 +49,8 @@ pub struct Settings {
     pub is_strict: bool,
     /// The queries that observe its target.
     pub observe: Observe,
+    /// Which data columns are secret.
+    pub secrets: SecretRules,
 }
 
 /// What the code of a kind of user says of itself.
@@ -141,6 +144,7 @@ pub fn scenario(
         is_strict: settings.is_strict,
         observe: settings.observe.clone(),
         hooks: Hooks::default(),
+        secrets: settings.secrets,
         remarks: Vec::new(),
         templates: Arc::new(Templates::new(register)),
     })

@@ -46,8 +46,8 @@ pub struct ScenarioFlags {
     /// Run one user through each task once and print every request and response
     #[arg(long)]
     pub debug_user: bool,
-    /// With --debug-user: do not mask credentials and cookies
-    #[arg(long)]
+    /// With --debug-user: do not mask secrets
+    #[arg(long, visible_alias = "show-secrets")]
     pub debug_secrets: bool,
     /// With --debug-user: print this much of each body [default: 16KiB]
     #[arg(long, value_name = "SIZE", value_parser = bytes_of)]

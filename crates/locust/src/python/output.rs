@@ -5,6 +5,8 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 
+use akrida_samples::mask::Masker;
+
 use crate::limits;
 use crate::log_line::LogLines;
 
@@ -16,6 +18,7 @@ pub(super) struct Output(Arc<Mutex<Lines>>);
 struct Lines {
     process: String,
     log: LogLines,
+    masker: Masker,
     /// Lines that wait for [`Output::release`].
     held: Option<Vec<String>>,
     last: VecDeque<String>,
@@ -23,9 +26,18 @@ struct Lines {
 
 impl Output {
     /// Reads a pipe on a thread of its own. The receiver is disconnected at the end of the pipe.
-    pub(super) fn read(process: &str, pipe: impl Read + Send + 'static) -> io::Result<(Self, mpsc::Receiver<()>)> {
-        let lines =
-            Lines { process: process.to_owned(), log: LogLines::default(), held: Some(Vec::new()), last: [].into() };
+    pub(super) fn read(
+        process: &str,
+        masker: Masker,
+        pipe: impl Read + Send + 'static,
+    ) -> io::Result<(Self, mpsc::Receiver<()>)> {
+        let lines = Lines {
+            process: process.to_owned(),
+            log: LogLines::default(),
+            masker,
+            held: Some(Vec::new()),
+            last: [].into(),
+        };
         let (output, (is_open, closed)) = (Self(Arc::new(Mutex::new(lines))), mpsc::channel());
         let (writer, mut reader) = (output.clone(), BufReader::new(pipe));
         thread::Builder::new().name(format!("locust-{process}-log")).spawn(move || {
@@ -58,6 +70,7 @@ impl Output {
 
 impl Lines {
     fn push(&mut self, line: String) {
+        let line = self.masker.mask_values(&line);
         match &mut self.held {
             Some(held) => held.extend((held.len() < limits::HELD_LINES_MAX).then(|| line.clone())),
             None => self.log.log(&self.process, &line),

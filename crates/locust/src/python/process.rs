@@ -9,6 +9,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
+use akrida_samples::mask::Masker;
 use bytes::BytesMut;
 use serde_json::{Value, json};
 
@@ -110,7 +111,7 @@ impl Process {
         let mut child = without_settings(&mut python).spawn()?;
         // They hold the child's ends open.
         drop((python, inherited));
-        let (output, closed) = Output::read(name, lines)?;
+        let (output, closed) = Output::read(name, Masker::from_environment(list_options(&configuration)), lines)?;
         let ((kill, killed), last) = (mpsc::channel(), output.clone());
         thread::Builder::new().name(format!("locust-{name}")).spawn(move || {
             let status = wait(&mut child, &killed);
@@ -155,4 +156,20 @@ fn wait(child: &mut Child, killed: &mpsc::Receiver<()>) -> io::Result<ExitStatus
             return child.wait();
         }
     }
+}
+
+/// The names and values of the options that a process gets, parsed or as arguments.
+fn list_options(configuration: &Value) -> Vec<(String, String)> {
+    let parsed = configuration["options"]
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)));
+    let lists = ["arguments", "own_arguments"].into_iter().filter_map(|key| configuration[key].as_array());
+    let words: Vec<_> = lists.flatten().filter_map(Value::as_str).chain([""]).collect();
+    let written = words.windows(2).filter_map(|pair| {
+        let option = pair[0].strip_prefix("--")?;
+        option.split_once('=').or((!pair[1].starts_with('-')).then_some((option, pair[1])))
+    });
+    parsed.chain(written).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }

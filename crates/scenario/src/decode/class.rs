@@ -20,6 +20,7 @@ use crate::model::{
     Iterations, Load, Observe, RequestDefaults, Task, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };
 use crate::native::Settings;
+use crate::secrets::SecretRules;
 
 /// What a document says.
 pub(super) struct Document {
@@ -56,6 +57,7 @@ impl<'n> Decoder<'n> {
             bytes: 0,
         };
         let data = self.data(&object, &InReach::new());
+        self.mark_variables(&object);
         let defaults = self.defaults(&object, &nothing);
         self.note_default_steps(&object);
         let hooks = self.hooks(&object);
@@ -112,6 +114,7 @@ impl<'n> Decoder<'n> {
             load: load?.unwrap_or_default(),
             class_loads: class_loads?.unwrap_or_default(),
             feeders: Vec::new(),
+            secrets: SecretRules::default(),
             metrics: self.metrics.clone(),
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),

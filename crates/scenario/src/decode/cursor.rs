@@ -2,6 +2,9 @@
 
 pub(super) use akrida_model::document::cursor::{Cursor, Object};
 use akrida_model::document::node::Entry;
+use akrida_model::document::node::NodeValue;
+use akrida_model::masking::Secrets;
+use akrida_model::secret_names::is_secret_name;
 
 use super::Decoder;
 use super::keys::Keys;
@@ -10,7 +13,7 @@ use crate::limits::WARNINGS_MAX;
 impl<'n> Decoder<'n> {
     /// Reports a problem of a node.
     pub(super) fn problem(&mut self, cursor: &Cursor<'_>, message: impl Into<String>) {
-        self.problems.of_node(cursor, message);
+        self.problems.of_node(cursor, mask_credential(cursor, message.into()));
     }
 
     /// Notes a warning about a node, once however often the node is decoded.
@@ -22,7 +25,7 @@ impl<'n> Decoder<'n> {
 
     /// Reports a node of the wrong kind.
     pub(super) fn wrong_kind(&mut self, cursor: &Cursor<'_>, allowed: &str) {
-        self.problems.wrong_kind(cursor, allowed);
+        self.problem(cursor, format!("found {}, expected {allowed}", cursor.node.described()));
     }
 
     /// An object with these keys; unknown ones are reported and otherwise ignored.
@@ -68,5 +71,18 @@ impl<'n> Decoder<'n> {
             None => Some(None),
             Some(cursor) => decode(self, &cursor).map(Some),
         }
+    }
+}
+
+/// A message about a credential must not quote it.
+fn mask_credential(cursor: &Cursor<'_>, message: String) -> String {
+    let key = cursor.path.rsplit('.').next().unwrap_or_default();
+    let is_credential = ["basic", "bearer", "digest"].contains(&key)
+        || (is_secret_name(key) && !key.starts_with("secret[") && key != "secret");
+    match &cursor.node.value {
+        NodeValue::Text(text) if is_credential && !text.starts_with(['$', '{', '/']) && !text.contains("${") => {
+            Secrets::from_values([text]).mask(&message).into_owned()
+        }
+        _ => message,
     }
 }

@@ -109,6 +109,9 @@ impl<'n> Decoder<'n> {
         let file = self.text(&file_at, "the name of a data file")?;
         let csv = CsvOptions { delimiter: delimiter?, header_line: header_line? };
         let table = self.table(&file_at, file, ReadOptions { format: format?, encoding: encoding?, csv })?;
+        if let Some(at) = object.get("secret") {
+            self.mark_columns(&at, &entry.key, &table);
+        }
         Some(Feeder { name: name?, file: file.into(), table, pick: pick?, per: per?.unwrap_or(Per::Iteration) })
     }
 

@@ -23,6 +23,7 @@ impl<'n> Decoder<'n> {
             let at = cursor.entry(entry);
             let variable = decoder.variable(&at, &entry.key);
             let extract = decoder.extract(&at, entry.key.as_str().into());
+            decoder.secrets.extracted.extend(variable.clone());
             variable.and(extract)
         })
     }
@@ -70,6 +71,8 @@ impl<'n> Decoder<'n> {
         };
         let default = self.optional(&object, "default", |decoder, at| decoder.literal(at));
         let all = self.optional(&object, "all", |decoder, at| decoder.all_matches(at, from.as_ref()?));
+        let is_secret = self.optional(&object, "secret", Self::switch)?;
+        self.secrets.marks.extend(is_secret.map(|is_secret| (variable.to_string(), is_secret)));
         Some(Extract { variable, from: from?, all: all?, default: default? })
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::document::node::NodeValue;
+use akrida_model::secret_names::is_secret_header;
 use akrida_template::Template;
 
 use super::Decoder;
@@ -50,6 +51,9 @@ impl<'n> Decoder<'n> {
                 return None;
             }
             let values = decoder.all(items, |decoder, item| decoder.header_value(&item));
+            if is_secret_header(&entry.key) {
+                values.iter().flatten().for_each(|value| decoder.note_credential(value));
+            }
             Some((name?, values?))
         });
         headers.map(HeaderTable)

@@ -26,7 +26,7 @@ tables! {
         "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
         "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "strict" "validity"
         "observe"
-        "include"
+        "include" "secret"
     ];
     /// The value of `setup` when it is more than steps.
     SETUP = "setup" ["steps" "timeout" "refresh"];
@@ -111,9 +111,9 @@ tables! {
     /// What `check.json` and `check.xpath` expect at one path.
     JSON_CHECK = "json_check" ["equals" "contains" "regex" "exists" "<" "<=" ">" ">="];
     /// An entry of `extract`.
-    EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "xpath" "header" "cookie" "status" "all" "default"];
+    EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "xpath" "header" "cookie" "status" "all" "default" "secret"];
     /// An entry of `data` that says more than its file.
-    FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per"];
+    FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per" "secret"];
     /// The value of `connection`.
     CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client" "unix_socket"];
     /// An entry of `thresholds` that says more than its expression.

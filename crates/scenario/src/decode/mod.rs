@@ -26,6 +26,7 @@ pub(crate) mod registered;
 mod request;
 pub(super) mod scalars;
 mod search;
+mod secrets;
 mod steps;
 mod stream;
 mod tasks;
@@ -66,6 +67,7 @@ struct Decoder<'n> {
     shared: SharedByType,
     /// The variables that are set and used.
     names: Names<'n>,
+    secrets: secrets::SecretNotes<'n>,
     /// The sets under `task_sets`.
     sets: NamedSets<'n>,
     /// What all classes do beside their tasks.
@@ -103,6 +105,7 @@ impl<'n> Decoder<'n> {
             read_file: outside.read_file,
             names: Names::from_document(document),
             sets: NamedSets::default(),
+            secrets: secrets::SecretNotes::default(),
             default_steps: DefaultSteps::new(),
             feeders: Vec::new(),
             metrics: MetricKinds::new(),
@@ -150,6 +153,7 @@ pub(super) fn decode<'n>(
     let cursor = Cursor { node: document, path: String::new() };
     let decoded = decoder.document(&cursor);
     decoder.check_names();
+    let secrets = decoder.finish_secrets();
     let Decoder { problems, warnings, templates, feeders, metrics, .. } = decoder;
     let scenario = decoded.filter(|_| problems.is_empty()).map(|decoded| Scenario {
         name: file.into(),
@@ -161,6 +165,7 @@ pub(super) fn decode<'n>(
         is_strict: decoded.is_strict,
         observe: decoded.observe,
         hooks: decoded.hooks,
+        secrets,
         remarks: warnings.iter().map(ToString::to_string).collect(),
         feeders,
         metrics,
@@ -177,7 +182,8 @@ pub(super) fn settings<'n>(
 ) -> (Option<Settings>, Problems) {
     let mut decoder = Decoder::new(document, outside, problems);
     let settings = decoder.settings(&Cursor { node: document, path: String::new() });
+    let secrets = decoder.finish_secrets();
     let Decoder { problems, feeders, .. } = decoder;
-    let settings = settings.filter(|_| problems.is_empty()).map(|settings| Settings { feeders, ..settings });
+    let settings = settings.filter(|_| problems.is_empty()).map(|settings| Settings { feeders, secrets, ..settings });
     (settings, problems)
 }

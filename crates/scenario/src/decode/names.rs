@@ -70,6 +70,17 @@ impl<'n> Names<'n> {
         self.used.len()
     }
 
+    /// Notes a name that must exist, although nothing reads it here.
+    pub(super) fn require(&mut self, cursor: &Cursor<'_>, path: &str) {
+        let mut parts = path.split('.').map(str::to_owned);
+        self.used.push(Used {
+            at: cursor.at(),
+            path: cursor.path.clone(),
+            name: parts.next().unwrap_or_default(),
+            attribute: parts.next(),
+        });
+    }
+
     /// Notes that the template of a node, which has this source, uses these names.
     pub(super) fn used(&mut self, cursor: &Cursor<'_>, source: &str, names: Vec<String>) {
         for full in names {

@@ -32,6 +32,7 @@ impl<'n> Decoder<'n> {
         let (method, url) = line?;
         let mut request = options?;
         request.name = if object.get("name").is_some() { request.name } else { as_written(&url) };
+        self.secrets.names.push((cursor.clone(), request.name.clone()));
         request.method = method;
         request.url = url;
         Some(request)
@@ -40,6 +41,7 @@ impl<'n> Decoder<'n> {
     /// A request that is nothing but a text: `/path` or `METHOD /path`.
     pub(super) fn request_text(&mut self, cursor: &Cursor<'n>) -> Option<Request> {
         let (method, url) = self.method_and_url(cursor)?;
+        self.secrets.names.push((cursor.clone(), as_written(&url)));
         Some(Request { method, name: as_written(&url), url, ..empty_request() })
     }
 

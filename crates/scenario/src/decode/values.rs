@@ -136,6 +136,12 @@ impl<'n> Decoder<'n> {
             let value_at = cursor.entry(entry);
             let name = decoder.variable(&value_at, &entry.key);
             let value = value(decoder, &value_at);
+            if let (Some(name), Some(ValueTemplate::Literal(value))) = (&name, &value) {
+                let variable =
+                    if let NodeValue::Text(text) = &entry.node.value { EnvironmentVariable::parse(text) } else { None };
+                let is_from_environment = variable.is_some_and(|variable| variable.default != value.as_str());
+                decoder.secrets.constants.push((Arc::clone(name), value.clone(), is_from_environment));
+            }
             Some((name?, value?))
         })
     }

@@ -13,12 +13,14 @@ use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues, VALUES_BYTES_M
 use akrida_model::ids::UserIndex;
 use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKind;
+use akrida_samples::mask::Masker;
 use akrida_scenario::hooks::decode_values;
 use akrida_scenario::model::Scenario;
 use futures_util::FutureExt as _;
 use minijinja::Value;
 
 use super::actor::panic_text;
+use super::watched::find_secrets;
 use crate::clock::PlanClock;
 use crate::native::registry::NativeUsers;
 use crate::runner::{Flow, Runner};
@@ -70,6 +72,7 @@ impl HookRunner {
             first_failure: RefCell::default(),
             failures: Cell::new(0),
             has_recorded: Cell::new(false),
+            masker: Masker::from_environment([]).into(),
             is_native: self.natives.has_hook(hook),
         });
         let clock = PlanClock::anchored_at(Instant::now());
@@ -97,11 +100,12 @@ impl HookRunner {
             },
             () = tokio::time::sleep(timeout) => Err(Halt::Failed(format!("it exceeded its timeout of {timeout:?}"))),
         };
-        let outcome = self.outcome(hook, watcher.failure(&context).map_or(ended, |failure| Err(Halt::Failed(failure))));
+        let ended = watcher.failure(&context).map_or(ended, |failure| Err(Halt::Failed(failure)));
+        let outcome = self.outcome(hook, ended, &watcher.masker.borrow());
         HookOutcome { has_recorded: watcher.has_recorded.get(), ..outcome }
     }
 
-    fn outcome(&self, hook: Hook, ended: Result<(), Halt>) -> HookOutcome {
+    fn outcome(&self, hook: Hook, ended: Result<(), Halt>, masker: &Masker) -> HookOutcome {
         let values = if hook == Hook::Teardown { HookValues::default() } else { self.values.encode() };
         let invalid = match values.0.len() {
             bytes if bytes > VALUES_BYTES_MAX => {
@@ -114,7 +118,7 @@ impl HookRunner {
             (Ok(()), None) => HookEnd::Succeeded,
             (Err(Halt::Interrupted), _) => HookEnd::Interrupted,
             (Err(Halt::Failed(reason)), _) | (Ok(()), Some(reason)) => {
-                HookEnd::Failed(one_line(&self.values.mask(&reason)))
+                HookEnd::Failed(one_line(&masker.mask_values(&self.values.mask(&reason))))
             }
         };
         HookOutcome { end, values, has_recorded: false }
@@ -162,6 +166,7 @@ struct Watcher {
     has_recorded: Cell<bool>,
     /// Code may handle a failed request, so only its result counts.
     is_native: bool,
+    masker: RefCell<Masker>,
 }
 
 impl Watcher {
@@ -195,6 +200,7 @@ impl Watcher {
 
 impl Observer for Watcher {
     fn see(&self, event: &Event<'_>) {
+        self.masker.borrow_mut().learn(&find_secrets(event));
         match event {
             Event::Extracts { variable, value: Ok(value) } => self.export(variable, value),
             Event::Variables(variables) => variables.iter().for_each(|(name, value)| self.export(name, value)),
@@ -203,7 +209,11 @@ impl Observer for Watcher {
             Event::Raises(text) => self.note_failure(text, false),
             Event::Limited(fault) => self.note_failure(&format!("this machine is at its limit: {fault}"), false),
             Event::Logs(text) if self.observer.is_none() => {
-                tracing::info!(hook = self.hook.as_str(), "{}", self.values.mask(text));
+                tracing::info!(
+                    hook = self.hook.as_str(),
+                    "{}",
+                    self.masker.borrow().mask_values(&self.values.mask(text))
+                );
             }
             _ => {}
         }

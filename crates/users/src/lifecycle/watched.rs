@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use akrida_http::observe::Event;
 use akrida_model::ids::UserIndex;
+use akrida_samples::exchange::parse_head;
+use akrida_samples::mask::find_in_message;
 
 use crate::runner::{Flow, Runner};
 use crate::session::stop::{Phase, StopSignal};
@@ -67,5 +69,23 @@ impl Runner {
                 TaskProgram::Set(inner) => Box::pin(self.rehearse_set(inner, &format!("{name}."))).await,
             }
         }
+    }
+}
+
+/// The secrets that an event holds, which an observer masks from then on.
+#[must_use]
+pub fn find_secrets(event: &Event<'_>) -> Vec<String> {
+    match event {
+        Event::Secrets(values) => values.to_vec(),
+        Event::Sends(sent) => [
+            find_in_message(&[], sent.url.as_bytes()),
+            find_in_message(&parse_head(sent.head.as_bytes()), sent.body.map_or(&[], |body| body)),
+        ]
+        .concat(),
+        Event::Receives(response, _) => find_in_message(&response.headers.all(), &response.body),
+        Event::CallEnds(_, fields, _) => find_in_message(fields, &[]),
+        Event::SendsMessage(content) | Event::ReceivesMessage(content) => find_in_message(&[], content),
+        Event::ReceivesEvent(event) => find_in_message(&[], event.data().as_bytes()),
+        _ => Vec::new(),
     }
 }

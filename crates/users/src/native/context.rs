@@ -130,7 +130,7 @@ impl UserContext {
         match self.context.observer.as_deref() {
             Some(observer) => observer.see(&Event::Logs(&text.to_string())),
             None => {
-                tracing::info!(user = self.index(), class = %self.class(), "{}", self.context.mask(&text.to_string()))
+                tracing::info!(user = self.index(), class = %self.class(), "{}", self.mask(&text.to_string(), None))
             }
         }
     }

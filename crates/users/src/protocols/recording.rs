@@ -173,7 +173,16 @@ impl Runner {
     pub(crate) fn record_sample(&mut self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
         self.failures += u64::from(sample.failure.is_some());
         let latency = Duration::from_micros(sample.latency_us);
+        self.show_secrets();
         self.context.show(&Event::Samples { latency, failure: sample.failure });
+        match sample.failure {
+            None => self.count_sample(sample, exchange),
+            Some(text) => self.count_sample(&Sample { failure: Some(&self.mask(text, exchange)), ..*sample }, exchange),
+        }
+    }
+
+    #[inline]
+    fn count_sample(&self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
         self.context.recorder.borrow_mut().record(sample);
         if self.context.sampler.borrow().is_interested(sample) {
             self.observe(sample, exchange);
@@ -185,8 +194,11 @@ impl Runner {
         let recorder = self.context.recorder.borrow();
         if let Some(endpoint) = recorder.key(sample.endpoint) {
             let (user, user_class) = (self.spec.index.0, &self.program.classes[self.spec.class].name);
-            let (seen, mut sampler) =
-                (Observation { sample, endpoint, user, user_class, exchange }, self.context.sampler.borrow_mut());
+            let hold_secrets = &|| self.hold_secrets();
+            let (seen, mut sampler) = (
+                Observation { sample, endpoint, user, user_class, exchange, hold_secrets },
+                self.context.sampler.borrow_mut(),
+            );
             if recorder.leaves_out(sample) { sampler.log(&seen) } else { sampler.observe(&seen) }
         }
     }

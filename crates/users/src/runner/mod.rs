@@ -2,6 +2,7 @@
 
 pub(crate) mod held_rows;
 pub(crate) mod iterate;
+mod secrets;
 pub(crate) mod tasks;
 pub(crate) mod wait;
 

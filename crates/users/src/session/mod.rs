@@ -60,7 +60,7 @@ impl Session {
     pub(crate) fn set_extracted(&mut self, name: &Arc<str>, value: Value) {
         match &mut self.deferred {
             Some(deferred) => deferred.push((Arc::clone(name), value)),
-            None => self.set(name, value),
+            None => Arc::make_mut(&mut self.variables).replace(name, value),
         }
     }
 
@@ -75,6 +75,11 @@ impl Session {
     /// All variables.
     pub(crate) fn variables(&self) -> &[(Arc<str>, Value)] {
         self.variables.own()
+    }
+
+    /// The variables as they are now; the next change copies them.
+    pub(crate) fn share_variables(&self) -> Arc<Variables> {
+        Arc::clone(&self.variables)
     }
 
     /// The value of a variable.

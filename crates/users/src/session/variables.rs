@@ -15,6 +15,8 @@ const USER: &str = "user";
 #[derive(Clone, Debug)]
 pub(crate) struct Variables {
     own: Vec<(Arc<str>, Value)>,
+    /// What extractions have overwritten last: the request that renews a token still carries the old one.
+    pub(crate) replaced: Vec<(Arc<str>, Value)>,
     /// Looked up when the user has no variable of a name.
     pub(crate) setup_values: Option<Arc<SetupValues>>,
     user: Facts,
@@ -32,7 +34,13 @@ struct Facts {
 impl Variables {
     /// Those of a new user of a class.
     pub(crate) fn new(index: UserIndex, class: Arc<str>) -> Self {
-        Self { own: Vec::new(), setup_values: None, user: Facts { index, class }, user_value: OnceLock::new() }
+        Self {
+            own: Vec::new(),
+            replaced: Vec::new(),
+            setup_values: None,
+            user: Facts { index, class },
+            user_value: OnceLock::new(),
+        }
     }
 
     /// All that were set, in the order in which they first were.
@@ -49,6 +57,18 @@ impl Variables {
         match self.own.iter_mut().find(|(known, _)| known == name) {
             Some((_, old)) => *old = value,
             None => self.own.push((Arc::clone(name), value)),
+        }
+    }
+
+    /// Sets a variable, and remembers its previous text.
+    pub(crate) fn replace(&mut self, name: &Arc<str>, value: Value) {
+        let Some((_, current)) = self.own.iter_mut().find(|(known, _)| known == name) else {
+            return self.own.push((Arc::clone(name), value));
+        };
+        let old = std::mem::replace(current, value);
+        if old.as_str().is_some() {
+            self.replaced.retain(|(known, _)| known != name);
+            self.replaced.push((Arc::clone(name), old));
         }
     }
 

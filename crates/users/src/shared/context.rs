@@ -13,6 +13,7 @@ use akrida_model::hooks::Hook;
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Recorder;
 use akrida_samples::capture::RunCapture;
+use akrida_samples::failure_texts::FailureTexts;
 use akrida_samples::sampler::Sampler;
 use akrida_scenario::model::Scenario;
 
@@ -38,6 +39,8 @@ pub struct ArbiterContext {
     pub capture: Arc<RunCapture>,
     /// Selects the samples for that.
     pub sampler: RefCell<Sampler>,
+    /// Masks failures before they are counted.
+    pub failure_texts: RefCell<FailureTexts>,
     /// Plan time.
     pub clock: ArbiterClock,
     /// Until when requests may be sent.
@@ -79,6 +82,7 @@ impl ArbiterContext {
             recorder: RefCell::default(),
             capture: Arc::default(),
             sampler: RefCell::default(),
+            failure_texts: RefCell::default(),
             clock: ArbiterClock::new(clock),
             permit: Arc::default(),
             http,

@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
 use akrida_model::masking::Secrets;
-use akrida_model::stats::measurements::Measurements;
 use akrida_scenario::hooks::{decode_values, encode_values};
 use minijinja::Value;
 
@@ -41,11 +40,6 @@ impl SetupValues {
     #[must_use]
     pub fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
         self.lock().secrets().mask(text)
-    }
-
-    /// Masks the values in failures and exceptions.
-    pub fn mask_measurements(&self, measurements: &mut Measurements) {
-        self.lock().secrets().mask_measurements(measurements);
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<Value> {

@@ -36,6 +36,7 @@ impl Runner {
             if self.is_cut() {
                 return Flow::Cut;
             }
+            self.show_secrets();
             let flow = match step {
                 Action::Request(request) => self.request(request).await,
                 Action::Stream(stream) => Box::pin(self.stream_step(stream)).await,
@@ -65,6 +66,7 @@ impl Runner {
                 }
             };
             if let Some(observer) = &self.context.observer {
+                self.show_secrets();
                 observer.see(&Event::Variables(self.session.variables()));
             }
             if flow != Flow::Continue {
@@ -150,16 +152,13 @@ impl Runner {
     }
 
     fn log_step(&mut self, template: &Template) -> Flow {
-        let (user, observer) = (self.spec.index.0, self.context.observer.as_deref());
-        let logged = self.session.render(&self.program.templates, |renderer| {
-            let text = renderer.text(template).map_err(|error| error.to_string())?;
-            match observer {
-                Some(observer) => observer.see(&Event::Logs(&text)),
-                None => tracing::info!(user, "{}", self.context.mask(&text)),
-            }
-            Ok(())
-        });
-        logged.map_or_else(|reason: String| self.exception(&reason), |()| Flow::Continue)
+        let rendered = self.session.render(&self.program.templates, |renderer| renderer.text(template));
+        match (rendered, self.context.observer.as_deref()) {
+            (Err(error), _) => return self.exception(&error.to_string()),
+            (Ok(text), Some(observer)) => observer.see(&Event::Logs(&text)),
+            (Ok(text), None) => tracing::info!(user = self.spec.index.0, "{}", self.mask(&text, None)),
+        }
+        Flow::Continue
     }
 
     fn fail_step(&mut self, template: &Template) -> Flow {
@@ -185,12 +184,13 @@ impl Runner {
         self.failures += 1;
         let class = &self.program.classes[self.spec.class].name;
         let user = self.spec.index.0;
-        let is_news = self.context.recorder.borrow_mut().record_exception(message, &format!("in user class {class}"));
+        let masked = self.mask(message, None);
+        let is_news = self.context.recorder.borrow_mut().record_exception(&masked, &format!("in user class {class}"));
         // Users that do nothing but fail would write hundreds of thousands of lines a second.
         match (self.context.observer.as_deref(), is_news) {
             (Some(observer), _) => observer.see(&Event::Raises(message)),
-            (None, true) => tracing::warn!(user, %class, "{}", self.context.mask(message)),
-            (None, false) => tracing::debug!(user, %class, "{}", self.context.mask(message)),
+            (None, true) => tracing::warn!(user, %class, "{}", self.context.capture.mask(&masked)),
+            (None, false) => tracing::debug!(user, %class, "{}", self.context.capture.mask(&masked)),
         }
         Flow::EndTask
     }

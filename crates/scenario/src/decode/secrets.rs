@@ -1,0 +1,124 @@
+//! Finds the secrets of a scenario: by the key `secret`, by their use as credentials, and by their origin.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_model::document::node::NodeValue;
+use akrida_model::document::problem::shown;
+use akrida_model::secret_names::is_secret_name;
+use akrida_template::{Parsed as _, Template};
+use minijinja::Value;
+
+use super::Decoder;
+use super::cursor::{Cursor, Object};
+use crate::data::table::Table;
+use crate::secrets::{SecretRules, strip_scheme};
+
+/// What is noted until the whole document is read.
+#[derive(Default)]
+pub(super) struct SecretNotes<'n> {
+    rules: SecretRules,
+    pub(super) marks: BTreeMap<String, bool>,
+    pub(super) extracted: Vec<Arc<str>>,
+    /// Variables with fixed values, and whether those come from the environment.
+    pub(super) constants: Vec<(Arc<str>, Value, bool)>,
+    /// The names of requests in the statistics.
+    pub(super) names: Vec<(Cursor<'n>, Template)>,
+}
+
+impl<'n> Decoder<'n> {
+    /// Notes a template that is sent as a credential.
+    pub(super) fn note_credential(&mut self, template: &Template) {
+        let rules = &mut self.secrets.rules;
+        match template.compiled() {
+            Some(compiled) => rules.paths.extend(
+                self.templates
+                    .free_names(compiled)
+                    .into_iter()
+                    .filter(|path| !path.starts_with("user."))
+                    .map(|path| (path, true)),
+            ),
+            None if template.source().is_empty() => {}
+            None => {
+                rules.values.insert(strip_scheme(template.source()).to_owned());
+                rules.has_literal = true;
+            }
+        }
+    }
+
+    /// The key `secret` of a document.
+    pub(super) fn mark_variables(&mut self, document: &Object<'n>) {
+        for (at, path, is_secret) in document.get("secret").and_then(|at| self.marks(&at)).unwrap_or_default() {
+            self.names.require(&at, path);
+            self.secrets.marks.insert(path.to_owned(), is_secret);
+        }
+    }
+
+    /// The key `secret` of a feeder.
+    pub(super) fn mark_columns(&mut self, cursor: &Cursor<'n>, feeder: &str, table: &Table) {
+        if let NodeValue::Bool(is_secret) = cursor.node.value {
+            self.secrets.marks.insert(feeder.to_owned(), is_secret);
+            return;
+        }
+        for (at, column, is_secret) in self.marks(cursor).unwrap_or_default() {
+            if table.column(column).is_none() {
+                self.problem(
+                    &at,
+                    format!(
+                        "the data feeder `{feeder}` has no column `{}` (there are {})",
+                        shown(column),
+                        shown(&table.columns().join(", "))
+                    ),
+                );
+            }
+            self.secrets.marks.insert(format!("{feeder}.{column}"), is_secret);
+        }
+    }
+
+    fn marks(&mut self, cursor: &Cursor<'n>) -> Option<Vec<(Cursor<'n>, &'n str, bool)>> {
+        if let NodeValue::Map(entries) = &cursor.node.value {
+            return self.all(entries, |decoder, entry| {
+                let at = cursor.entry(entry);
+                decoder.switch(&at).map(|is_secret| (at, &*entry.key, is_secret))
+            });
+        }
+        let names = self.texts(cursor, "a list of names, or an object of names with `true` or `false`")?;
+        Some(names.into_iter().map(|(at, name)| (at, name, true)).collect())
+    }
+
+    pub(super) fn finish_secrets(&mut self) -> SecretRules {
+        let SecretNotes { mut rules, marks, extracted, constants, names } = std::mem::take(&mut self.secrets);
+        rules.paths.extend(marks);
+        // Before the environment is added: a value from there that is part of a name is rarely a credential.
+        for (at, name) in names {
+            if let Some(secret) = self.find_secret_in(&name, &rules) {
+                self.warn(
+                    &at,
+                    format!("statistics names are not masked, and this one shows `{secret}`; set another `name`"),
+                );
+            }
+        }
+        for (name, value, is_from_environment) in constants {
+            if is_from_environment {
+                rules.paths.entry(name.to_string()).or_insert(true);
+            }
+            let mut found = Vec::new();
+            rules.collect(&name, &value, &mut found);
+            rules.has_literal |= !is_from_environment && found.iter().any(|value| !value.is_empty());
+            rules.values.extend(found);
+        }
+        let has_secret_member = |name: &str| rules.paths.keys().any(|path| path.split('.').next() == Some(name));
+        rules.has_extracted = extracted.iter().any(|name| rules.is_secret(name) || has_secret_member(name));
+        rules
+    }
+
+    fn find_secret_in(&self, name: &Template, rules: &SecretRules) -> Option<String> {
+        if let Some(compiled) = name.compiled() {
+            return self.templates.free_names(compiled).into_iter().find(|path| rules.is_secret(path));
+        }
+        let mut parameters = name.source().split_once('?')?.1.split('&').filter_map(|pair| pair.split_once('='));
+        parameters
+            .find(|(name, value)| is_secret_name(name) && !value.is_empty() && !value.contains('{'))
+            .map(|(name, _)| name.to_owned())
+    }
+}
