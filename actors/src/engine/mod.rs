@@ -37,6 +37,7 @@ use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
 use akrida_feeders::{RunFeeders, WorkerLink};
 use akrida_model::settings::OBSERVE;
 use akrida_samples::capture::RunCapture;
+use akrida_users::auth::SharedTokens;
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::context::ArbiterContext;
 use akrida_users::shared::exhausted::{ExhaustedNotice, RunExhausted};
@@ -95,6 +96,7 @@ struct Preparation {
     hooks: Option<Arc<RunHooks>>,
     assignment: Arc<Assignment>,
     seeds: Arc<UserSeeds>,
+    tokens: Arc<SharedTokens>,
     feeders: Arc<RunFeeders>,
     permit: Arc<SendPermit>,
     capture: Arc<RunCapture>,
@@ -149,6 +151,7 @@ impl Engine {
                 permit,
                 capture: Arc::clone(&links.capture),
                 remote_users: None,
+                tokens: Arc::default(),
                 load: None,
             };
             let users = preparation.into_pool(&arbiters, &links).await?;
@@ -208,8 +211,19 @@ impl Preparation {
     }
 
     fn start(self, place: ArbiterPosition) -> ArbiterActors {
-        let Self { options, prepared, hooks, assignment, seeds, feeders, permit, capture, remote_users, load: among } =
-            self;
+        let Self {
+            options,
+            prepared,
+            hooks,
+            assignment,
+            seeds,
+            tokens,
+            feeders,
+            permit,
+            capture,
+            remote_users,
+            load: among,
+        } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
         let context = ArbiterContext::new(prepared.scenario, prepared.http, clock, 0).sharing(feeders);
@@ -218,7 +232,7 @@ impl Preparation {
         let context = ArbiterContext { setup_values, ..context.captured_by(capture) };
         let (iterations, has_arrivals) =
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
-        let context = ArbiterContext { iterations, has_arrivals, seeds, ..context };
+        let context = ArbiterContext { iterations, has_arrivals, seeds, tokens, ..context };
         context.recorder.borrow_mut().max_names = assignment.max_names;
         context.recorder.borrow_mut().load =
             among.as_ref().filter(|load| load.has_siblings).map_or(0, |load| 1 << load.number);

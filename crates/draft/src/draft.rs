@@ -222,8 +222,13 @@ pub struct Part {
 /// Credentials.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Auth {
-    Basic { username: String, password: String },
+    Basic {
+        username: String,
+        password: String,
+    },
     Bearer(String),
+    /// `digest`, `oauth2` or `aws`, with its keys.
+    Scheme(&'static str, Vec<(&'static str, String)>),
 }
 
 impl Request {

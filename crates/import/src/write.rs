@@ -193,6 +193,7 @@ fn auth(auth: &Auth) -> Yaml {
     match auth {
         Auth::Basic { username, password } => json!({ "basic": { "username": username, "password": password } }).into(),
         Auth::Bearer(token) => json!({ "bearer": token }).into(),
+        Auth::Scheme(kind, fields) => json!({ *kind: serde_json::Value::from_iter(fields.iter().cloned()) }).into(),
     }
 }
 

@@ -6,6 +6,7 @@
 //! (file, line, column, allowed values), and the names, cycles, templates and patterns are checked on the way. What
 //! comes out is complete: running it needs no further look at the file.
 
+pub mod auth;
 pub mod body;
 mod charset;
 pub mod check;

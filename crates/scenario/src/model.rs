@@ -17,6 +17,7 @@ use akrida_model::validity_limits::ValidityLimits;
 use akrida_template::{Condition, Template, Templates};
 use serde::{Deserialize, Serialize};
 
+pub use crate::auth::Auth;
 use crate::check::Check;
 use crate::data::Feeder;
 use crate::extract::Extract;
@@ -385,22 +386,6 @@ pub struct Request {
     pub checks: Vec<Check>,
     /// Variables taken from the response, in order.
     pub extracts: Vec<Extract>,
-}
-
-/// Credentials of a request.
-#[derive(Clone, Debug)]
-pub enum Auth {
-    /// None, whatever is said for all.
-    Absent,
-    /// HTTP basic authentication.
-    Basic {
-        /// The user name.
-        username: Template,
-        /// The password.
-        password: Template,
-    },
-    /// `Authorization: Bearer …`
-    Bearer(Template),
 }
 
 /// The body of a request.

@@ -5,6 +5,7 @@
 //! The engine is minijinja. An undefined variable is an error, never an empty string.
 
 mod filters;
+mod jwt;
 pub mod limits;
 mod order;
 pub mod plain_function;

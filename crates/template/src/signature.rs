@@ -6,9 +6,11 @@ use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig, STANDARD, URL_SAFE_NO_PAD};
 use base64::engine::{DecodePaddingMode, Engine as _};
 use hmac::{Hmac, KeyInit, Mac as _};
+use md5::Md5;
 use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, ErrorKind, Value};
-use sha2::Sha256;
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
 
 use crate::value::number;
 
@@ -24,22 +26,29 @@ const PADDED_OR_NOT: GeneralPurpose = GeneralPurpose::new(
 ///   `'base64url'`, or `'bytes'`, which may be the key of another one
 /// - `text | base64`, `text | base64url`, `text | base64_decode`
 pub(crate) fn register(environment: &mut Environment<'static>) {
-    environment.add_filter("sha256", sha256);
-    environment.add_filter("hmac_sha256", hmac_sha256);
+    environment.add_filter("md5", digest::<Md5>);
+    environment.add_filter("hmac_md5", hmac::<Md5>);
+    environment.add_filter("sha1", digest::<Sha1>);
+    environment.add_filter("hmac_sha1", hmac::<Sha1>);
+    environment.add_filter("sha256", digest::<Sha256>);
+    environment.add_filter("hmac_sha256", hmac::<Sha256>);
+    environment.add_filter("sha512", digest::<Sha512>);
+    environment.add_filter("hmac_sha512", hmac::<Sha512>);
+    environment.add_filter("jwt", crate::jwt::sign);
     environment.add_filter("base64", base64);
     environment.add_filter("base64url", base64url);
     environment.add_filter("base64_decode", base64_decode);
 }
 
-fn sha256(value: &Value, form: Option<String>) -> Result<Value, Error> {
-    let digest: [u8; 32] = <Sha256 as sha2::Digest>::digest(bytes_of(value)?).into();
+fn digest<D: Digest>(value: &Value, form: Option<String>) -> Result<Value, Error> {
+    let digest = D::digest(bytes_of(value)?);
     written(&digest, form.as_deref().unwrap_or("hex"))
 }
 
-fn hmac_sha256(value: &Value, key: &Value, form: Option<String>) -> Result<Value, Error> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(&bytes_of(key)?).expect("HMAC takes keys of any length");
+fn hmac<D: hmac::EagerHash>(value: &Value, key: &Value, form: Option<String>) -> Result<Value, Error> {
+    let mut mac = Hmac::<D>::new_from_slice(&bytes_of(key)?).expect("HMAC takes keys of any length");
     mac.update(&bytes_of(value)?);
-    let code: [u8; 32] = mac.finalize().into_bytes().into();
+    let code = mac.finalize().into_bytes();
     written(&code, form.as_deref().unwrap_or("hex"))
 }
 
@@ -64,7 +73,7 @@ fn base64_decode(value: &Value) -> Result<Value, Error> {
 }
 
 /// The bytes of a text, or of how a number is written. No server expects those of `None` or of a list as Python writes it.
-fn bytes_of(value: &Value) -> Result<Cow<'_, [u8]>, Error> {
+pub(crate) fn bytes_of(value: &Value) -> Result<Cow<'_, [u8]>, Error> {
     match value.kind() {
         ValueKind::Undefined => Err(ErrorKind::UndefinedError.into()),
         ValueKind::String | ValueKind::Bytes | ValueKind::Number => {
@@ -86,7 +95,7 @@ fn written(bytes: &[u8], form: &str) -> Result<Value, Error> {
     })
 }
 
-fn invalid(reason: String) -> Error {
+pub(crate) fn invalid(reason: String) -> Error {
     Error::new(ErrorKind::InvalidOperation, reason)
 }
 

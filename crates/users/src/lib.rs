@@ -9,6 +9,7 @@
 //! - [`steps`]: compiles and interprets a scenario; [`native`]: users in Rust
 //! - [`lifecycle`]: a user or a hook from its start to its end
 
+pub mod auth;
 pub mod clock;
 pub mod lifecycle;
 pub mod limits;

@@ -26,7 +26,7 @@ impl<'n> Security<'_, 'n> {
         let chosen = requirements.iter().find(is_supported).or(requirements.first());
         for needed in chosen.map_or(&[][..], Node::entries) {
             if !self.add(needed, draft, request, notes) {
-                let supported = "supported are basic, bearer, apiKey, oauth2 and openIdConnect";
+                let supported = "supported are basic, bearer, digest, apiKey, oauth2 and openIdConnect";
                 notes.add(needed.at, format!("security scheme {:?} is left out: {supported}", needed.key));
             }
         }
@@ -39,6 +39,10 @@ impl<'n> Security<'_, 'n> {
         let schemes = components.and_then(|all| all.field("securitySchemes"));
         let schemes = resolve(schemes.or(self.document.root.field("securityDefinitions")));
         let Some(scheme) = resolve(schemes.and_then(|schemes| schemes.field(&needed.key))) else { return false };
+        if let Some(auth) = build_scheme(scheme, &needed.node, draft) {
+            request.auth = Some(auth);
+            return true;
+        }
         let variable = identifier(&needed.key);
         let template = format!("{{{{ {variable} }}}}");
         let name = scheme.str_of("name").unwrap_or_default();
@@ -76,4 +80,45 @@ pub(super) fn apply_parameter(parameters: &[&Node], draft: &mut Draft, request: 
         request.headers.push(("Authorization".to_owned(), "{{ authorization }}".to_owned()));
         draft.needs("authorization", FILL_IN);
     }
+}
+
+/// `digest`, `aws`, or `oauth2` with a flow that needs no browser.
+fn build_scheme(scheme: &Node, scopes: &Node, draft: &mut Draft) -> Option<Auth> {
+    let has = |key: &str, value: &str| scheme.str_of(key).is_some_and(|found| found.eq_ignore_ascii_case(value));
+    // OpenAPI 2 has one flow, by another name.
+    let token_url = |flow: &str, old: &str| {
+        scheme
+            .field("flows")
+            .and_then(|flows| flows.field(flow))
+            .or(has("flow", old).then_some(scheme))?
+            .str_of("tokenUrl")
+    };
+    let (kind, mut fields, variables): (_, _, &[&'static str]) = if has("scheme", "digest") {
+        ("digest", Vec::new(), &["username", "password"])
+    } else if has("x-amazon-apigateway-authtype", "awsSigv4") {
+        ("aws", vec![("service", "execute-api".to_owned())], &["access_key", "secret_key", "region"])
+    } else {
+        let of_client = token_url("clientCredentials", "application");
+        let url = of_client
+            .or_else(|| token_url("password", "password"))
+            .filter(|url| !url.is_empty() && !url.contains([' ', '{']))?;
+        let slash = if url.starts_with('/') || url.contains("://") { "" } else { "/" };
+        let scope = Vec::from_iter(scopes.items().iter().filter_map(Node::written)).join(" ");
+        let mut fields = vec![("token_url", format!("{slash}{url}"))];
+        fields.extend((!scope.is_empty()).then(|| ("scope", crate::text::literal(&scope))));
+        (
+            "oauth2",
+            fields,
+            if of_client.is_some() {
+                &["client_id", "client_secret"]
+            } else {
+                &["client_id", "client_secret", "username", "password"]
+            },
+        )
+    };
+    for variable in variables {
+        draft.needs(variable, FILL_IN);
+        fields.push((variable, format!("{{{{ {variable} }}}}")));
+    }
+    Some(Auth::Scheme(kind, fields))
 }

@@ -29,6 +29,10 @@ impl Import<'_> {
                 set_auth(request, Auth::Basic { username, password });
             }
             "bearer" => self.add_token("Bearer", &text("token"), auth, request),
+            "digest" | "awsv4" | "oauth2" if let Some((scheme, fields)) = find_scheme(&kind, &text) => {
+                let fields = fields.into_iter().map(|(key, value)| (key, self.template(&value, Place::Text, auth)));
+                set_auth(request, Auth::Scheme(scheme, fields.collect()));
+            }
             "oauth2" if text("accessToken").is_empty() => {
                 self.notes
                     .add(auth.at, "OAuth 2.0 has no access token: request one in `on_start`, and send it with `auth`");
@@ -92,4 +96,41 @@ fn setting(auth: &Node, kind: &str, name: &str) -> Option<String> {
     let settings = auth.field(kind)?;
     let listed = settings.items().iter().rfind(|setting| setting.str_of("key") == Some(name));
     listed.and_then(|setting| setting.field("value")).or_else(|| settings.field(name))?.written()
+}
+
+/// The kind and the keys of `auth`, unless a setting that it needs is missing.
+fn find_scheme(kind: &str, text: &dyn Fn(&str) -> String) -> Option<(&'static str, Vec<(&'static str, String)>)> {
+    let given = |name: &str| Some(text(name)).filter(|value| !value.is_empty());
+    let or = |name: &str, default: &str| given(name).or_else(|| Some(default.to_owned()));
+    let login = [("username", or("username", "")), ("password", or("password", ""))];
+    let (scheme, fields) = match kind {
+        "digest" => ("digest", login.to_vec()),
+        "awsv4" => (
+            "aws",
+            vec![
+                ("access_key", Some(given("accessKey")?)),
+                ("secret_key", Some(given("secretKey")?)),
+                ("session_token", given("sessionToken")),
+                ("region", or("region", "us-east-1")),
+                ("service", or("service", "execute-api")),
+            ],
+        ),
+        _ if text("addTokenTo") == "queryParams" => return None,
+        _ => {
+            let mut fields = vec![
+                ("token_url", Some(given("accessTokenUrl")?)),
+                ("client_id", Some(given("clientId")?)),
+                ("client_secret", given("clientSecret")),
+                ("scope", given("scope")),
+                ("client_auth", given("client_authentication").filter(|place| place == "body")),
+            ];
+            match &*text("grant_type") {
+                "client_credentials" => {}
+                "password_credentials" => fields.extend(login),
+                _ => return None,
+            }
+            ("oauth2", fields)
+        }
+    };
+    Some((scheme, fields.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()))
 }

@@ -175,6 +175,11 @@ impl Redactor {
             Auth::Basic { username, password } if password.is_empty() => self.field("api_key", true, username),
             Auth::Basic { password, .. } => self.field("password", true, password),
             Auth::Bearer(token) => self.field("token", true, token),
+            Auth::Scheme(_, fields) => {
+                for (key, value) in fields {
+                    self.field(key, akrida_model::secret_names::is_secret_name(key), value);
+                }
+            }
         }
     }
 

@@ -95,7 +95,12 @@ tables! {
     /// A step that ends the user.
     STOP_USER_STEP = "stop_user_step" ["stop_user"];
     /// The value of `auth`.
-    AUTH = "auth" ["basic" "bearer"];
+    AUTH = "auth" ["basic" "bearer" "digest" "oauth2" "aws"];
+    OAUTH2 = "oauth2" [
+        "token_url" "client_id" "client_secret" "scope" "grant" "username" "password" "refresh_token" "params"
+        "client_auth" "per" "expires_in"
+    ];
+    AWS = "aws" ["access_key" "secret_key" "session_token" "region" "service"];
     /// The value of `auth.basic`.
     BASIC = "basic" ["username" "password"];
     /// A part of `multipart`.

@@ -100,6 +100,9 @@ fn random_choice(list: &Value) -> Result<Value, Error> {
     let length = list.len().filter(|&length| length > 0);
     let length = length.ok_or_else(|| invalid("random_choice: expected a list with at least one element"))?;
     let at = RANDOM.with_borrow_mut(|random| random.usize(..length));
+    if list.kind() == ValueKind::Seq {
+        return list.get_item_by_index(at);
+    }
     list.try_iter()?.nth(at).ok_or_else(|| invalid("random_choice: expected a list"))
 }
 

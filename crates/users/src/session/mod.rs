@@ -14,6 +14,7 @@ use minijinja::Value;
 
 use self::functions::with_random;
 use self::variables::Variables;
+use crate::auth::AuthState;
 use crate::shared::context::UserSpec;
 use crate::shared::setup_values::SetupValues;
 
@@ -22,6 +23,7 @@ pub(crate) struct Session {
     /// Shared with templates only while they are rendered.
     variables: Arc<Variables>,
     random: Rng,
+    pub(crate) auth: Option<Box<AuthState>>,
     pub(crate) client: Client,
     /// Further clients with the same cookies, kept from one `parallel` step to the next.
     pub(crate) siblings: Vec<Client>,
@@ -37,6 +39,7 @@ impl Session {
             client,
             siblings: Vec::new(),
             deferred: None,
+            auth: None,
         }
     }
 

@@ -23,6 +23,7 @@ use super::permit::SendPermit;
 use super::remote::RemoteUsers;
 use super::seeds::UserSeeds;
 use super::setup_values::SetupValues;
+use crate::auth::SharedTokens;
 use crate::clock::{ArbiterClock, PlanClock};
 use crate::native::registry::NativeUsers;
 
@@ -68,6 +69,8 @@ pub struct ArbiterContext {
     pub feeders: Arc<RunFeeders>,
     /// The seeds of all random choices; shared with the other arbiters.
     pub seeds: Arc<UserSeeds>,
+    /// The OAuth 2 tokens of the worker.
+    pub tokens: Arc<SharedTokens>,
 }
 
 impl ArbiterContext {
@@ -93,6 +96,7 @@ impl ArbiterContext {
             remote_users: None,
             setup_values: None,
             hook: None,
+            tokens: Arc::default(),
             observer: None,
             feeders,
             seeds: Arc::new(UserSeeds::new(seed)),

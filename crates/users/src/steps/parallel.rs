@@ -34,6 +34,8 @@ struct StepBatch<'a> {
     extracted: Vec<(usize, (Arc<str>, Value))>,
     /// Answers that wait for `on_unauthorized`; `None` once it has run.
     refused: Option<Vec<(Queued, Answer<'static>)>>,
+    /// Requests that got a digest challenge; `None` once they are sent again.
+    challenged: Option<Vec<Queued>>,
     ends_task: bool,
 }
 
@@ -46,6 +48,11 @@ impl Batch for StepBatch<'_> {
 
     fn finish(&mut self, runner: &mut Runner, index: usize, answer: Answer<'static>) {
         let request = &self.requests[index];
+        if let Some(challenged) = &mut self.challenged
+            && runner.accept_challenge(request, &answer.request, &answer.outcome)
+        {
+            return challenged.push(Queued { index, lag_us: runner.lag_us() });
+        }
         if let Some(refused) = self.refused.as_mut().filter(|_| runner.is_to_authorize(request, &answer)) {
             return refused.push((Queued { index, lag_us: runner.lag_us() }, answer));
         }
@@ -59,9 +66,23 @@ impl Runner {
     /// Sends the requests of a `parallel` step. Those with status 401 share one run of `on_unauthorized`.
     pub(crate) async fn parallel_step(&mut self, program: &ParallelProgram) -> Flow {
         let ParallelProgram { requests, concurrency } = program;
-        let mut batch = StepBatch { requests, extracted: Vec::new(), refused: Some(Vec::new()), ends_task: false };
+        for request in requests {
+            if let Err(flow) = self.acquire_token(request).await {
+                return flow;
+            }
+        }
+        let mut batch = StepBatch {
+            requests,
+            extracted: Vec::new(),
+            refused: Some(Vec::new()),
+            challenged: Some(Vec::new()),
+            ends_task: false,
+        };
         let queue = self.queue(requests.len(), *concurrency);
         let mut flow = self.send_batch(&queue, *concurrency, &mut batch).await;
+        if let Some(challenged) = batch.challenged.take().filter(|queue| flow == Flow::Continue && !queue.is_empty()) {
+            flow = self.send_batch(&challenged, *concurrency, &mut batch).await;
+        }
         let mut refused = batch.refused.take().unwrap_or_default();
         refused.sort_by_key(|(queued, _)| queued.index);
         if flow == Flow::Continue && !refused.is_empty() {

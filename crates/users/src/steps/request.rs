@@ -47,9 +47,25 @@ impl Runner {
     /// Renders a request, sends it and counts its exchanges. Where nothing came of it that says something about the
     /// target, all is recorded and the task ends.
     async fn send<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
+        if request.auth.is_some() {
+            return Box::pin(self.send_authenticated(request)).await;
+        }
         let (endpoint, outgoing) = self.ready(request)?;
         let outcome = self.exchange(endpoint, &outgoing).await?;
         Ok(Answer { endpoint, request: outgoing, outcome })
+    }
+
+    async fn send_authenticated<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
+        self.acquire_token(request).await?;
+        let mut is_retry = false;
+        loop {
+            let (endpoint, outgoing) = self.ready(request)?;
+            let outcome = self.exchange(endpoint, &outgoing).await?;
+            if is_retry || !self.accept_challenge(request, &outgoing, &outcome) {
+                return Ok(Answer { endpoint, request: outgoing, outcome });
+            }
+            is_retry = true;
+        }
     }
 
     /// A request that is ready to be sent, and where it is counted. One that cannot be rendered is recorded.
@@ -67,6 +83,9 @@ impl Runner {
         }
         if self.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(outgoing.to_mut(), &self.context.capture);
+        }
+        if let Some(auth) = &request.auth {
+            self.authenticate(auth, outgoing.to_mut()).map_err(|reason| self.record_unsent(request, &reason))?;
         }
         match self.endpoint_of(&request.endpoint) {
             Ok(endpoint) => Ok((endpoint, outgoing)),
@@ -192,7 +211,7 @@ impl Runner {
     }
 
     /// Records a request that could not be rendered: a failure that took no time and reached no wire.
-    fn record_unsent(&mut self, request: &RequestProgram, reason: &str) -> Flow {
+    pub(crate) fn record_unsent(&mut self, request: &RequestProgram, reason: &str) -> Flow {
         let endpoint = match &request.endpoint {
             EndpointSource::Known(endpoint) => *endpoint,
             EndpointSource::Rendered { method, name } => {

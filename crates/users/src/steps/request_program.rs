@@ -25,12 +25,14 @@ use url::form_urlencoded;
 
 use super::program::Compiler;
 use super::request_body::{body_is_literal, content_type, contradicts, rendered, with_boundary};
+use crate::auth::AuthProgram;
 
 /// A compiled request.
 #[derive(Debug)]
 pub(crate) struct RequestProgram {
     pub(crate) endpoint: EndpointSource,
     pub(crate) outgoing: OutgoingSource,
+    pub(crate) auth: Option<Box<AuthProgram>>,
     pub(crate) checks: Box<[Check]>,
     /// Whether a check has a template, so that checking needs the user's variables.
     pub(crate) checks_render: bool,
@@ -113,6 +115,7 @@ impl RequestProgram {
         Self {
             endpoint,
             outgoing,
+            auth: select_auth(compiler.defaults, request).and_then(|auth| AuthProgram::compile(compiler, auth)),
             checks_render: request.checks.iter().any(check_renders),
             expects_unauthorized: request.checks.iter().any(wants_unauthorized),
             has_status_check: request.checks.iter().any(Check::is_status),
@@ -132,7 +135,7 @@ impl RequestTemplate {
             return Err("the class has no host, and the URL names none".to_owned());
         }
         let omitted_headers = omitted_headers(defaults, request);
-        let default_auth = defaults.auth.as_ref().filter(|_| !omitted_headers.contains(&AUTHORIZATION));
+
         let mut template = Self {
             method,
             base,
@@ -142,7 +145,7 @@ impl RequestTemplate {
             headers: merged_headers(&inherited_headers(defaults, request), &request.headers)?,
             omitted_headers,
             fixed_headers: None,
-            auth: request.auth.as_ref().or(default_auth).cloned(),
+            auth: select_auth(defaults, request).cloned(),
             body: request.body.clone(),
             fixed_body: None,
             timeout: request.timeout.unwrap_or(defaults.timeout),
@@ -232,6 +235,13 @@ impl RequestTemplate {
     }
 }
 
+fn select_auth<'a>(defaults: &'a RequestDefaults, request: &'a Request) -> Option<&'a Auth> {
+    request
+        .auth
+        .as_ref()
+        .or(defaults.auth.as_ref().filter(|_| !omitted_headers(defaults, request).contains(&AUTHORIZATION)))
+}
+
 /// The headers that the request leaves out, and those that its class does unless the request has them.
 fn omitted_headers(defaults: &RequestDefaults, request: &Request) -> Box<[HeaderName]> {
     let is_own = |name: &str| request.headers.iter().any(|(own, _)| own.eq_ignore_ascii_case(name));
@@ -301,7 +311,7 @@ pub(crate) fn header_value(name: &HeaderName, text: &str) -> Result<HeaderValue,
 /// The value of `Authorization`, if there is to be one.
 fn credentials(renderer: &Renderer<'_>, auth: &Auth) -> Result<Option<String>, String> {
     Ok(Some(match auth {
-        Auth::Absent => return Ok(None),
+        Auth::Absent | Auth::OAuth2(_) | Auth::Aws(_) | Auth::Digest(_) => return Ok(None),
         Auth::Basic { username, password } => {
             let pair = format!("{}:{}", text(renderer, username)?, text(renderer, password)?);
             format!("Basic {}", BASE64.encode(pair))
@@ -344,7 +354,7 @@ pub(crate) fn is_literal(template: &Template) -> bool {
 
 fn auth_is_literal(auth: &Auth) -> bool {
     match auth {
-        Auth::Absent => true,
+        Auth::Absent | Auth::OAuth2(_) | Auth::Aws(_) | Auth::Digest(_) => true,
         Auth::Basic { username, password } => is_literal(username) && is_literal(password),
         Auth::Bearer(token) => is_literal(token),
     }

@@ -59,6 +59,9 @@ impl Runner {
     /// The stream, if there are events to read. Otherwise the request is recorded.
     async fn begin_stream(&mut self, request: &RequestProgram, rules: &StreamRules) -> Result<OpenStream<'_>, Flow> {
         let mut opened = self.send_streamed(request, rules).await?;
+        if self.accept_challenge(request, &opened.0.request, &opened.0.outcome) {
+            opened = self.send_streamed(request, rules).await?;
+        }
         if self.is_to_authorize(request, &opened.0) {
             let flow = Box::pin(self.authorize()).await;
             if flow != Flow::Continue {
@@ -88,6 +91,7 @@ impl Runner {
         request: &'r RequestProgram,
         rules: &StreamRules,
     ) -> Result<Opened<'r>, Flow> {
+        self.acquire_token(request).await?;
         let (endpoint, outgoing) = self.ready(request)?;
         let (outcome, reader) = self.open_stream(endpoint, &outgoing, rules.format).await?;
         Ok((Answer { endpoint, request: outgoing, outcome }, reader))

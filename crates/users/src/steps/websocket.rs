@@ -1,11 +1,15 @@
 //! The WebSocket step: opens one, does what the conversation says, and closes it.
 
+use std::borrow::Cow;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use akrida_http::Method;
+use akrida_http::client::Outcome;
 use akrida_http::error::HttpError;
 use akrida_http::observe::Event;
+use akrida_http::request::Outgoing;
 use akrida_http::websocket::replies::PendingReplies;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
 use akrida_model::http::headers::Headers;
@@ -25,6 +29,7 @@ use crate::protocols::exchanges::HttpExchange;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::protocols::recording::Exchanged;
 use crate::runner::{Flow, Runner};
+use crate::steps::request_program::RequestProgram;
 
 /// The close code of a connection that has served its purpose (RFC 6455, section 7.4.1).
 const NORMAL_CLOSURE: u16 = 1000;
@@ -57,12 +62,8 @@ impl From<Flow> for Ended {
 impl Runner {
     /// Holds a conversation. Its opening and each message that is waited for are samples.
     pub(crate) async fn websocket(&mut self, program: &WebSocketProgram) -> Flow {
-        let (endpoint, outgoing) = match self.ready(&program.opening) {
-            Ok(ready) => ready,
-            Err(flow) => return flow,
-        };
-        let outcome = match self.open_websocket(endpoint, &outgoing).await {
-            Ok(outcome) => outcome,
+        let (endpoint, outgoing, outcome) = match Box::pin(self.send_handshake(&program.opening)).await {
+            Ok(opened) => opened,
             Err(flow) => return flow,
         };
         let failure = outcome.result.as_ref().err().map(ToString::to_string);
@@ -86,6 +87,25 @@ impl Runner {
             conversation.socket.close().await;
         }
         flow
+    }
+
+    async fn send_handshake<'r>(
+        &mut self,
+        request: &'r RequestProgram,
+    ) -> Result<(EndpointId, Cow<'r, Outgoing>, Outcome<WebSocket>), Flow> {
+        self.acquire_token(request).await?;
+        let (endpoint, mut outgoing) = self.ready(request)?;
+        let mut outcome = self.open_websocket(endpoint, &outgoing).await?;
+        if request.uses_digest() && matches!(outcome.result, Err(HttpError::NoWebSocket(401))) {
+            // A failed handshake keeps no headers.
+            let plain = Outgoing { method: Method::GET, ..(*outgoing).clone() };
+            let refused = self.exchange(endpoint, &plain).await?;
+            if self.accept_challenge(request, &plain, &refused) {
+                outgoing = self.ready(request)?.1;
+                outcome = self.open_websocket(endpoint, &outgoing).await?;
+            }
+        }
+        Ok((endpoint, outgoing, outcome))
     }
 
     async fn converse(&mut self, conversation: &mut Conversation, steps: &[SocketAction]) -> Result<(), Ended> {

@@ -23,6 +23,7 @@ use bytes::Bytes;
 use minijinja::Value;
 
 use super::StepKind;
+use crate::auth::AuthProgram;
 use crate::protocols::exchanges::CallExchange;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::protocols::recording::Exchanged;
@@ -78,6 +79,12 @@ impl StepKind for GrpcStep {
         // A stream that is meant to be long has the usual timeout on top.
         step.request.timeout.get_or_insert(compiler.defaults.timeout + step.duration.unwrap_or_default());
         let request = RequestProgram::compile(compiler, &step.request);
+        if matches!(request.auth.as_deref(), Some(AuthProgram::Aws(..) | AuthProgram::Digest(_))) {
+            compiler.problems.push(format!(
+                "{}: `aws` and `digest` do not apply to gRPC; allowed: basic, bearer, oauth2, false",
+                step.name.as_str()
+            ));
+        }
         let reads_replies = step.reads_replies();
         GrpcProgram { step, request, fixed_head: OnceCell::new(), binding: OnceCell::new(), reads_replies }
     }
@@ -96,6 +103,7 @@ impl StepKind for GrpcStep {
 impl GrpcProgram {
     /// Makes the call. One that cannot be made is recorded, and ends the task.
     async fn attempt(&self, user: &mut Runner) -> Result<Attempt<'_>, Flow> {
+        user.acquire_token(&self.request).await?;
         let (endpoint, head) = self.head(user)?;
         let binding = match self.binding.get() {
             Some(binding) => binding,
