@@ -36,6 +36,9 @@ pub enum CallError {
     /// The response breaks the protocol or a limit, or the caller gave up.
     #[error("{0}")]
     Other(String),
+    /// Server reflection wants credentials.
+    #[error("server reflection: {0}")]
+    Unauthenticated(String),
 }
 
 impl CallError {
@@ -44,7 +47,7 @@ impl CallError {
     pub fn generator_fault(&self) -> Option<GeneratorFault> {
         match self {
             Self::Transport(error) => error.generator_fault(),
-            Self::Other(_) => None,
+            Self::Other(_) | Self::Unauthenticated(_) => None,
         }
     }
 
@@ -433,9 +436,11 @@ impl Call {
         self.end_with(Err(error), Instant::now());
     }
 
-    /// The connection is closed, since it may be what does not work.
+    /// Cancels the stream and keeps the connection: a slow server gains nothing from more handshakes.
     fn time_out(&mut self) {
-        self.stream = None;
+        if let Some(stream) = self.stream.take() {
+            stream.release();
+        }
         self.end = Some((Ok(self.deadline_status()), Instant::now()));
     }
 

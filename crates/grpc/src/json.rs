@@ -8,6 +8,7 @@ use prost_reflect::{DynamicMessage, Kind, MessageDescriptor, MethodDescriptor, S
 use crate::encode::is_well_known;
 use crate::limits::JSON_BYTES_MAX;
 use crate::protos::unknown;
+use crate::unknown_any;
 
 /// The JSON of one message.
 ///
@@ -41,11 +42,18 @@ pub fn of_replies(method: &MethodDescriptor, replies: &[Bytes]) -> Result<Vec<u8
 
 fn append(descriptor: &MessageDescriptor, message: &Bytes, json: &mut Vec<u8>) -> Result<(), String> {
     const OPTIONS: SerializeOptions = SerializeOptions::new().skip_default_fields(false);
-    let name = descriptor.full_name();
-    let decoded = DynamicMessage::decode(descriptor.clone(), message.clone());
-    let decoded = decoded.map_err(|_| format!("the reply is not a valid {name}"))?;
-    let written = decoded.serialize_with_options(&mut serde_json::Serializer::new(Bounded(json)), &OPTIONS);
-    written.map_err(|error| format!("cannot convert {name} to JSON: {error}"))
+    let (name, start) = (descriptor.full_name(), json.len());
+    loop {
+        let decoded = DynamicMessage::decode(unknown_any::resolve(descriptor), message.clone());
+        let decoded = decoded.map_err(|_| format!("the reply is not a valid {name}"))?;
+        let Err(error) = decoded.serialize_with_options(&mut serde_json::Serializer::new(Bounded(json)), &OPTIONS)
+        else {
+            return Ok(());
+        };
+        unknown_any::declare(descriptor, &error.to_string())
+            .ok_or_else(|| format!("cannot convert {name} to JSON: {error}"))?;
+        json.truncate(start);
+    }
 }
 
 /// Two bytes of a message can be an object with all its default values.

@@ -9,6 +9,7 @@
 //! - [`step`]: the step of scenario files
 
 pub mod call;
+mod descriptors;
 mod early_end;
 pub mod encode;
 pub mod framing;
@@ -20,6 +21,7 @@ pub mod reflection;
 pub mod status;
 pub mod step;
 mod trace;
+mod unknown_any;
 
 pub use prost_reflect::{MessageDescriptor, MethodDescriptor};
 

@@ -178,6 +178,12 @@ impl Sources {
             let limit = format!("{PROTO_FILES_MAX} files or {} MiB", PROTO_BYTES_MAX >> 20);
             return Err(ProtoError { place: None, message: format!("the .proto files exceed the limit of {limit}") });
         }
+        if bytes.starts_with(b"\n") && bytes.contains(&0x12) {
+            return Err(ProtoError {
+                place: None,
+                message: format!("{path} is a descriptor set; name it with `protoset`"),
+            });
+        }
         let text = text_file::decode(bytes).map_err(|error| ProtoError {
             place: Some((path.to_owned(), Position { line: error.line, column: error.column })),
             message: error.to_string(),

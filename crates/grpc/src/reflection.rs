@@ -7,12 +7,13 @@ use std::rc::Rc;
 use akrida_http::error::HttpError;
 use akrida_http::http2::duplex::DuplexClient;
 use prost::Message;
+use prost_reflect::MethodDescriptor;
 use prost_reflect::prost_types::FileDescriptorProto;
-use prost_reflect::{DescriptorPool, MethodDescriptor};
 use protox::file::{FileResolver as _, GoogleFileResolver};
 use tokio::sync::OnceCell;
 
 use crate::call::{Call, CallError, Interest, Progress, ReplyRules};
+use crate::descriptors;
 use crate::framing::frame;
 use crate::head::RequestHead;
 use crate::limits::{PROTO_BYTES_MAX, PROTO_FILES_MAX};
@@ -115,6 +116,7 @@ impl Catalog {
         let fetched = tokio::time::timeout(head.timeout, Box::pin(cell.get_or_try_init(ask))).await;
         match fetched.unwrap_or(Err(HttpError::TimedOut(head.timeout).into())) {
             Ok(protos) => protos.method(name).map_err(CallError::Other),
+            Err(error @ CallError::Unauthenticated(_)) => Err(error),
             Err(error) if error.generator_fault().is_some() => Err(error),
             Err(error) => Err(CallError::Other(format!("server reflection: {error}"))),
         }
@@ -136,8 +138,7 @@ impl Session<'_> {
         let (mut files, mut bytes) = (BTreeMap::new(), 0);
         loop {
             for encoded in &answer.descriptors {
-                let file =
-                    FileDescriptorProto::decode(&encoded[..]).map_err(|error| CallError::Other(error.to_string()))?;
+                let file = descriptors::decode_file(encoded).map_err(|error| CallError::Other(error.to_string()))?;
                 let name = file.name().to_owned();
                 bytes += if files.insert(name, file).is_none() { encoded.len() } else { 0 };
             }
@@ -149,9 +150,7 @@ impl Session<'_> {
             let Some(missing) = imports.find(|import| !files.contains_key(*import)).cloned() else { break };
             answer = self.import(&missing).await?;
         }
-        let mut pool = DescriptorPool::new();
-        pool.add_file_descriptor_protos(files.into_values()).map_err(|error| CallError::Other(error.to_string()))?;
-        Ok(Protos(pool))
+        descriptors::link(files.into_values()).map_err(CallError::Other)
     }
 
     /// Files among which is the one of this name.
@@ -189,6 +188,9 @@ impl Session<'_> {
             match status.failure(&[]) {
                 None => return Response::decode(reply).map_err(|error| CallError::Other(error.to_string())),
                 Some(_) if status.code == Code::Unimplemented => self.version += 1,
+                Some(failure) if status.code == Code::Unauthenticated => {
+                    return Err(CallError::Unauthenticated(failure));
+                }
                 Some(failure) => return Err(CallError::Other(failure)),
             }
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use akrida_model::document::node::{Entry, NodeValue};
+
 use akrida_scenario::check::Check;
 use akrida_scenario::extract::{Extract, ExtractFrom};
 use akrida_scenario::limits::REPEAT_MAX;
@@ -15,6 +16,7 @@ use bytes::Bytes;
 use minijinja::Value;
 use prost_reflect::MethodDescriptor;
 
+use crate::descriptors;
 use crate::encode::{Placeholder, encode};
 use crate::framing::frame_bytes;
 use crate::head::{RESERVED, metadata_value};
@@ -30,6 +32,7 @@ pub const METHOD: &str = "GRPC";
 pub const KEYS: &[&str] = &[
     "grpc",
     "proto",
+    "protoset",
     "import_paths",
     "name",
     "metadata",
@@ -119,6 +122,7 @@ impl GrpcStep {
         if step.get("name").is_none() {
             request.name = Template::Literal(name.as_str().into());
         }
+
         let stream_keys = step.given(&["messages", "rounds", "interval", "max_replies", "for"]);
         let decoded = Self {
             request: Request { checks, extracts: extracts?.unwrap_or_default(), ..request },
@@ -238,6 +242,9 @@ fn outline(message: &ValueTemplate) -> Value {
 
 /// `Some(None)` if the step names no files.
 fn protos<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<Option<Protos>> {
+    if let Some(at) = step.get("protoset") {
+        return protoset(reader, step, &at).map(Some);
+    }
     let mut names = |key: &str, what: &str| {
         let texts = reader.optional(step, key, |reader, at| reader.texts(at, what))?.unwrap_or_default();
         Some(texts.into_iter().map(|(_, text)| text).collect::<Vec<_>>())
@@ -262,6 +269,21 @@ fn protos<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<Opti
         compiled.map_err(report).ok()
     });
     compiled.clone().map(Some)
+}
+
+fn protoset<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>, at: &Cursor<'n>) -> Option<Protos> {
+    if let Some((key, other)) = step.given(&["proto", "import_paths"]).first() {
+        reader.problem(other, format!("`{key}` conflicts with `protoset`; remove one"));
+        return None;
+    }
+    let (file, compilations) = (reader.text(at, "the name of a descriptor set")?, reader.shared::<Compilations>());
+    let mut compilations = compilations.0.borrow_mut();
+    let decoded = compilations.entry([Vec::new(), vec![file.to_owned()]]).or_insert_with(|| {
+        let decoded =
+            reader.read_file(file).map_err(|error| error.to_string()).and_then(|bytes| descriptors::decode_set(&bytes));
+        decoded.map_err(|reason| reader.problem(at, format!("cannot read {file:?}: {reason}"))).ok()
+    });
+    decoded.clone()
 }
 
 fn messages<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<Vec<Option<ValueTemplate>>> {

@@ -33,6 +33,8 @@ pub(crate) fn show_end(observer: &dyn Observer, outcome: &Outcome) {
     match &outcome.result {
         Ok(status) => observer.see(&Event::CallEnds(&status.to_string(), &fields, took)),
         Err(CallError::Transport(error)) => observer.see(&Event::Fails(error, took)),
-        Err(CallError::Other(_)) => observer.see(&Event::CallEnds("no status", &fields, took)),
+        Err(CallError::Other(_) | CallError::Unauthenticated(_)) => {
+            observer.see(&Event::CallEnds("no status", &fields, took))
+        }
     }
 }

@@ -145,7 +145,7 @@ fn each_defect_is_a_failure_that_names_it_and_keeps_the_connection() {
         }
         assert_eq!(user.counts.connections.get(), 1);
         assert_eq!(user.call("echo", &[b"a"], true).await.0.failure(&[]), None);
-        assert_eq!(user.counts.connections.get(), 2, "a timeout closes the connection");
+        assert_eq!(user.counts.connections.get(), 1, "a timeout keeps the connection");
     });
 }
 

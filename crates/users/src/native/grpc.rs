@@ -135,8 +135,8 @@ impl<'a> GrpcRequest<'a> {
         let (head, name) = head.map_err(|reason| not_sent(user, reason))?;
         let method = match protos {
             Some(protos) => protos.method(&name).map_err(|reason| not_sent(user, reason))?,
-            None => match user.reflect(endpoint, &head, &name).await {
-                Ok(method) => method.map_err(TaskError::recorded)?,
+            None => match user.reflect(&head, &name).await {
+                Ok(method) => method.map_err(|error| not_sent(user, error.to_string()))?,
                 Err(flow) => return Err(at_limit(flow).await),
             },
         };

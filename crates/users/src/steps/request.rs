@@ -95,10 +95,12 @@ impl Runner {
 
     pub(crate) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer<'_>) -> bool {
         let refused = matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED);
-        refused
-            && !self.authorizing
-            && !request.expects_unauthorized
-            && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
+        refused && !request.expects_unauthorized && self.can_authorize()
+    }
+
+    /// Whether there is an `on_unauthorized` that is not running.
+    pub(crate) fn can_authorize(&self) -> bool {
+        !self.authorizing && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
     }
 
     /// Runs `on_unauthorized` and sends the request once more. The sample is the second answer; the first one if the

@@ -14,6 +14,7 @@ use akrida_grpc::reflection::Catalog;
 use akrida_grpc::status::Code;
 use akrida_grpc::step::{self, GrpcStep};
 use akrida_grpc::{MethodDescriptor, encode, json};
+use akrida_model::stats::metrics::{Fixed, StreamMetric};
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
@@ -27,6 +28,7 @@ use crate::auth::AuthProgram;
 use crate::protocols::exchanges::CallExchange;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::protocols::recording::Exchanged;
+use crate::protocols::timing::Timing;
 use crate::runner::{Flow, Runner};
 use crate::steps::LOOP_INDEX;
 use crate::steps::program::Compiler;
@@ -71,7 +73,9 @@ impl StepKind for GrpcStep {
     }
 
     fn sample_names(&self) -> Vec<(Arc<str>, Template)> {
-        vec![(step::METHOD.into(), self.request.name.clone())]
+        let may_stream = self.method.as_ref().is_none_or(MethodDescriptor::is_server_streaming);
+        let words = [step::METHOD].into_iter().chain(may_stream.then(|| StreamMetric::FirstEvent.as_str()));
+        words.map(|word| (word.into(), self.request.name.clone())).collect()
     }
 
     fn compile(&self, compiler: &mut Compiler<'_>) -> GrpcProgram {
@@ -104,10 +108,10 @@ impl GrpcProgram {
     /// Makes the call. One that cannot be made is recorded, and ends the task.
     async fn attempt(&self, user: &mut Runner) -> Result<Attempt<'_>, Flow> {
         user.acquire_token(&self.request).await?;
-        let (endpoint, head) = self.head(user)?;
+        let (endpoint, mut head) = self.head(user)?;
         let binding = match self.binding.get() {
             Some(binding) => binding,
-            None => Box::pin(self.bind(user, endpoint, &head)).await?,
+            None => Box::pin(self.bind(user, endpoint, &mut head)).await?,
         };
         let method = &binding.method;
         let only_message = (!method.is_client_streaming()).then(|| self.message(user, binding, 0)).transpose();
@@ -121,7 +125,7 @@ impl GrpcProgram {
         if let Some(message) = only_message {
             call.send(message, true);
         }
-        let replies = self.converse(user, binding, &mut call, &mut in_flight).await?;
+        let replies = self.converse(user, endpoint, binding, &mut call, &mut in_flight).await?;
         let outcome = user.finish_call(call, in_flight);
         match outcome.result.as_ref().err().and_then(CallError::generator_fault) {
             None => Ok(Attempt { endpoint, method, outcome, replies }),
@@ -142,10 +146,28 @@ impl GrpcProgram {
         Ok((endpoint, head))
     }
 
-    async fn bind(&self, user: &mut Runner, endpoint: EndpointId, head: &RequestHead) -> Result<&Binding, Flow> {
+    async fn bind(
+        &self,
+        user: &mut Runner,
+        endpoint: EndpointId,
+        head: &mut Rc<RequestHead>,
+    ) -> Result<&Binding, Flow> {
         let method = match &self.step.method {
             Some(method) => method.clone(),
-            None => user.reflect(endpoint, head, &self.step.name).await?.map_err(|_| Flow::EndTask)?,
+            None => {
+                let mut found = user.reflect(head, &self.step.name).await?;
+                if matches!(found, Err(CallError::Unauthenticated(_))) && user.can_authorize() {
+                    match Box::pin(user.authorize()).await {
+                        Flow::Continue => {
+                            *head = self.head(user)?.1;
+                            found = user.reflect(head, &self.step.name).await?;
+                        }
+                        Flow::EndTask => {}
+                        flow => return Err(flow),
+                    }
+                }
+                found.map_err(|error| not_sent(user, endpoint, &error.to_string()))?
+            }
         };
         let encoded_messages = self.step.bind(&method).map_err(|error| not_sent(user, endpoint, &error.to_string()))?;
         Ok(self.binding.get_or_init(|| Binding { method, encoded_messages }))
@@ -181,20 +203,35 @@ impl GrpcProgram {
     async fn converse(
         &self,
         user: &mut Runner,
+        endpoint: EndpointId,
         binding: &Binding,
         call: &mut Call,
         in_flight: &mut InFlight,
     ) -> Result<Vec<Bytes>, Flow> {
         let step = &self.step;
         let (mut replies, mut kept_bytes, mut sent) = (Vec::new(), 0, 0);
+        // A stream that fails without a reply counts as at least this slow.
+        let mut first_event = binding
+            .method
+            .is_server_streaming()
+            .then(|| Timing::start(&user.context, endpoint, Some(StreamMetric::FirstEvent)));
         let mut ends_at = step.duration.map(|duration| call.began() + duration);
         // When the next message is due, if `interval` delays it; and whether that time is still to come.
         let (mut due, mut is_pausing) = (None::<Instant>, false);
         loop {
             let wake_at = due.filter(|_| is_pausing).into_iter().chain(ends_at).min();
             match call.advance(Interest { writes: !call.is_closed() && !is_pausing, wake_at }).await {
-                Progress::Ended => return Ok(replies),
+                Progress::Ended => {
+                    if let Some(timing) = first_event.take_if(|_| !call.has_failed(&step.expected)) {
+                        timing.finish();
+                    }
+                    return Ok(replies);
+                }
                 Progress::Reply(reply) => {
+                    if let Some(timing) = first_event.take() {
+                        timing.finish();
+                        user.record_first_event(endpoint, call.began());
+                    }
                     if binding.method.is_server_streaming() {
                         in_flight.note_message();
                     }
@@ -232,9 +269,8 @@ impl GrpcProgram {
 
     fn is_to_authenticate(&self, user: &Runner, attempt: &Attempt<'_>) -> bool {
         matches!(&attempt.outcome.result, Ok(status) if status.code == Code::Unauthenticated)
-            && !user.authorizing
             && !self.step.expected.contains(&Code::Unauthenticated)
-            && !user.program.classes[user.spec.class].on_unauthorized.is_empty()
+            && user.can_authorize()
     }
 
     /// As after status 401: the sample is the second call, or the first if `on_unauthorized` did not come to its end.
@@ -288,26 +324,28 @@ fn not_sent(user: &mut Runner, endpoint: EndpointId, reason: &str) -> Flow {
 
 /// What calls of code share with those of steps.
 impl Runner {
-    /// A method by server reflection, on a connection of its own and outside the statistics. A failure is recorded as one
-    /// of the call that needed it, and its text returned.
+    /// Asks the server for the descriptor of a method. The caller records a failure.
     pub(crate) async fn reflect(
         &mut self,
-        endpoint: EndpointId,
         head: &RequestHead,
         name: &MethodName,
-    ) -> Result<Result<MethodDescriptor, String>, Flow> {
+    ) -> Result<Result<MethodDescriptor, CallError>, Flow> {
         self.permitted().await?;
         let catalog = self.program.shared.get::<Catalog>();
-        match catalog.method(|| self.session.client.separate_duplex(), head, name).await {
+        let found = catalog.method(|| self.session.client.separate_duplex(), head, name).await;
+        match found.as_ref().err().and_then(CallError::generator_fault) {
             _ if self.is_cut() => Err(Flow::Cut),
-            Ok(method) => Ok(Ok(method)),
-            Err(error) => match error.generator_fault() {
-                Some(fault) => Err(self.back_off(fault).await),
-                None => {
-                    self.record_not_sent(endpoint, &error.to_string());
-                    Ok(Err(error.to_string()))
-                }
-            },
+            Some(fault) => Err(self.back_off(fault).await),
+            None => Ok(found),
+        }
+    }
+
+    fn record_first_event(&self, endpoint: EndpointId, began: Instant) {
+        let (mut recorder, clock) = (self.context.recorder.borrow_mut(), &self.context.clock);
+        if !recorder.is_before_reset(clock.at_us(began)) {
+            let [first_event, ..] = recorder.stream_metrics(endpoint);
+            let waited_us = began.elapsed().as_micros() as u64 + self.lag_us().unwrap_or(0);
+            recorder.metrics.record(first_event, Fixed(waited_us.into()), clock.now_us());
         }
     }
 
