@@ -313,7 +313,7 @@ fn attachments(coordinator: &Addr<CoordinatorActor>) -> Attachments {
 
 /// On one machine, every run is exported with the other outputs.
 fn otlp_of_detached_runs(role: &MasterRole) -> anyhow::Result<Otlp> {
-    let otlp = if role.runs_users { Otlp::Off } else { role.options.outputs.otlp.clone() };
+    let otlp = if role.runs_users { Otlp::Off } else { role.options.outputs.otlp.clone().without_deltas() };
     // A wrong setting must show now, and not at night.
     Exporter::start(&otlp)?;
     otlp.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));

@@ -41,6 +41,7 @@ pub struct OtlpConfig {
     pub(super) endpoint: Secret,
     pub(super) headers: Vec<(String, Secret)>,
     pub(super) is_gzip: bool,
+    pub(super) is_delta: bool,
     pub(super) interval: Duration,
     /// Of one export, retries included.
     pub(super) timeout: Duration,
@@ -79,12 +80,12 @@ impl Otlp {
             return Ok(Self::DisabledBy(setting));
         }
         variables.check_protocol()?;
-        for (name, supported) in [
-            ("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", "cumulative"),
-            ("OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION", "explicit_bucket_histogram"),
-        ] {
-            variables.choice(variables.get(name), &[supported]);
-        }
+        let temporality = variables.get("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE");
+        let is_delta = variables
+            .choice(temporality, &["cumulative", "delta", "lowmemory"])
+            .is_some_and(|choice| choice != "cumulative");
+        let aggregation = variables.get("OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION");
+        variables.choice(aggregation, &["explicit_bucket_histogram"]);
         if variables.get("OTEL_CONFIG_FILE").is_some() {
             variables.warnings.push("OTEL_CONFIG_FILE is ignored: only variables are supported".to_owned());
         }
@@ -95,6 +96,7 @@ impl Otlp {
         Ok(Self::On(Box::new(OtlpConfig {
             endpoint: Secret::new(variables.endpoint()?),
             headers: variables.headers()?,
+            is_delta,
             is_gzip: variables.choice(variables.of_exporter("COMPRESSION"), &["gzip", "none"]) == Some("gzip"),
             interval: variables.duration(variables.get("OTEL_METRIC_EXPORT_INTERVAL"), 1).unwrap_or(DEFAULT_INTERVAL),
             timeout: timeouts.into_iter().filter(|timeout| !timeout.is_zero()).min().unwrap_or(DURATION_MAX),
@@ -102,6 +104,17 @@ impl Otlp {
             resource: variables.resource(),
             warnings: variables.warnings,
         })))
+    }
+
+    /// For masters: a new leader does not know what the previous one has exported, and would count it twice.
+    #[must_use]
+    pub fn without_deltas(mut self) -> Self {
+        if let Self::On(config) = &mut self
+            && std::mem::take(&mut config.is_delta)
+        {
+            config.warnings.push("masters export detached runs with cumulative temporality only".to_owned());
+        }
+        self
     }
 
     /// What of the variables has no effect, or disables the export.
@@ -294,7 +307,7 @@ pub(super) mod tests {
             ("X_TIMEOUT", "10s"),
             ("METRIC_EXPORT_INTERVAL", "0"),
             ("RESOURCE_ATTRIBUTES", "a=1,b"),
-            ("X_METRICS_TEMPORALITY_PREFERENCE", "delta"),
+            ("X_METRICS_TEMPORALITY_PREFERENCE", "deltas"),
         ] {
             let mut found = config(&[variable]);
             assert_eq!(std::mem::take(&mut found.warnings).len(), 1, "{variable:?}");

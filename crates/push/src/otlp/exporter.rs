@@ -19,11 +19,14 @@ use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::delta;
 use super::timeline::Timeline;
 use super::{Otlp, OtlpConfig, metrics, proto};
 
-/// The waits between the attempts of one export.
+/// The delays between attempts. The last repeats until the timeout.
 const BACKOFF: [Duration; 3] = [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
+
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
 /// The longest delay of the exit, whatever timeout is configured.
 const EXIT_DELAY_MAX: Duration = Duration::from_secs(30);
@@ -64,7 +67,7 @@ impl Exporter {
             });
         };
         std::thread::Builder::new().name("otlp".to_owned()).spawn(export).context("--otlp: cannot start a thread")?;
-        let exit_delay = (config.timeout + ENCODING_TIME).min(EXIT_DELAY_MAX);
+        let exit_delay = (config.timeout * if config.is_delta { 2 } else { 1 } + ENCODING_TIME).min(EXIT_DELAY_MAX);
         Ok(Some(Self { latest, final_views: Some(final_views), done, exit_delay }))
     }
 
@@ -93,6 +96,12 @@ struct Collector {
     /// The endpoint without credentials and query.
     address: String,
     timeline: Timeline,
+    /// With delta temporality: the totals that the collector has.
+    delivered: Option<proto::ExportRequest>,
+    /// A delta export that may not have arrived, and its totals. It is repeated unchanged, so that intervals never overlap.
+    unconfirmed: Option<(Bytes, proto::ExportRequest)>,
+    /// The end of the last `Retry-After`.
+    not_before: Instant,
     /// Why the last export failed. The same failure is logged once.
     failure: Option<String>,
 }
@@ -102,7 +111,16 @@ impl Collector {
         let url = parse_url(config.endpoint.expose()).map_err(anyhow::Error::msg)?;
         let address = format!("{}{}", url.origin().ascii_serialization(), url.path());
         let destination = Destination::new(url, &config.tls).map_err(anyhow::Error::msg)?;
-        Ok(Self { config: config.clone(), destination, address, timeline: Timeline::default(), failure: None })
+        Ok(Self {
+            config: config.clone(),
+            destination,
+            address,
+            timeline: Timeline::default(),
+            failure: None,
+            delivered: None,
+            unconfirmed: None,
+            not_before: Instant::now(),
+        })
     }
 
     /// A final view cancels the periodic export that is under way, since it contains all of its counts.
@@ -111,12 +129,27 @@ impl Collector {
         mut latest: watch::Receiver<Option<Arc<RunView>>>,
         mut final_views: mpsc::Receiver<Arc<RunView>>,
     ) {
+        let mut due = Instant::now();
         loop {
+            let is_delta = self.config.is_delta;
+            let periodic = async {
+                sleep_until(due).await;
+                latest.changed().await.ok()?;
+                latest.borrow_and_update().clone()
+            };
             let view = tokio::select! {
                 biased;
                 view = final_views.recv() => view,
-                () = self.export_periodically(&mut latest) => None,
+                Some(view) = periodic => {
+                    due = Instant::now() + self.config.interval;
+                    // Totals replace an export that is under way. A delta must know whether it has arrived.
+                    tokio::select! {
+                        view = final_views.recv(), if !is_delta => view,
+                        () = self.export_periodic(&view) => continue,
+                    }
+                }
             };
+            due = Instant::now();
             let Some(view) = view else { return };
             // A view that is left of this run is older.
             latest.mark_unchanged();
@@ -128,44 +161,69 @@ impl Collector {
         }
     }
 
-    async fn export_periodically(&mut self, latest: &mut watch::Receiver<Option<Arc<RunView>>>) {
-        while latest.changed().await.is_ok() {
-            let due = Instant::now() + self.config.interval;
-            let Some(view) = latest.borrow_and_update().clone() else { continue };
-            let Some(result) = self.export(&view).await else { continue };
-            let failure = result.err();
-            match &failure {
-                _ if failure == self.failure => {}
-                Some(error) => tracing::warn!(endpoint = %self.address, "OTLP export failed: {error}"),
-                None => tracing::info!(endpoint = %self.address, "OTLP export has recovered"),
-            }
-            self.failure = failure;
-            sleep_until(due).await;
+    async fn export_periodic(&mut self, view: &RunView) {
+        let Some(result) = self.export(view).await else { return };
+        let failure = result.err();
+        match &failure {
+            _ if failure == self.failure => {}
+            Some(error) => tracing::warn!(endpoint = %self.address, "OTLP export failed: {error}"),
+            None => tracing::info!(endpoint = %self.address, "OTLP export has recovered"),
         }
+        self.failure = failure;
     }
 
     /// `None` if the view is stale.
     async fn export(&mut self, view: &RunView) -> Option<Result<(), String>> {
         let window = self.timeline.advance(view, now_unix_ms())?;
-        let body = metrics::build(view, window, &self.config.resource).encode_to_vec();
-        Some(self.send(if self.config.is_gzip { gzip(&body) } else { body }.into()).await)
+        let totals = metrics::build(view, window, &self.config.resource);
+        Some(if self.config.is_delta {
+            self.send_delta(totals).await
+        } else {
+            self.send(self.encode(&totals)).await.and_then(|response| evaluate(&response, &self.config))
+        })
     }
 
-    async fn send(&self, body: Bytes) -> Result<(), String> {
+    async fn send_delta(&mut self, totals: proto::ExportRequest) -> Result<(), String> {
+        self.confirm().await?;
+        self.unconfirmed = Some((self.encode(&delta::subtract(totals.clone(), self.delivered.as_ref())), totals));
+        self.confirm().await?.map_or(Ok(()), |response| evaluate(&response, &self.config))
+    }
+
+    /// Sends the unconfirmed export. What the collector refuses becomes part of the next one.
+    async fn confirm(&mut self) -> Result<Option<Response>, String> {
+        let Some((body, _)) = &self.unconfirmed else { return Ok(None) };
+        let response = self.send(body.clone()).await?;
+        if let Some((_, totals)) = self.unconfirmed.take().filter(|_| response.status.is_success()) {
+            self.delivered = Some(totals);
+        }
+        Ok(Some(response))
+    }
+
+    fn encode(&self, export: &proto::ExportRequest) -> Bytes {
+        let body = export.encode_to_vec();
+        if self.config.is_gzip { gzip(&body) } else { body }.into()
+    }
+
+    async fn send(&mut self, body: Bytes) -> Result<Response, String> {
         let deadline = Instant::now() + self.config.timeout;
+        if self.not_before >= deadline {
+            return Err("the collector's Retry-After exceeds the timeout".to_owned());
+        }
+        sleep_until(self.not_before).await;
         let mut headers: Vec<_> = self.config.headers.iter().map(|(key, value)| (&**key, value.expose())).collect();
         headers.push(("content-type", "application/x-protobuf"));
         headers.extend(self.config.is_gzip.then_some(("content-encoding", "gzip")));
-        let mut backoff = BACKOFF.into_iter();
+        let mut backoff = BACKOFF.into_iter().chain(std::iter::repeat(BACKOFF[BACKOFF.len() - 1]));
         loop {
             let (error, retry_after) =
                 match self.destination.post(&headers, body.clone(), deadline - Instant::now()).await {
                     Ok(response) if is_retryable(response.status) => {
                         (format!("status {}", response.status), response.retry_after)
                     }
-                    Ok(response) => return evaluate(&response, &self.config),
+                    Ok(response) => return Ok(response),
                     Err(error) => (error, None),
                 };
+            self.not_before = Instant::now() + retry_after.unwrap_or_default().min(RETRY_AFTER_MAX);
             match backoff.next().map(|backoff| retry_delay(backoff, fastrand::f64(), retry_after)) {
                 Some(delay) if Instant::now() + delay < deadline => sleep(delay).await,
                 _ => return Err(error),

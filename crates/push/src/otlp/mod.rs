@@ -1,6 +1,7 @@
 //! `--otlp`: exports a run's metrics by OTLP/HTTP in protobuf.
 
 mod config;
+mod delta;
 mod exporter;
 mod metrics;
 mod proto;

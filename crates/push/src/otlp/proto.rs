@@ -5,6 +5,7 @@ use prost::Message;
 
 /// `AGGREGATION_TEMPORALITY_CUMULATIVE`.
 pub(super) const CUMULATIVE: i32 = 2;
+pub(super) const DELTA: i32 = 1;
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ExportRequest {
