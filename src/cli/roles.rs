@@ -182,6 +182,7 @@ pub(super) fn with_role(
             let options = RunOptions { log, project, ..options };
             Ok(Invocation::Master(Box::new(MasterRole {
                 config,
+                config_file: None,
                 scenario,
                 options,
                 runs_users: true,
@@ -204,7 +205,15 @@ pub(super) fn with_role(
                 .map_err(|error| master_problem(&error, effective))?;
             let options = RunOptions { log: log(&config.logging, flags), ..options };
             let (runs_users, keeps_data) = (false, true);
-            Ok(Invocation::Master(Box::new(MasterRole { config, scenario, options, runs_users, keeps_data, optional })))
+            Ok(Invocation::Master(Box::new(MasterRole {
+                config,
+                config_file: flags.scenario.config.clone().filter(|file| is_cluster_file(file)),
+                scenario,
+                options,
+                runs_users,
+                keeps_data,
+                optional,
+            })))
         }
         Role::Worker => {
             let file = match file {

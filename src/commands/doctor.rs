@@ -9,6 +9,7 @@ use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
+use akrida_node::master::keys::{SET_KEY, STORED_PLAINLY};
 use akrida_os::preflight;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_tls::master_client;
@@ -118,6 +119,9 @@ fn of_master(config: &MasterConfig, heard: &[MasterReport]) -> Vec<Finding> {
     findings.push(network::free_port("the web UI", &config.web.host, config.web.port, runs));
     findings.extend(observed(&config.monitoring, runs));
     findings.extend(disk::check(&config.data_dir, config.election.timeout, runs));
+    if config.encryption_key.is_none() && config.secret.is_none() {
+        findings.push(Finding::warn("secrets", STORED_PLAINLY, SET_KEY));
+    }
     if let Some(tls) = &config.tls {
         findings.extend([&tls.ca, &tls.certificate].map(|file| certificate::check(file, now_unix_s())));
     }

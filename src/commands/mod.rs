@@ -12,6 +12,7 @@ mod doctor;
 mod drill;
 mod follow;
 mod import;
+mod key_rotation;
 mod listings;
 mod password;
 mod queue;
@@ -48,7 +49,7 @@ use crate::init;
 pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::Result<Exit> {
     match invocation {
         Invocation::Run(options) => return local_run::run(test, &options),
-        Invocation::Master(role) => return master::run(test, &role),
+        Invocation::Master(role) => return key_rotation::watch(&role, || master::run(test, &role)),
         Invocation::Worker(role) => return worker::run(test, &role),
         Invocation::DebugUser { secrets, body_bytes, options } => {
             return debug::debug(test, &options, DebugPrinter::new(secrets, body_bytes));

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides};
 use akrida_model::chunks::ChunkHash;
+use akrida_node::master::keys;
 use akrida_node::master::{FILES, member_of};
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::wall_clock::now_unix_ms;
@@ -41,6 +42,12 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
         state.runs().count(),
     ));
     warn_of_missing_files(&state, &restored);
+    let keys = keys::load(&config);
+    for (name, bundle) in state.stored_scenarios() {
+        if let Err(reason) = keys.decrypt_bundle(&bundle).check_decrypted() {
+            print_to_stderr(&format!("warning: scenario {}: {reason}\n", name.as_ref().unwrap_or(&bundle.name)));
+        }
+    }
     print_to_stderr(&next_steps(&config, &anew));
     Ok(())
 }

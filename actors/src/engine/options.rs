@@ -77,6 +77,7 @@ impl EngineOptions {
     /// # Errors
     /// Why there is nothing that they could do.
     pub(super) async fn prepared(&self, bundle: Option<&Arc<Bundle>>) -> Result<Prepared, Arc<str>> {
+        bundle.map_or(Ok(()), |bundle| bundle.check_decrypted())?;
         if let (Some(bundle), Some(Compile(compile))) = (bundle, &self.compile) {
             let (bundle, compile) = (Arc::clone(bundle), Arc::clone(compile));
             let compiled = tokio::task::spawn_blocking(move || compile(&bundle)).await;

@@ -35,6 +35,8 @@ pub(crate) fn save() -> LibraryChange {
 
 #[test]
 fn the_library_keeps_its_bytes() {
+    let LibraryChange::Save { name, scenario } = save() else { unreachable!() };
+    let reencrypt = LibraryChange::Reencrypt { name: Some(name), seen: scenario.version, bundle: scenario.bundle };
     let pin = LibraryChange::SetBaseline { run: RunId(7), is_baseline: true };
     let content = Content::from_bundle(&bundle());
     let recipe = Recipe {
@@ -52,7 +54,13 @@ fn the_library_keeps_its_bytes() {
     let samples = [
         samples_of(
             "change",
-            &[save(), LibraryChange::Delete { name: "shop".into() }, pin, LibraryChange::DeleteRun { run: RunId(7) }],
+            &[
+                save(),
+                LibraryChange::Delete { name: "shop".into() },
+                pin,
+                LibraryChange::DeleteRun { run: RunId(7) },
+                reencrypt,
+            ],
         ),
         samples_of("source", &[Source::Request, Source::Masters, Source::Named("shop".into())]),
         vec![sample_of("content", &content), sample_of("provenance", &provenance), sample_of("author", &author)],

@@ -61,10 +61,18 @@ fn measurements() -> Measurements {
 
 #[test]
 fn they_keep_their_bytes() {
+    let plain = RunSpec::of_one_class("s.yml", "U", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
     compare(
         "verdicts",
         &[
             sample_of("start", &start()),
+            sample_of(
+                "warned",
+                &Command::StartRun {
+                    run: RunId(7),
+                    spec: Box::new(RunSpec { storage_warning: Some("plain".into()), ..plain }),
+                },
+            ),
             sample_of("delta", &delta(measurements())),
             sample_of("hook", &hook_ended(true)),
             sample_of("hello", &hello(serde_json::from_str(r#"["seed"]"#).expect("names"))),

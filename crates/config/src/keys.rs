@@ -35,7 +35,10 @@ sections! {
     LOAD_DISTRIBUTION = "master.load_distribution" ["strategy" "rebalance_interval"];
     FAULT_TOLERANCE = "master.fault_tolerance" ["worker_timeout" "retry_failed_workers" "max_retries" "on_loss"];
     RESOURCES = "master.resources" ["max_memory_usage" "max_cpu_usage" "max_connections"];
-    CLUSTER = "master.cluster" ["secret" "secret_file" "worker_secret" "worker_secret_file" "tls"];
+    CLUSTER = "master.cluster" [
+        "secret" "secret_file" "worker_secret" "worker_secret_file" "encryption_key" "encryption_key_file"
+        "previous_encryption_key" "previous_encryption_key_file" "tls"
+    ];
     TLS = "master.cluster.tls" ["ca" "certificate" "key"];
     MONITORING = "master.monitoring" ["metrics_enabled" "metrics_port" "health_check_port"];
     LOGGING = "master.logging" ["level" "format" "file" "max_size" "backup_count"];
@@ -59,7 +62,8 @@ sections! {
 }
 
 /// The keys of secrets. What a variable puts there is a text, whatever it looks like.
-pub(super) const SECRETS: [&str; 3] = ["secret", "worker_secret", "password"];
+pub(super) const SECRETS: [&str; 5] =
+    ["secret", "worker_secret", "encryption_key", "previous_encryption_key", "password"];
 
 /// Every key that has a value of its own and no keys below it, with its whole path, such as `master.bind.port`.
 #[must_use]

@@ -49,7 +49,12 @@ impl MasterConfig {
             });
             let root = self.data_dir.parent().unwrap_or(&self.data_dir);
             yaml.text("data_dir", &root.display().to_string());
-            let secrets = [("secret", &self.secret), ("worker_secret", &self.worker_secret)];
+            let secrets = [
+                ("secret", &self.secret),
+                ("worker_secret", &self.worker_secret),
+                ("encryption_key", &self.encryption_key),
+                ("previous_encryption_key", &self.previous_encryption_key),
+            ];
             yaml.trust(&secrets, self.tls.as_ref());
             yaml.monitoring(&self.monitoring, self.monitoring.is_metrics_port_optional);
             yaml.logging(&self.logging);

@@ -7,6 +7,7 @@ use actix::{Actor, AsyncContext, Context, Recipient};
 use akrida_cluster::coordinator::{Now, Settings};
 use akrida_cluster::master::Master;
 use akrida_cluster::wiring::{Host, Wiring};
+use akrida_encryption::Keyring;
 use akrida_model::ids::WorkerId;
 use akrida_transport::Downlink;
 
@@ -34,6 +35,13 @@ impl CoordinatorActor {
         let (publisher, published) = Publisher::new();
         let (wiring, host) = (Wiring::new(settings, seed), ProcessHost::new(open_log, publisher));
         (Self { wiring, host, worker_logs: WorkerLogs::default() }, published)
+    }
+
+    /// Sets the keys of stored secrets.
+    #[must_use]
+    pub fn with_keys(mut self, keys: Keyring) -> Self {
+        self.host.secrets.keys = keys;
+        self
     }
 
     /// This master's part, to be looked at.

@@ -22,6 +22,7 @@ use super::log::{LogMessage, ReplicatedLog};
 use super::published::Publisher;
 use super::{changes, counters};
 use crate::master_side::HostRoutes;
+use crate::secrets::WorkerSecrets;
 
 /// Opens a log that tells its events to this recipient.
 pub type OpenLog = Box<dyn FnOnce(Recipient<LogMessage>) -> Box<dyn ReplicatedLog> + Send>;
@@ -36,6 +37,7 @@ pub(super) struct ProcessHost {
     clock: Instant,
     refused: RefusedCallers,
     pub(super) host_routes: HostRoutes,
+    pub(super) secrets: WorkerSecrets,
 }
 
 enum Log {
@@ -51,6 +53,7 @@ impl ProcessHost {
             clock: Instant::now(),
             refused: RefusedCallers::default(),
             host_routes: HostRoutes::default(),
+            secrets: WorkerSecrets::default(),
         }
     }
 
@@ -134,7 +137,7 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
             Downstream::Leadership(Leadership::Leads { term }) => Downlink::Leads { term },
             Downstream::Leadership(Leadership::Follows { term }) => Downlink::Follows { term },
             Downstream::Masters(masters) => Downlink::Masters(masters),
-            Downstream::Message(message) => Downlink::Message(message),
+            Downstream::Message(message) => Downlink::Message(self.secrets.decrypt(message)),
         };
         // A worker that does not take its messages is as good as gone: its link notices that itself.
         if let Err(error) = link.try_send(message) {

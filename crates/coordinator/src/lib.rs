@@ -22,6 +22,7 @@ pub mod messages;
 mod no_log;
 mod parallel_sum;
 mod published;
+mod secrets;
 mod view_maker;
 mod worker_logs;
 

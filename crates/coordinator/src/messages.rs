@@ -6,6 +6,7 @@ use akrida_cluster::master::{CommandError, Master, Outcome};
 use akrida_cluster::wiring::Host;
 use akrida_model::ids::{RaftId, RunId, WorkerId};
 use akrida_state::ClusterState;
+use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::Command;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_transport::{Attach, Detach, Uplink};
@@ -130,7 +131,10 @@ impl Handler<Detach> for CoordinatorActor {
 impl Handler<Uplink> for CoordinatorActor {
     type Result = ();
 
-    fn handle(&mut self, Uplink { worker, incarnation, message }: Uplink, _: &mut Context<Self>) {
+    fn handle(&mut self, Uplink { worker, incarnation, mut message }: Uplink, _: &mut Context<Self>) {
+        if self.master().state().cluster_version() >= RELEASE_0_3 {
+            self.host.secrets.encrypt(&mut message);
+        }
         match message {
             FromWorker::Log { lines } => self.keep_worker_log(&worker, &lines),
             message => self.act(|master, now| master.hear(worker, incarnation, message, now)),

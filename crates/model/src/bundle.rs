@@ -116,3 +116,59 @@ impl BundleSelection {
 
 /// What Locust calls it that no load shape runs, and that the load is the one which is asked for.
 pub const NO_SHAPE: &str = "Default";
+
+/// What a ciphertext begins with, and the version of its format.
+pub const ENCRYPTED: &str = "akrida-encrypted-1.";
+
+/// A part of a bundle that masters may store encrypted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BundlePart {
+    /// The scenario, or the outline of a locustfile with its options.
+    Text,
+    /// A small file, or an environment variable.
+    File(Arc<str>),
+    /// The host of the run.
+    Host,
+    /// The host in the class change at this index.
+    ClassHost(usize),
+}
+
+impl Bundle {
+    /// Each part with its content.
+    pub fn parts(&self) -> impl Iterator<Item = (BundlePart, &[u8])> {
+        let files = self.files.iter().map(|(name, content)| (BundlePart::File(Arc::clone(name)), &*content.0));
+        let of_classes =
+            self.selection.changes.iter().enumerate().map(|(at, change)| (BundlePart::ClassHost(at), &change.host));
+        let hosts = of_classes
+            .chain([(BundlePart::Host, &self.selection.host)])
+            .filter_map(|(part, host)| Some((part, host.as_ref()?.as_bytes())));
+        [(BundlePart::Text, self.text.as_bytes())].into_iter().chain(files).chain(hosts)
+    }
+
+    /// The parts that are ciphertexts.
+    #[must_use]
+    pub fn encrypted_parts(&self) -> Vec<BundlePart> {
+        self.parts().filter(|(_, content)| content.starts_with(ENCRYPTED.as_bytes())).map(|(part, _)| part).collect()
+    }
+
+    /// A ciphertext must never be sent to a target in place of its secret.
+    ///
+    /// # Errors
+    /// What must be given again.
+    pub fn check_decrypted(&self) -> Result<(), String> {
+        let parts = self.encrypted_parts();
+        if parts.is_empty() {
+            return Ok(());
+        }
+        let names = parts.iter().map(|part| match part {
+            BundlePart::Text => &*self.name,
+            BundlePart::File(name) => name,
+            BundlePart::Host | BundlePart::ClassHost(_) => "the host's credentials",
+        });
+        Err(format!(
+            "cannot decrypt {}: save the scenario again, or set master.cluster.previous_encryption_key to the earlier \
+             key or cluster secret",
+            Vec::from_iter(names).join(", ")
+        ))
+    }
+}

@@ -10,6 +10,8 @@ use akrida_kind::options::RunOptions;
 pub struct MasterRole {
     /// Its configuration.
     pub config: MasterConfig,
+    /// The file that it was read from.
+    pub config_file: Option<PathBuf>,
     /// The scenario that it brings, if the cluster has none: a file, or the name of the program that brings users.
     pub scenario: Option<PathBuf>,
     /// The run that it starts by itself, or what its web UI offers. The logging is that of the configuration.

@@ -22,4 +22,5 @@ mod progress;
 pub mod recipe;
 pub mod run_group;
 pub mod run_spec;
+pub mod secret_parts;
 mod standalone;

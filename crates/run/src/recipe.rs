@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use akrida_api::scenarios::StartBasis;
 use akrida_api::{RunParams, StartRun};
+use akrida_encryption::Keyring;
 use akrida_kind::SecretOptions;
 use akrida_model::bundle::{Bundle, FileContent};
 use akrida_model::environment::EnvironmentVariable;
@@ -90,15 +91,17 @@ impl Repeat {
     ///
     /// # Errors
     /// Why it cannot be repeated exactly.
-    pub fn into_start(self) -> anyhow::Result<StartRun> {
+    pub fn into_start(self, keys: &Keyring) -> anyhow::Result<StartRun> {
         let Self { spec, content, source } = self;
         let provenance = spec.provenance.context("it was started before all masters recorded versions")?;
         let Provenance { version, recipe, source: origin, .. } = *provenance;
         let content = content.with_context(|| {
             format!("version {} of {} is no longer stored", short_version(&version.to_string()), spec.scenario)
         })?;
-        let mut bundle = content.into_bundle(&recipe);
-        let source = source.filter(|_| !recipe.secrets.is_empty() && !recipe.has_own_secrets);
+        let mut bundle = Arc::unwrap_or_clone(keys.decrypt_bundle(&content.into_bundle(&recipe).into()));
+        let source = source
+            .filter(|_| !recipe.secrets.is_empty() && !recipe.has_own_secrets)
+            .map(|source| keys.decrypt_bundle(&source));
         let stored =
             source.map(|source| split_secrets(&source, Content::from_bundle(&source).version()).1).unwrap_or_default();
         let missing: Vec<_> = recipe.secrets.iter().filter(|name| !stored.contains_key(*name)).cloned().collect();

@@ -70,7 +70,7 @@ fn repeat(spec: &RunSpec, source: Option<&Arc<Bundle>>) -> Result<RunSpec, Strin
     let stored = format!("{:?} {content:?}", spec.provenance);
     assert!(!stored.contains(SECRET) && !stored.contains("\"${PASSWORD}\": "), "{stored}");
     let repeat = Repeat { spec: RunSpec { bundle: None, ..spec.clone() }, content, source: source.cloned() };
-    build(&repeat.into_start().map_err(|error| format!("{error:#}"))?)
+    build(&repeat.into_start(&Keyring::default()).map_err(|error| format!("{error:#}"))?)
 }
 
 #[test]
@@ -142,7 +142,9 @@ fn master_side_code_that_ran_needs_a_host_again() {
 #[test]
 fn a_run_whose_version_is_unknown_or_gone_is_not_repeated() {
     let spec = build(&named(&scenario_file("x"))).unwrap();
-    let reason = |spec: &RunSpec| Repeat::new(spec, &ClusterState::default()).into_start().unwrap_err().to_string();
+    let reason = |spec: &RunSpec| {
+        Repeat::new(spec, &ClusterState::default()).into_start(&Keyring::default()).unwrap_err().to_string()
+    };
     assert!(reason(&spec).ends_with("of shop is no longer stored"), "{}", reason(&spec));
     assert!(reason(&RunSpec { provenance: None, ..spec }).contains("before all masters recorded versions"));
 }

@@ -91,6 +91,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         max_names: params.max_names,
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
+        storage_warning: None,
         gate: Some(gate),
         settings: params.to_settings().with(OBSERVE, observe),
         baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
@@ -144,7 +145,8 @@ pub fn for_cluster(
     let spec = create(scenario, &kinds::features(&bundle), params)?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
-    Ok(RunSpec { bundle: Some(bundle), distribution, provenance, ..spec })
+    let storage_warning = crate::secret_parts::find_unprotected(&bundle, scenario).map(Arc::from);
+    Ok(RunSpec { bundle: Some(bundle), storage_warning, distribution, provenance, ..spec })
 }
 
 /// What of the options has no effect on a run of this scenario, or not the one that may be expected.
@@ -203,6 +205,7 @@ pub fn from_request(
     own_file: &OwnFile,
 ) -> anyhow::Result<RunSpec> {
     let bundle = start.wanted_bundle().map_err(|reason| anyhow!(reason))?;
+    bundle.check_decrypted().map_err(anyhow::Error::msg)?;
     let kind = kinds::for_bundle(&bundle);
     let params = &start.params;
     check_ranges(params)?;

@@ -49,6 +49,7 @@ impl Command {
             }
             Self::Schedule { .. } => since(RELEASE_0_3, "schedules"),
             Self::Library(LibraryChange::DeleteRun { .. }) => since(RELEASE_0_3, "deleting runs"),
+            Self::Library(LibraryChange::Reencrypt { .. }) => since(RELEASE_0_3, "encryption"),
             Self::Webhook(WebhookChange::Subscribe(wanted)) => {
                 wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
             }

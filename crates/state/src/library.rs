@@ -76,6 +76,15 @@ pub enum LibraryChange {
         /// The run.
         run: RunId,
     },
+    /// Stores a scenario under another key, unless it has changed meanwhile.
+    Reencrypt {
+        /// `None` for the masters' scenario.
+        name: Option<Arc<str>>,
+        /// The [`hash_bundle`] of what is replaced.
+        seen: ChunkHash,
+        /// The same content.
+        bundle: Arc<Bundle>,
+    },
 }
 
 impl Library {
@@ -94,8 +103,9 @@ impl Library {
     #[must_use]
     pub fn content(&self, version: Version) -> Option<Content> {
         let of_run = self.contents.iter().find(|(known, _)| *known == version).map(|(_, content)| content.clone());
-        let named = || self.scenarios.values().find(|named| named.saved.version == version);
-        of_run.or_else(|| named().map(|named| Content::from_bundle(&named.saved.bundle)))
+        let named = self.scenarios.values().find(|named| named.saved.version == version);
+        // That of a named scenario is under the newest key.
+        named.map(|named| Content::from_bundle(&named.saved.bundle)).or(of_run)
     }
 
     pub(super) fn bundles(&self) -> impl Iterator<Item = &Arc<Bundle>> {
@@ -124,6 +134,13 @@ impl ClusterState {
     #[must_use]
     pub fn library(&self) -> &Library {
         &self.library
+    }
+
+    /// The named scenarios, and the masters' one.
+    pub fn stored_scenarios(&self) -> impl Iterator<Item = (Option<Arc<str>>, Arc<Bundle>)> {
+        let named =
+            self.library.scenarios().map(|(name, named)| (Some(Arc::clone(name)), Arc::clone(&named.saved.bundle)));
+        named.chain(self.scenario.clone().map(|bundle| (None, bundle)))
     }
 
     /// The chunks that a backup holds. One that a build before cluster version 5 may restore holds none.
@@ -170,6 +187,16 @@ impl ClusterState {
                     .ok_or_else(|| Refusal::NoSuchScenario { name: name.to_string() })?;
                 self.baseline_of(name).map_or(Ok(()), |run| self.set_baseline(run, false))
             }
+            LibraryChange::Reencrypt { name, seen, bundle } => {
+                let stored = match name {
+                    Some(name) => self.library.scenarios.get_mut(name).map(|named| &mut named.saved.bundle),
+                    None => self.scenario.as_mut(),
+                };
+                if let Some(stored) = stored.filter(|stored| hash_bundle(stored) == *seen) {
+                    *stored = Arc::clone(bundle);
+                }
+                Ok(())
+            }
             LibraryChange::SetBaseline { run, is_baseline } => self.set_baseline(*run, *is_baseline),
         }
     }
@@ -204,4 +231,10 @@ impl ClusterState {
             self.library.contents.iter().partition(|(version, _)| pinned.contains(version));
         first.into_iter().chain(rest)
     }
+}
+
+/// Identifies a bundle as it is stored.
+#[must_use]
+pub fn hash_bundle(bundle: &Bundle) -> ChunkHash {
+    ChunkHash::compute(&rmp_serde::to_vec(bundle).expect("writing to memory does not fail"))
 }

@@ -81,6 +81,9 @@ pub struct RunSpec {
     /// Its comparison with a baseline. From version 6 on.
     #[serde(default)]
     pub baseline: Option<BaselineSpec>,
+    /// Says which secrets of the run are stored in plain text.
+    #[serde(default)]
+    pub storage_warning: Option<Arc<str>>,
 }
 
 layout!(RunSpec {
@@ -89,7 +92,7 @@ layout!(RunSpec {
 } optional {
     validity, search, metrics, hooks, max_names, capture, provenance
 } since 6 {
-    gate, settings, baseline
+    gate, settings, baseline, storage_warning
 });
 
 impl RunSpec {
@@ -120,6 +123,7 @@ impl RunSpec {
             gate: None,
             settings: RunSettings::default(),
             baseline: None,
+            storage_warning: None,
         }
     }
 }

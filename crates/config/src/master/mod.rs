@@ -53,6 +53,10 @@ pub struct MasterConfig {
     pub secret: Option<Secret>,
     /// What workers know in its place.
     pub worker_secret: Option<Secret>,
+    /// What stored secrets are encrypted with, in place of `secret`.
+    pub encryption_key: Option<Secret>,
+    /// A key that only decrypts.
+    pub previous_encryption_key: Option<Secret>,
     /// Mutual TLS with masters and workers.
     pub tls: Option<TlsFiles>,
     /// Where it can be observed.

@@ -159,6 +159,8 @@ impl MasterFile {
             },
             secret: self.trust.secret,
             worker_secret: self.trust.worker_secret,
+            encryption_key: self.trust.encryption_key,
+            previous_encryption_key: self.trust.previous_encryption_key,
             tls: self.trust.tls,
             monitoring,
             drills: DrillsConfig {

@@ -106,7 +106,11 @@ fn of_trust(config: &MasterConfig) -> Vec<String> {
         );
     }
     let is_short = |secret: &Secret| secret.expose().chars().count() < SECRET_CHARS_MIN;
-    let secrets = [("secret", &config.secret), ("worker_secret", &config.worker_secret)];
+    let secrets = [
+        ("secret", &config.secret),
+        ("worker_secret", &config.worker_secret),
+        ("encryption_key", &config.encryption_key),
+    ];
     for (key, _) in secrets.iter().filter(|(_, secret)| secret.as_ref().is_some_and(is_short)) {
         warnings.push(format!("master.cluster.{key} has fewer than {SECRET_CHARS_MIN} characters and can be guessed"));
     }

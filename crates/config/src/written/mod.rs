@@ -177,6 +177,10 @@ pub struct WrittenTrust {
     pub secret: Option<Secret>,
     /// `worker_secret`, or what the file `worker_secret_file` holds. Files of workers have none.
     pub worker_secret: Option<Secret>,
+    /// What stored secrets are encrypted with, in place of `secret`.
+    pub encryption_key: Option<Secret>,
+    /// A key that only decrypts.
+    pub previous_encryption_key: Option<Secret>,
     /// `tls`.
     pub tls: Option<TlsFiles>,
 }

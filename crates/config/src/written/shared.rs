@@ -29,6 +29,9 @@ const SECRET: [&str; 2] = ["secret", "secret_file"];
 /// The keys of what workers know in its place.
 const WORKER_SECRET: [&str; 2] = ["worker_secret", "worker_secret_file"];
 
+const ENCRYPTION_KEYS: [[&str; 2]; 2] =
+    [["encryption_key", "encryption_key_file"], ["previous_encryption_key", "previous_encryption_key_file"]];
+
 /// Log files that may be kept.
 const BACKUPS_MAX: u32 = 1_000;
 
@@ -39,7 +42,9 @@ impl Reader<'_> {
         let secret = self.secret(&object, SECRET);
         let has_worker_secret = section.keys.contains(&WORKER_SECRET[0]);
         let worker_secret = if has_worker_secret { self.worker_secret(&object) } else { None };
-        WrittenTrust { secret, worker_secret, tls: self.tls(&object, tls) }
+        let [encryption_key, previous_encryption_key] =
+            ENCRYPTION_KEYS.map(|keys| if section.keys.contains(&keys[0]) { self.secret(&object, keys) } else { None });
+        WrittenTrust { secret, worker_secret, encryption_key, previous_encryption_key, tls: self.tls(&object, tls) }
     }
 
     fn worker_secret(&mut self, object: &Object<'_>) -> Option<Secret> {

@@ -7,6 +7,7 @@ mod drills;
 mod duties;
 mod files;
 mod host_router;
+pub mod keys;
 mod membership;
 mod runs;
 mod startup;
@@ -155,7 +156,10 @@ impl Master {
             ..PeerOptions::new(own.subscribe(), members::configured_peers(config))
         };
         let peers = Peers::start(peer_options, &runtime, Arc::clone(&inbound) as _);
-        let (coordinator, published, opened) = coordinator::start(config, store, RaftOutbound(peers.clone()));
+        // As configured: one process makes up a cluster secret at each start.
+        let keys = keys::load(&role.config);
+        let (coordinator, published, opened) =
+            coordinator::start(config, store, RaftOutbound(peers.clone()), keys.clone());
         let opened = opened.await.context("the coordinator did not start")?;
         let (raft, thread) = opened.context(TransientError::new("cannot start the Raft log thread"))?;
         let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
@@ -177,7 +181,7 @@ impl Master {
         let control =
             Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
         control.await_own_worker(part.runs_users());
-        let control = Arc::new(control.with_https(https.clone()));
+        let control = Arc::new(control.with_https(https.clone()).with_keys(keys, role.keeps_data));
         let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp);
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
         let webhooks = webhooks.start(Arc::clone(&control));

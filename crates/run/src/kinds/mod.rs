@@ -40,6 +40,7 @@ pub fn for_bundle(bundle: &Bundle) -> &'static dyn TestKind {
 
 /// [`TestKind::unpack`] for a bundle of any kind.
 pub fn unpack(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+    bundle.check_decrypted().map_err(anyhow::Error::msg)?;
     for_bundle(bundle).unpack(bundle, read_large)
 }
 

@@ -63,6 +63,7 @@ pub(super) fn reasons(run: &Run) -> Vec<(Verdict, String)> {
         reasons.extend(side.failure.as_ref().map(|failure| (Verdict::Invalid, failure_text(failure))));
         reasons.extend(side.losses.iter().map(loss_reason));
     }
+    reasons.extend(run.spec().storage_warning.as_ref().map(|text| (Verdict::Valid, text.to_string())));
     reasons.extend(run.warnings().iter().map(|warning| (Verdict::Valid, warning_text(warning))));
     if run.warnings().len() >= limits::WARNINGS_MAX {
         let text = format!("only the first {} warnings are kept", limits::WARNINGS_MAX);

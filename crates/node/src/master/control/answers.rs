@@ -139,9 +139,14 @@ impl MasterControl for Control {
             }
             let order = match order {
                 OperatorCommand::Start(run, spec) => {
-                    self.raise_version_for_run().await;
-                    OperatorCommand::Start(run, self.with_pinned_baseline(spec).await?)
+                    if !self.await_newest_version().await {
+                        tracing::warn!(
+                            "not all masters are known to be upgraded: the run is judged as in version 0.2.0"
+                        );
+                    }
+                    OperatorCommand::Start(run, self.with_pinned_baseline(self.encrypt_run(spec).await?).await?)
                 }
+                OperatorCommand::SetScenario(bundle) => OperatorCommand::SetScenario(self.encrypt(bundle).await?),
                 other => other,
             };
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
@@ -187,7 +192,7 @@ impl MasterControl for Control {
     fn scenario(&self) -> Answering<'_, Option<Arc<Bundle>>> {
         Box::pin(async {
             let applied = self.look(|sight| sight.state.scenario().cloned()).await?;
-            Ok(applied.or_else(|| self.brought.clone()))
+            Ok(applied.map(|bundle| self.keys.decrypt_bundle(&bundle)).or_else(|| self.brought.clone()))
         })
     }
 
@@ -202,6 +207,7 @@ impl MasterControl for Control {
                 sight.state.scenario().cloned().zip(last.recipe.outline.clone())
             });
             let Some((bundle, outline)) = found.await? else { return Ok(BTreeMap::new()) };
+            let bundle = self.keys.decrypt_bundle(&bundle);
             apart(move || kinds::for_bundle(&bundle).find_kept_options(&bundle, &outline)).await
         })
     }
@@ -210,7 +216,7 @@ impl MasterControl for Control {
         Box::pin(async move {
             let of_open_run = self.published.scenarios.borrow().iter().find(|(known, _)| *known == run).cloned();
             if let Some((_, bundle)) = of_open_run {
-                return Ok(Some(bundle));
+                return Ok(Some(self.keys.decrypt_bundle(&bundle)));
             }
             self.look(move |sight| {
                 let spec = sight.state.find_run(run)?.spec();
@@ -219,6 +225,7 @@ impl MasterControl for Control {
                 spec.bundle.as_ref().or_else(of_masters).cloned()
             })
             .await
+            .map(|found| found.map(|bundle| self.keys.decrypt_bundle(&bundle)))
         })
     }
 

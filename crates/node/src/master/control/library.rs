@@ -68,15 +68,18 @@ impl LibraryControl for Control {
                 Some(named) => Ok((named.clone(), sight.state.baseline_of(&name))),
                 None => Err(Refusal::NoSuchScenario { name: name.to_string() }),
             });
-            Ok(found.await??)
+            let (mut named, baseline) = found.await??;
+            named.saved.bundle = self.keys.decrypt_bundle(&named.saved.bundle);
+            Ok((named, baseline))
         })
     }
 
-    fn change_library(&self, change: LibraryChange, key: Option<RequestKey>) -> Answering<'_, ()> {
+    fn change_library(&self, mut change: LibraryChange, key: Option<RequestKey>) -> Answering<'_, ()> {
         Box::pin(async move {
-            if let LibraryChange::Save { scenario, .. } = &change {
+            if let LibraryChange::Save { scenario, .. } = &mut change {
                 let chunks: Vec<_> = scenario.bundle.chunks().collect();
                 self.files.secure(&chunks).await?;
+                scenario.bundle = self.encrypt(Arc::clone(&scenario.bundle)).await?;
             }
             self.propose_once(Command::Library(change), key).await
         })
@@ -93,7 +96,8 @@ impl LibraryControl for Control {
     fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>> {
         Box::pin(async move {
             let repeat = self.look_at_run(run, Repeat::new).await?;
-            apart(move || repeat.into_start().map_err(|error| format!("{error:#}"))).await
+            let keys = self.keys.clone();
+            apart(move || repeat.into_start(&keys).map_err(|error| format!("{error:#}"))).await
         })
     }
 

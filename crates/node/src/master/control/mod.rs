@@ -11,6 +11,7 @@ use akrida_config::{MasterConfig, NodeConfig};
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
 use akrida_coordinator::{CoordinatorActor, Published};
+use akrida_encryption::Keyring;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RaftId};
 use akrida_os::wall_clock::now_unix_ms;
@@ -44,6 +45,7 @@ use super::status::steady_clock::SteadyClock;
 use crate::master::status::certificates::Certificates;
 
 mod answers;
+mod encryption;
 mod library;
 
 /// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
@@ -91,6 +93,9 @@ pub(crate) struct Control {
     pub(crate) certificates: Certificates,
     /// The names of the configured accounts.
     pub(crate) accounts: Vec<String>,
+    pub(crate) keys: Keyring,
+    /// Whether the log is on a disk.
+    keeps_data: bool,
 }
 
 /// What a master knows of the links with others.
@@ -153,6 +158,8 @@ impl Control {
             files,
             brought,
             called: Mutex::default(),
+            keys: Keyring::default(),
+            keeps_data: false,
             accounts: config.web.users.iter().map(|user| user.name.clone()).collect(),
             certificates: Certificates::read(config.tls.as_ref()),
             is_draining: AtomicBool::new(false),
@@ -172,6 +179,10 @@ impl Control {
     pub(crate) fn with_https(mut self, https: Option<Https>) -> Self {
         self.certificates.https = https;
         self
+    }
+
+    pub(crate) fn with_keys(self, keys: Keyring, keeps_data: bool) -> Self {
+        Self { keys, keeps_data, ..self }
     }
 
     /// A link for a host of master-side code, to whichever master leads.
@@ -319,21 +330,22 @@ impl Control {
 
     /// Raises the version now, so that the first run of a new cluster does not depend on when the reconciler looks. A
     /// master that has not connected yet gets a moment to do so.
-    async fn raise_version_for_run(&self) {
+    async fn await_newest_version(&self) -> bool {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
         while self.look(|sight| sight.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
-            let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else { return };
+            let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else {
+                return true;
+            };
             if self.raise_version(&group.members).await {
                 continue;
             }
             let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::NEWEST);
             if has_old_master || Instant::now() >= deadline {
-                return tracing::warn!(
-                    "not all masters are known to be upgraded: the run is judged as in version 0.2.0"
-                );
+                return false;
             }
             sleep(PEER_VERSION_POLL).await;
         }
+        true
     }
 
     fn to_be_called(&self, named: Vec<PeerAddress>, now: Instant) -> Vec<PeerAddress> {

@@ -21,7 +21,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Looks after a master until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reconciler([JoinHandle<()>; 4]);
+pub(crate) struct Reconciler([JoinHandle<()>; 5]);
 
 impl Reconciler {
     /// Starts on the calling thread's runtime.
@@ -30,7 +30,8 @@ impl Reconciler {
         let watching = actix_rt::spawn(async move { watched.data_in_place().watch().await });
         let scheduling = actix_rt::spawn(schedules::follow(build, Arc::clone(&control)));
         let exporting = actix_rt::spawn(otlp::export(otlp, Arc::clone(&control)));
-        Self([actix_rt::spawn(look_after(control, own)), watching, scheduling, exporting])
+        let encrypting = actix_rt::spawn(Arc::clone(&control).keep_encrypted());
+        Self([actix_rt::spawn(look_after(control, own)), watching, scheduling, exporting, encrypting])
     }
 }
 

@@ -68,5 +68,5 @@ async fn prepare(schedule: &ScheduleSpec, build: BuildSpec, control: &Control) -
     let built = spawn_blocking(move || build(&start)).await.map_err(|_| ControlError::Unavailable)?;
     let mut spec = built.and_then(check_end).map_err(ControlError::Impossible)?;
     spec.provenance.iter_mut().for_each(|provenance| provenance.owner = Some(schedule.owner.clone()));
-    control.with_pinned_baseline(Box::new(spec)).await
+    control.with_pinned_baseline(control.encrypt_run(Box::new(spec)).await?).await
 }

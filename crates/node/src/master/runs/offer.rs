@@ -19,7 +19,7 @@ pub(crate) async fn offer(bundle: Arc<Bundle>, is_alone: bool, control: Arc<Cont
     loop {
         let seen = control.look(|sight| (sight.core.is_some(), sight.state.scenario().cloned())).await;
         match seen {
-            Ok((_, Some(known))) if known == bundle => return,
+            Ok((_, Some(known))) if control.keys.decrypt_bundle(&known) == bundle => return,
             Ok((_, Some(known))) if !is_alone => {
                 let (given, known) = (&bundle.name, &known.name);
                 tracing::warn!(
@@ -42,5 +42,8 @@ pub(crate) async fn offer(bundle: Arc<Bundle>, is_alone: bool, control: Arc<Cont
 /// Gives the cluster a scenario, once a majority of the masters has its data files.
 async fn give(bundle: &Arc<Bundle>, replaces: bool, control: &Control) -> Result<(), ControlError> {
     control.files().secure(&bundle.chunks().collect::<Vec<_>>()).await?;
-    control.propose(Command::SetScenario { bundle: Arc::clone(bundle), replaces }).await.map(|_| ())
+    control
+        .propose(Command::SetScenario { bundle: control.encrypt(Arc::clone(bundle)).await?, replaces })
+        .await
+        .map(|_| ())
 }

@@ -10,6 +10,7 @@ use akrida_config::MasterConfig;
 use akrida_coordinator::limits::COORDINATOR_MAILBOX;
 use akrida_coordinator::log::LogMessage;
 use akrida_coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
+use akrida_encryption::Keyring;
 use akrida_storage::store::LogStore;
 use akrida_storage::{RaftHandle, RaftOptions, RaftThread, or_end_process};
 use futures_util::FutureExt;
@@ -24,6 +25,7 @@ pub(crate) fn start(
     config: &MasterConfig,
     store: Box<dyn LogStore>,
     outbound: RaftOutbound,
+    keys: Keyring,
 ) -> (Addr<CoordinatorActor>, Published, Opened) {
     let (sender, opened) = oneshot::channel();
     let options = raft_options(config);
@@ -36,7 +38,7 @@ pub(crate) fn start(
         log
     });
     let (actor, published) = CoordinatorActor::new(settings(config), fastrand::u64(..), open_log);
-    (start_actor(actor), published, opened)
+    (start_actor(actor.with_keys(keys)), published, opened)
 }
 
 fn raft_options(config: &MasterConfig) -> RaftOptions {

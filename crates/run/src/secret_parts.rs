@@ -1,0 +1,52 @@
+//! Which parts of a bundle hold secrets.
+
+use akrida_kind::bundle_file::ReadLarge;
+use akrida_model::bundle::{Bundle, BundlePart};
+use akrida_model::environment::EnvironmentVariable;
+use akrida_model::url_credentials::without_login;
+use akrida_scenario::model::Scenario;
+
+use crate::kinds;
+
+/// The parts that masters encrypt.
+#[must_use]
+pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
+    // Files of code are compared while they are stored.
+    let is_code = bundle.kind.has_outline();
+    let scenario = if is_code { None } else { kinds::unpack(bundle, read_large).ok() };
+    // One that does not compile here counts as secret throughout.
+    let has_literal = scenario.as_ref().map_or(!is_code, |scenario| {
+        scenario.secrets.has_literal
+            || akrida_scenario::hosts::base_urls(scenario).any(|host| has_login(host) && bundle.text.contains(host))
+    });
+    let is_secret = |(part, content): &(BundlePart, &[u8])| match part {
+        BundlePart::Text => {
+            has_literal
+                || is_code
+                    && (kinds::for_bundle(bundle).take_secrets(&mut bundle.clone()).is_some()
+                        || bundle.selection.host.as_deref().is_some_and(has_login))
+        }
+        BundlePart::File(name) => {
+            has_literal
+                || EnvironmentVariable::parse(name).is_some()
+                || scenario.iter().flat_map(|scenario| list_secret_files(scenario)).any(|file| *file == **name)
+        }
+        BundlePart::Host | BundlePart::ClassHost(_) => has_login(&String::from_utf8_lossy(content)),
+    };
+    bundle.parts().filter(is_secret).map(|(part, _)| part).collect()
+}
+
+/// The warning about a data file with secrets that no key protects.
+pub(crate) fn find_unprotected(bundle: &Bundle, scenario: &Scenario) -> Option<String> {
+    let file =
+        list_secret_files(scenario).find(|file| bundle.kind.has_outline() || bundle.large_files.contains_key(*file))?;
+    Some(format!("{file} has a secret column, and masters store large files and those of locustfiles in plain text"))
+}
+
+fn list_secret_files(scenario: &Scenario) -> impl Iterator<Item = &str> {
+    scenario.feeders.iter().filter(|feeder| scenario.secrets.has_secret_column(feeder)).map(|feeder| &*feeder.file)
+}
+
+fn has_login(host: &str) -> bool {
+    without_login(host) != host
+}
