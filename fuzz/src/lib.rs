@@ -5,6 +5,8 @@
 pub mod config;
 #[cfg(feature = "locust")]
 pub mod locust;
+#[cfg(feature = "protocols")]
+pub mod protocols;
 pub mod readers;
 pub mod talk;
 

@@ -9,6 +9,8 @@ use std::path::Path;
 mod config;
 #[path = "../../fuzz/src/locust.rs"]
 mod locust;
+#[path = "../../fuzz/src/protocols.rs"]
+mod protocols;
 #[path = "../../fuzz/src/readers.rs"]
 mod readers;
 #[path = "../../fuzz/src/talk.rs"]
@@ -63,4 +65,14 @@ fn what_a_locust_worker_may_say() {
 #[test]
 fn handshakes_of_locust_workers() {
     replay("locust_handshake", locust::locust_handshake);
+}
+
+#[test]
+fn responses_and_thresholds() {
+    replay("http_head", protocols::http_head);
+    replay("http_chunks", protocols::http_chunks);
+    replay("events", protocols::events);
+    replay("grpc_frames", protocols::grpc_frames);
+    replay("websocket_frames", protocols::websocket_frames);
+    replay("thresholds", protocols::thresholds);
 }

@@ -58,6 +58,7 @@ pub mod lean;
 pub mod limits;
 pub mod meter;
 pub mod observe;
+pub mod offline;
 pub mod open_connections;
 pub mod pinned_addresses;
 pub mod proxy;

@@ -1,12 +1,13 @@
 //! A WebSocket (RFC 6455): its handshake and its messages. No type of the library behind it leaves this module.
 
+pub(crate) mod frames;
 mod ping;
 pub mod replies;
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use actix_http::ws::{CloseCode, OpCode, Parser, ProtocolError, hash_key};
+use actix_http::ws::{CloseCode, OpCode, Parser, hash_key};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::{Bytes, BytesMut};
@@ -33,8 +34,7 @@ pub struct WebSocket {
     input: BytesMut,
     /// Frames that are not written yet; a future that was dropped may leave the rest of one.
     output: BytesMut,
-    /// The beginning of a message that comes in several frames.
-    unfinished: Option<BytesMut>,
+    assembler: frames::Assembler,
     inbox: VecDeque<Message>,
     inbox_bytes: usize,
     /// Why nothing more will come.
@@ -120,12 +120,12 @@ pub(super) async fn open(
     if answer.values("sec-websocket-accept").next() != Some(&hash_key(key.as_bytes())) {
         return Err(HttpError::InvalidWebSocket);
     }
-    let (output, unfinished, inbox) = (BytesMut::new(), None, VecDeque::new());
+    let (output, assembler, inbox) = (BytesMut::new(), frames::Assembler::default(), VecDeque::new());
     let socket = WebSocket {
         stream,
         input,
         output,
-        unfinished,
+        assembler,
         inbox,
         inbox_bytes: 0,
         ended: None,
@@ -240,17 +240,8 @@ impl WebSocket {
 
     async fn read_message(&mut self) -> Result<Message, HttpError> {
         loop {
-            if announces_too_much(&self.input) {
-                return Err(HttpError::InvalidWebSocket);
-            }
-            if let Some((finished, code, content)) =
-                Parser::parse(&mut self.input, false, limits::BODY_KEPT_BYTES_MAX).map_err(|error| broken(&error))?
-            {
-                let content = content.unwrap_or_default();
-                if let Some(content) = self.take_frame(finished, code, content)? {
-                    return Ok(Message { at: Instant::now(), content });
-                }
-                continue;
+            if let Some(content) = self.assembler.next(&mut self.input, &mut self.output)? {
+                return Ok(Message { at: Instant::now(), content });
             }
             self.write_control_frames().await?;
             self.await_input().await?;
@@ -291,36 +282,6 @@ impl WebSocket {
         }
         std::future::pending().await
     }
-
-    /// Takes a frame; a message that is complete with it.
-    fn take_frame(&mut self, finished: bool, code: OpCode, content: BytesMut) -> Result<Option<Bytes>, HttpError> {
-        match code {
-            OpCode::Ping => Parser::write_message(&mut self.output, content, OpCode::Pong, true, true),
-            OpCode::Pong => {}
-            OpCode::Close => {
-                let reason = Parser::try_parse_close_payload(&content).map_err(|error| broken(&error))?;
-                return Err(HttpError::WebSocketClosed(reason.map(|reason| reason.code.into())));
-            }
-            OpCode::Text | OpCode::Binary if self.unfinished.is_none() => {
-                if finished {
-                    return Ok(Some(content.freeze()));
-                }
-                self.unfinished = Some(content);
-            }
-            OpCode::Continue => {
-                let unfinished = self.unfinished.as_mut().ok_or(HttpError::InvalidWebSocket)?;
-                if unfinished.len() + content.len() > limits::BODY_KEPT_BYTES_MAX {
-                    return Err(HttpError::InvalidWebSocket);
-                }
-                unfinished.extend_from_slice(&content);
-                if finished {
-                    return Ok(self.unfinished.take().map(BytesMut::freeze));
-                }
-            }
-            OpCode::Text | OpCode::Binary | OpCode::Bad => return Err(HttpError::InvalidWebSocket),
-        }
-        Ok(None)
-    }
 }
 
 impl Drop for WebSocket {
@@ -351,16 +312,4 @@ async fn read_more(stream: &mut Stream, input: &mut BytesMut) -> Result<usize, H
         Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => Ok(0),
         read => read.map_err(|error| HttpError::from_io(&error)),
     }
-}
-
-/// Whether the frame at the front is longer than a message may be. The parser would first read it all.
-fn announces_too_much(input: &[u8]) -> bool {
-    // Lengths beyond 65 535 have eight bytes, which 127 announces (RFC 6455, section 5.2).
-    let Some((&[_, second], rest)) = input.split_first_chunk() else { return false };
-    let Some(length) = rest.first_chunk().filter(|_| second & 0x7f == 0x7f) else { return false };
-    u64::from_be_bytes(*length) > limits::BODY_KEPT_BYTES_MAX as u64
-}
-
-fn broken(_: &ProtocolError) -> HttpError {
-    HttpError::InvalidWebSocket
 }

@@ -1,7 +1,7 @@
 //! Responses that are read event by event: a body from the connection, a `decoder` for its coding, a `parser`.
 
 mod decoder;
-mod parser;
+pub(crate) mod parser;
 
 use std::fmt;
 use std::time::Instant;

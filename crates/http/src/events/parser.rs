@@ -42,7 +42,7 @@ impl StreamEvent {
 
 /// Holds nothing between two events but the last id.
 #[derive(Debug)]
-pub(super) struct Parser {
+pub(crate) struct Parser {
     format: StreamFormat,
     /// The start of a line whose end is still to come.
     unfinished: Vec<u8>,
@@ -53,12 +53,12 @@ pub(super) struct Parser {
 }
 
 impl Parser {
-    pub(super) fn new(format: StreamFormat) -> Self {
+    pub(crate) fn new(format: StreamFormat) -> Self {
         Self { format, unfinished: Vec::new(), is_after_cr: false, is_first_line: true, event: StreamEvent::default() }
     }
 
     /// Takes bytes from the front of `input`, up to the end of the next event; `None` when all are taken.
-    pub(super) fn next(&mut self, input: &mut &[u8]) -> Result<Option<StreamEvent>, HttpError> {
+    pub(crate) fn next(&mut self, input: &mut &[u8]) -> Result<Option<StreamEvent>, HttpError> {
         while let Some((&first, rest)) = input.split_first() {
             if std::mem::take(&mut self.is_after_cr) && first == b'\n' {
                 *input = rest;
@@ -88,14 +88,14 @@ impl Parser {
     }
 
     /// Whether the input so far ends within a line that belongs to a server-sent event.
-    pub(super) fn is_within_field(&self) -> bool {
+    pub(crate) fn is_within_field(&self) -> bool {
         let line = &self.unfinished;
         let begins = |field: &str| line.starts_with(field.as_bytes()) || field.as_bytes().starts_with(line);
         self.format == StreamFormat::Sse && !line.is_empty() && ["data:", "event:", "id:"].into_iter().any(begins)
     }
 
     /// The input has ended. A last line of NDJSON needs no line end; an unfinished server-sent event is discarded.
-    pub(super) fn finish(&mut self) -> Option<StreamEvent> {
+    pub(crate) fn finish(&mut self) -> Option<StreamEvent> {
         if self.format == StreamFormat::Sse { None } else { self.unfinished_line() }
     }
 
