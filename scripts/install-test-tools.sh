@@ -27,6 +27,7 @@ readonly OLDER_GEVENTHTTPCLIENT_VERSION=2.6.2
 readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wsproto==1.3.2)
 readonly COMPARISON_TEST_PACKAGES=(cmarkgfm==2025.10.22 jsonschema==4.26.0 pyyaml==6.0.5)
+readonly CREDENTIAL_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 botocore==1.45.8 cryptography==51.0.1 oauthlib==4.0.1 pyjwt==2.15.1)
 readonly ACTIONLINT_VERSION=1.7.12
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
@@ -62,6 +63,7 @@ readonly PACKAGES=(
 )
 readonly FULL_PACKAGES=(
   adduser:adduser
+  apache2:apache2-bin
   ip:iproute2
   jq:jq
   keepalived:keepalived
@@ -212,6 +214,8 @@ if "$is_full"; then
   "$TOOLS/locust-latest/bin/pip" install --quiet --disable-pip-version-check --upgrade --upgrade-strategy eager locust
   install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
+  install_python credentials "${CREDENTIAL_TEST_PACKAGES[@]}" grpcio{,-tools,-reflection}"==$GRPCIO_VERSION" \
+    "opentelemetry-proto==$OTLP_PROTO_VERSION"
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
   install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"

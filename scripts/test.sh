@@ -162,6 +162,8 @@ full_steps() {
   # Bounded, as are all tests: without a second argument it takes much longer.
   check api bash scripts/check-api.sh target/ci/akrida 3
   tests kubernetes env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/kubernetes --quiet
+  tests credentials env AKRIDA=target/ci/akrida target/tools/credentials/bin/pytest tests/credentials --quiet
+  check fuzz-targets cargo build --locked --manifest-path fuzz/Cargo.toml --all-features --profile ci --target-dir target/fuzz
   tests upgrade bash scripts/check-upgrade.sh
   check release-trial bash scripts/release.sh --trial ci
   tests seeds "${seeds_command[@]}" --locked --package akrida-sim --test seeds --no-fail-fast many_seeds::
