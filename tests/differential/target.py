@@ -32,8 +32,17 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
+    def read_body(self):
+        if self.headers.get("Transfer-Encoding") != "chunked":
+            return self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = b""
+        while size := int(self.rfile.readline() or "0", 16):
+            body += self.rfile.read(size + 2)[:size]
+        self.rfile.readline()
+        return body
+
     def answer(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        body = self.read_body().decode()
         details = [body, *(self.headers.get(name) for name in ("Content-Type", "Cookie", "X-Probe"))]
         self.server.journal.write("request", f"{self.command} {self.path}", " ".join(filter(None, details)))
         awaited = self.headers.get("X-Await")
