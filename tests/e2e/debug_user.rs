@@ -80,8 +80,8 @@ fn everything_is_shown_in_order_and_secrets_are_masked() {
     ];
     assert_shows(&ended, &lines);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    // The body, in which the target repeats the header, is shown as it is.
-    assert_eq!(ended.stdout.matches("secret-token").count(), 1, "{}", ended.stdout);
+    // Not even where the target echoes it.
+    assert!(!ended.stdout.contains("secret-token"), "{}", ended.stdout);
     assert!(!ended.stdout.contains("skipped"), "{}", ended.stdout);
     assert_eq!(target.counts().received, 3, "each task once: {}", ended.stdout);
     assert!(ended.summary.is_null(), "there are no statistics");

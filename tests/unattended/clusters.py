@@ -51,7 +51,7 @@ def request(port, path, body=None, headers=None):
         method, text = ("GET", None) if body is None else ("POST", json.dumps(body))
         connection.request(method, path, text, {"Content-Type": "application/json", **(headers or {})})
         reply = connection.getresponse()
-        return reply.status, reply.read().decode()
+        return reply.status, reply.read().decode(errors="replace")
 
 
 def lost_workers(summary):

@@ -8,7 +8,7 @@ use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
 use akrida_model::masking::{Secrets, mask_measurements};
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
-use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::measurements::{ErrorKey, Measurements};
 
 use crate::exchange::cut;
 use crate::limits::NAME_BYTES_MAX;
@@ -174,8 +174,13 @@ impl RunCapture {
         let (new, mut outbox) = (std::mem::take(&mut *lock(&self.inbox)), lock(&self.outbox));
         outbox.pending.merge(&new);
         let worker = self.run.worker();
-        let taken =
+        let mut taken =
             outbox.take(|sample| RequestSample { worker: Arc::clone(worker), ..self.run.masker().mask_sample(sample) });
+        // Under the same text as in the statistics.
+        for (key, list) in std::mem::take(&mut taken.failures) {
+            let key = ErrorKey { text: self.mask(&key.text).into(), ..key };
+            list.into_iter().for_each(|sample| taken.add_failure(key.clone(), sample));
+        }
         if ends_segment {
             outbox.clear();
         }

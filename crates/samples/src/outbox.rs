@@ -62,9 +62,7 @@ impl Outbox {
             if self.last_sent.len() < KINDS_MAX || self.last_sent.contains_key(&key) {
                 self.last_sent.insert(key.clone(), self.deltas);
             }
-            // Masked, as in the statistics.
-            let text = sample.error.clone().unwrap_or(key.text);
-            taken.add_failure(ErrorKey { text, ..key }, sample);
+            taken.add_failure(key, sample);
         }
         let rank = |_: &_, list: &SampleList, at: usize| (at, Reverse(list[at].latency_us));
         for (key, sample) in take_ranked(&mut self.pending.slowest, &mut self.slowest_credit, rank, &finish) {

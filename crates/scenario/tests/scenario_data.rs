@@ -130,7 +130,7 @@ fn what_is_wrong_with_data_says_where() {
         ("a: { pick: unique }", "f:1:12: data.a: expected the key `file`"),
         (
             "a: { file: users.csv, pik: unique }",
-            "f:1:31: data.a.pik: unknown key `pik`, did you mean `pick`? (allowed: file, format, delimiter, encoding, header_line, pick, on_exhausted, per)",
+            "f:1:31: data.a.pik: unknown key `pik`, did you mean `pick`? (allowed: file, format, delimiter, encoding, header_line, pick, on_exhausted, per, secret)",
         ),
         (
             "a: { file: users.csv, pick: uniq }",

@@ -55,9 +55,9 @@ fn headers_and_credentials_are_checked() {
         r#"3:40: users.A.headers.Y: invalid header value "ü"; allowed: visible ASCII and spaces"#,
         "3:46: users.A.headers.Z: a header value is one line, found a line break in it",
         "4:20: users.A.auth.basic: expected `user:password` or an object with `username` and `password`",
-        "6:37: users.A.tasks.t.steps[0].auth: expected one of `basic` and `bearer`",
+        "6:37: users.A.tasks.t.steps[0].auth: expected one of basic, bearer, digest, oauth2, aws",
         "6:68: users.A.tasks.t.steps[1].auth.basic: expected both `username` and `password`",
-        r#"6:105: users.A.tasks.t.steps[2].auth: found the string "none", expected an object with `basic` or `bearer`, or `false` for no credentials"#,
+        r#"6:105: users.A.tasks.t.steps[2].auth: found the string "none", expected an object with one of basic, bearer, digest, oauth2, aws, or `false`"#,
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
