@@ -99,6 +99,12 @@ def test_one_user_renews_before_expiry_also_if_the_refresh_token_is_rejected(run
 )
 def test_a_broken_endpoint_fails_the_run_and_nothing_is_sent(run, serve, reply, reason):
     sent, url = [], serve(lambda _: reply) if reply else "http://127.0.0.1:1"
-    done = run(serve(sent.append), "/a", iterations=1, auth={"oauth2": CLIENT | {"token_url": url}})
-    assert (done.returncode, done.counts, sent) == (1, (2, 2), [])
+    done = run(
+        serve(sent.append),
+        "/a",
+        iterations=1,
+        auth={"oauth2": CLIENT | {"token_url": url}},
+        thresholds=["fail_ratio <= 100%"],
+    )
+    assert (done.returncode, done.counts, sent) == (1, (1, 1), [])
     assert f"OAuth 2 token request: {reason}" in done.stdout and SECRET not in done.stdout + str(done.summary)

@@ -129,13 +129,18 @@ fn closing_bracket(text: &str, start: usize) -> usize {
 
 /// Whether the words after a name say what is wrong with it, as in `Invalid token: signature mismatch`.
 fn is_explanation(before: &str, is_quoted: bool, value: &str) -> bool {
-    let is_word = |word: &str| word.trim_end_matches(['.', ',']).chars().skip(1).all(|letter| letter.is_lowercase());
+    let is_word =
+        |word: &str| word.trim_end_matches(['.', ',', ';']).chars().skip(1).all(|letter| letter.is_lowercase());
+    if ["expired", "invalid", "missing", "required"].contains(&value) {
+        return true;
+    }
     if is_quoted {
         return ["must ", "is ", "can't ", "cannot ", "should "]
             .iter()
             .any(|start| value.trim_start_matches(['[', '"']).starts_with(start));
     }
-    before.strip_suffix(' ').is_some_and(|before| before.ends_with(char::is_alphabetic))
-        && (value.contains(' ') || value == "expired")
-        && value.split(' ').all(is_word)
+    let follows_prose = before
+        .strip_suffix(' ')
+        .is_some_and(|before| before.trim_end_matches([';', '.']).ends_with(char::is_alphabetic));
+    follows_prose && value.contains(' ') && value.split(' ').all(is_word)
 }

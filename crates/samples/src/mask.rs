@@ -334,7 +334,11 @@ mod tests {
 
     #[test]
     fn the_reason_after_a_secret_name_stays() {
-        for text in ["Invalid token: signature mismatch", r#"{"errors":{"password":["must have 8 characters"]}}"#] {
+        for text in [
+            "Invalid token: signature mismatch",
+            r#"{"token":"expired","msg":"bad login; password: too short; try again"}"#,
+            r#"{"errors":{"password":["must have 8 characters"]}}"#,
+        ] {
             assert_eq!(Masker::default().mask_text(text), text);
         }
         assert_eq!(Masker::default().mask_text("Invalid token: aB3dE9 given"), "Invalid token: ***");

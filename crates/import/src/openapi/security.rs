@@ -102,6 +102,9 @@ fn build_scheme(scheme: &Node, scopes: &Node, draft: &mut Draft) -> Option<Auth>
         let url = of_client
             .or_else(|| token_url("password", "password"))
             .filter(|url| !url.is_empty() && !url.contains([' ', '{']))?;
+        // In a scenario, a path is appended to that of the host.
+        let base = draft.host.as_deref().and_then(|host| url::Url::parse(host).ok()).filter(|base| base.path() != "/");
+        let url = base.and_then(|base| base.join(url).ok()).map_or_else(|| url.to_owned(), String::from);
         let slash = if url.starts_with('/') || url.contains("://") { "" } else { "/" };
         let scope = Vec::from_iter(scopes.items().iter().filter_map(Node::written)).join(" ");
         let mut fields = vec![("token_url", format!("{slash}{url}"))];
@@ -117,7 +120,7 @@ fn build_scheme(scheme: &Node, scopes: &Node, draft: &mut Draft) -> Option<Auth>
         )
     };
     for variable in variables {
-        draft.needs(variable, FILL_IN);
+        draft.needs(variable, "The description asks for it: take it from the environment, as \"${NAME}\".");
         fields.push((variable, format!("{{{{ {variable} }}}}")));
     }
     Some(Auth::Scheme(kind, fields))

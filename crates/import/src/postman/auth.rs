@@ -8,6 +8,9 @@ use crate::node::Node;
 use crate::secret::is_secret_name;
 use crate::text::on_one_line;
 
+const UNSUPPORTED_SETTINGS: [&str; 6] =
+    ["addAuthDataToQuery", "audience", "headerPrefix", "refreshRequestParams", "resource", "tokenRequestParams"];
+
 impl Import<'_> {
     pub(super) fn add_credentials(&mut self, node: &Node, request: &mut Request) {
         let holders =
@@ -30,6 +33,12 @@ impl Import<'_> {
             }
             "bearer" => self.add_token("Bearer", &text("token"), auth, request),
             "digest" | "awsv4" | "oauth2" if let Some((scheme, fields)) = find_scheme(&kind, &text) => {
+                let listed = auth.field(&kind).map_or(&[][..], Node::items).iter().filter_map(|one| one.str_of("key"));
+                for key in listed.filter(|key| {
+                    UNSUPPORTED_SETTINGS.contains(key) && !["Bearer", "false"].contains(&text(key).trim())
+                }) {
+                    self.notes.add(auth.at, format!("the setting `{key}` of the credentials is left out"));
+                }
                 let fields = fields.into_iter().map(|(key, value)| (key, self.template(&value, Place::Text, auth)));
                 set_auth(request, Auth::Scheme(scheme, fields.collect()));
             }

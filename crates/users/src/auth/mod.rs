@@ -13,6 +13,7 @@ use akrida_auth::digest::Challenge;
 use akrida_http::client::Outcome;
 use akrida_http::header_name::{AUTHORIZATION, HOST};
 use akrida_http::request::Outgoing;
+use akrida_http::response::Response;
 use akrida_http::{HeaderName, HeaderValue};
 use akrida_model::http::headers::Headers as _;
 use akrida_scenario::auth::Auth;
@@ -66,7 +67,7 @@ impl RequestProgram {
 }
 
 impl Runner {
-    /// Gets the token that a request needs, if any. Without it the request is recorded as failed.
+    /// Gets the token that a request needs, if any. Without it the task ends with an exception.
     pub(crate) async fn acquire_token(&mut self, request: &RequestProgram) -> Result<(), Flow> {
         match request.auth.as_deref() {
             Some(AuthProgram::OAuth2(program)) => Box::pin(self.acquire(program, request)).await,
@@ -154,5 +155,17 @@ impl Runner {
             }
             Ok(texts)
         })
+    }
+}
+
+/// What a 401 says beyond wrong credentials.
+pub(crate) fn explain_digest_failure(response: &Response) -> &'static str {
+    let offered = response.headers.header_values("www-authenticate");
+    match offered.iter().find(|header| Challenge::parse(header, "").is_some()) {
+        None => " without a supported digest challenge",
+        Some(header) if header.to_ascii_lowercase().replace('"', "").contains("stale=true") => {
+            ": the new nonce was stale too"
+        }
+        Some(_) => "",
     }
 }

@@ -137,7 +137,8 @@ impl Runner {
         tokens.retain(|held| !Arc::ptr_eq(&held.rules, &program.rules));
         tokens.push(HeldToken { rules: Arc::clone(&program.rules), slot, header: result.clone().ok() });
         let Err((reason, retry_in)) = result else { return Ok(()) };
-        let flow = self.record_unsent(request, &reason);
+        // As failed requests these would take 0 ms, and be too few for a threshold on failures.
+        let flow = self.exception(&reason);
         // A user without a wait time would fail in a busy loop.
         Err(match self.pause(retry_in, self.pauses_until()).await {
             Flow::Continue => flow,

@@ -17,6 +17,7 @@ use akrida_scenario::response::ResponseView;
 use minijinja::Value;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
+use crate::auth::explain_digest_failure;
 use crate::protocols::exchanges::add_traceparent;
 use crate::protocols::recording::Answer;
 use crate::runner::{Flow, Runner};
@@ -164,7 +165,12 @@ impl Runner {
     pub(crate) fn examine(&mut self, request: &RequestProgram, response: &Response, outcome: &Outcome) -> Verdict {
         let mut verdict = Verdict { failure: None, flow: Flow::Continue };
         if !request.has_status_check && response.status >= 400 {
-            verdict.failure = Some(format!("status was {}", response.status));
+            let hint = if request.uses_digest() && response.status == UNAUTHORIZED {
+                explain_digest_failure(response)
+            } else {
+                ""
+            };
+            verdict.failure = Some(format!("status was {}{hint}", response.status));
         }
         if request.checks.is_empty() && request.extracts.is_empty() {
             return verdict;
