@@ -25,7 +25,7 @@ from measure.process import BenchError, Process
 STARTS_PER_S_AND_USER = 1000
 FEW_PER_USER = 10
 # So many that they take a third of the run under callgrind on a busy machine.
-MANY_PER_USER = {"one-get.yml": 250, "realistic.yml": 60}
+MANY_PER_USER = {"one-get.yml": 250, "signed.yml": 250, "realistic.yml": 60}
 # Under callgrind the start and the end of the program take their time, too.
 SLACK_S = 120.0
 
