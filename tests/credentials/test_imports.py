@@ -27,5 +27,5 @@ def test_postman_keeps_the_secret_out_and_names_what_it_drops(akrida, serve, tmp
     (tmp_path / "c.json").write_text(json.dumps({"info": info, "auth": auth, "item": items}))
     assert "`audience`" in akrida("import", "c.json", "-o", "s.yml").stdout
     assert SECRET not in (tmp_path / "s.yml").read_text()
-    done = akrida("-f", "s.yml", "--debug-user", CLIENT_SECRET=SECRET)
+    done = akrida("-f", "s.yml", "--debug-user", IMPORT_CLIENT_SECRET=SECRET)
     assert (done.returncode, provider.grants) == (0, ["client_credentials"])
