@@ -108,3 +108,14 @@ def test_a_broken_endpoint_fails_the_run_and_nothing_is_sent(run, serve, reply, 
     )
     assert (done.returncode, done.counts, sent) == (1, (1, 1), [])
     assert f"OAuth 2 token request: {reason}" in done.stdout and SECRET not in done.stdout + str(done.summary)
+
+
+def test_the_wait_for_a_token_is_in_the_latency_of_an_arrival(serve, run):
+    def answer(request):
+        time.sleep(1 if request.path == "/token" else 0)
+        return 200, {"access_token": "a-slow-token", "token_type": "Bearer"}
+
+    arguments = ["--arrival-rate", "5", "-t", "2s", "--stop-timeout", "60", "--threshold", "max(/page) >= 1s"]
+    assert (
+        run(serve(answer), {"get": "/page", "auth": {"oauth2": CLIENT}}, load={}, arguments=arguments).returncode == 0
+    )

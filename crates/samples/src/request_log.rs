@@ -158,7 +158,7 @@ impl RunLog {
             status: *status,
             latency_us: entry.latency_us,
             content_bytes: entry.content_bytes,
-            error: entry.error.as_deref().map(|error| masker.mask_values(&own.mask(error))),
+            error: entry.error.as_deref().map(|error| masker.mask_text(&own.mask(error))),
             trace_id: trace.map(|trace| trace.id()),
             trace_sampled: trace.map(|trace| trace.is_sampled),
         };

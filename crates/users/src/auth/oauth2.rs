@@ -132,7 +132,10 @@ impl Runner {
         let grant = self.session.render(&self.program.templates, |renderer| program.render(renderer));
         let grant = grant.map_err(|reason| self.record_unsent(request, &reason))?;
         let slot = self.find_slot(program, grant);
+        let began = Instant::now();
         let result = self.await_token(program, &slot).await?;
+        // An arrival waits for its token as it waits for a user.
+        self.lag_us = self.lag_us.map(|lag_us| lag_us + began.elapsed().as_micros() as u64);
         let tokens = &mut self.auth_state().tokens;
         tokens.retain(|held| !Arc::ptr_eq(&held.rules, &program.rules));
         tokens.push(HeldToken { rules: Arc::clone(&program.rules), slot, header: result.clone().ok() });
