@@ -106,6 +106,9 @@ fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {
         match error.downcast_ref() {
             Some(InitError { exit_code: 0, .. }) => Exit::Passed,
             Some(InitError { exit_code, .. }) => Exit::Failed { code: (*exit_code).into() },
+            None if let Some(akrida_k6::K6Error { exit_code, .. }) = error.downcast_ref() => {
+                Exit::from_code(*exit_code)
+            }
             None if error.is::<TransientError>() => Exit::Failed { code: 1 },
             None => Exit::Usage,
         }

@@ -8,8 +8,8 @@ use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
 use akrida_kind::option_problem::Problem;
 use akrida_kind::options::{
-    ClientCertificate, Console, ExpectedWorkers, LocustOptions, Log, NetworkOptions, Outputs, ProjectOptions,
-    RunOptions, StartMode, Tls,
+    ClientCertificate, Console, ExpectedWorkers, K6Options, LocustOptions, Log, NetworkOptions, Outputs,
+    ProjectOptions, RunOptions, StartMode, Tls,
 };
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_model::class_change::ClassChange;
@@ -100,6 +100,7 @@ pub(super) fn check(
         .chain(flags.cluster.enable_rebalancing.then(|| ALWAYS_REBALANCED.to_owned()))
         .chain(of_otel)
         .chain(of_otlp)
+        .chain(k6_notice(flags, &scenario))
         .chain(project_notice(flags, source, role, &scenario, is_python))
         .chain(client_notice(flags, role, runs_locustfile))
         .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
@@ -204,6 +205,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             is_drop_in: environment.is_named_locust,
             is_default_file: selection.locustfile.is_none(),
         },
+        k6: K6Options { program: selection.k6.clone(), variables: selection.env.clone() },
         project: ProjectOptions {
             directory: selection.project.clone(),
             installs_requirements: cluster.install_requirements,
@@ -295,4 +297,9 @@ fn log(logging: &LoggingFlags) -> Log {
     let (level, format) = (logging.loglevel.unwrap_or_default(), logging.log_format.unwrap_or_default());
     let config = LoggingConfig { level, format, file: logging.logfile.clone(), ..LoggingConfig::default() };
     Log { config, skip: logging.skip_log_setup, is_for_one_machine: false }
+}
+
+fn k6_notice(flags: &Flags, scenario: &Path) -> Option<String> {
+    (!flags.scenario.env.is_empty() && !akrida_k6::is_script(scenario))
+        .then(|| "--env has no effect without a k6 script".to_owned())
 }

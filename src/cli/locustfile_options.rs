@@ -51,7 +51,8 @@ pub(super) fn read(
 ) -> Result<(Reading, Option<OfLocustfile>), CliError> {
     let is_left = |name: &str| match claims {
         Claims::Unknown => !option_table::is_from_first_release(name),
-        Claims::Known(claimed) => claimed.iter().any(|claimed| claimed == name),
+        // Ours is only for k6, and it may be short for a locustfile's `--environment`.
+        Claims::Known(claimed) => name == "--env" || claimed.iter().any(|claimed| claimed == name),
     };
     let (ours, typed) = set_aside(arguments.clone(), &is_left);
     let (named, is_complete) = (named_by(&ours), ours == arguments);

@@ -62,8 +62,8 @@ impl OptionSpec {
     /// If a bracket or a quote has no end.
     pub(crate) fn items(&self, text: &str) -> Result<Vec<String>, String> {
         match self.key.as_str() {
-            "observe" | "baseline" | "ignore" if !text.starts_with('[') => Ok(vec![text.to_owned()]),
-            "threshold" | "observe" | "baseline" | "ignore" => values::phrases(text),
+            "env" | "observe" | "baseline" | "ignore" if !text.starts_with('[') => Ok(vec![text.to_owned()]),
+            "threshold" | "env" | "observe" | "baseline" | "ignore" => values::phrases(text),
             "config-users" => values::documents(text),
             "resolve" => values::resolve_entries(text),
             _ => values::list(text),

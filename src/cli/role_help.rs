@@ -74,6 +74,7 @@ const WORKER: Role = Role {
     others: &[
         "locustfile",
         "python",
+        "k6",
         "config",
         "processes",
         "master_host",

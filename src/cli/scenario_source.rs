@@ -16,7 +16,7 @@ pub(super) const DEFAULT_SCENARIO: &str = "akrida.yml";
 pub(super) const DEFAULT_LOCUSTFILE: &str = "locustfile.py";
 
 /// How scenario files and locustfiles end, and no user class does.
-const FILE_ENDINGS: [&str; 5] = [".yml", ".yaml", ".json", ".toml", ".py"];
+const FILE_ENDINGS: [&str; 7] = [".js", ".ts", ".yml", ".yaml", ".json", ".toml", ".py"];
 
 /// Where the scenario of a run comes from.
 #[derive(Clone, Debug)]

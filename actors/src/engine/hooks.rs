@@ -23,13 +23,22 @@ pub(super) struct RunHooks {
     pub(super) prepared: OnceLock<Prepared>,
     /// One copy for each arbiter.
     pub(super) values: Vec<Arc<SetupValues>>,
+    /// The first values, as they came, for an external runner.
+    pub(super) first_values: Arc<OnceLock<HookValues>>,
 }
 
 impl Engine {
     /// Starts keeping what the hooks of a run need, if it has any.
     pub(super) fn begin_hooks(&self, run: RunId, has_hooks: bool) -> Option<Arc<RunHooks>> {
         let values = self.arbiters.iter().map(|_| Arc::default());
-        let hooks = has_hooks.then(|| Arc::new(RunHooks { run, prepared: OnceLock::new(), values: values.collect() }));
+        let hooks = has_hooks.then(|| {
+            Arc::new(RunHooks {
+                run,
+                prepared: OnceLock::new(),
+                values: values.collect(),
+                first_values: Arc::default(),
+            })
+        });
         self.hooks.replace(hooks.clone());
         hooks
     }
@@ -41,7 +50,10 @@ impl Engine {
 
     /// The users of the run read these values from now on.
     pub fn set_values(&self, values: &HookValues) {
-        self.hooks.borrow().iter().flat_map(|hooks| &hooks.values).for_each(|copy| copy.replace(values));
+        if let Some(hooks) = &*self.hooks.borrow() {
+            hooks.first_values.get_or_init(|| values.clone());
+            hooks.values.iter().for_each(|copy| copy.replace(values));
+        }
     }
 
     /// Runs a hook. Dropping the sender of `cancelled` interrupts it.
@@ -59,6 +71,9 @@ impl Engine {
                 None => options.prepared(order.bundle.as_ref()).await,
             };
             let Prepared { scenario, http, .. } = match prepared {
+                Ok(Prepared { external_runner: Some(runner), .. }) => {
+                    return runner.run_hook(order.hook, order.values, cancelled.map(drop).boxed_local()).await;
+                }
                 Ok(prepared) => prepared,
                 Err(reason) => return HookEnd::Failed(reason).into(),
             };

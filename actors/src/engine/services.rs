@@ -1,11 +1,12 @@
 //! What the engine does for users that another program runs: it deals their rows, and schedules their arrivals.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use actix::ArbiterHandle;
 use akrida_cluster::worker::open_load::ArbiterPosition;
 use akrida_feeders::RunFeeders;
+use akrida_model::hooks::HookValues;
 use akrida_users::shared::remote::RemoteUsers;
 
 use super::Preparation;
@@ -19,6 +20,12 @@ pub struct EngineServices {
 }
 
 impl EngineServices {
+    /// The setup's values, which arrive before the launch.
+    #[must_use]
+    pub fn setup_values(&self) -> Arc<OnceLock<HookValues>> {
+        self.preparation.hooks.as_ref().map(|hooks| Arc::clone(&hooks.first_values)).unwrap_or_default()
+    }
+
     /// The feeders of the run.
     #[must_use]
     pub fn feeders(&self) -> Arc<RunFeeders> {

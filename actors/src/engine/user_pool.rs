@@ -5,6 +5,7 @@ use std::future::ready;
 use std::sync::Arc;
 
 use akrida_cluster::worker::{LoadOrder, Sealed};
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
@@ -78,6 +79,11 @@ pub trait UserPool: fmt::Debug {
 
 /// Users that another program runs, and not the engine.
 pub trait ExternalRunner: fmt::Debug + Send + Sync {
+    /// Runs a setup or a teardown with the setup's values, until `cancelled` completes.
+    fn run_hook(&self, _: Hook, _: HookValues, _cancelled: Taken) -> LocalBoxFuture<'static, HookOutcome> {
+        Box::pin(ready(HookEnd::Failed("this kind of test has no hooks".into()).into()))
+    }
+
     /// Gets ready for a run of this scenario: nothing happens until it is launched.
     fn prepare(
         &self,

@@ -124,7 +124,7 @@ pub struct ScenarioListed {
     pub version: String,
     /// The file that it was saved from.
     pub file: String,
-    /// `yaml`, `json`, `toml`, `program` or `locustfile`.
+    /// `yaml`, `json`, `toml`, `program`, `locustfile` or `k6`.
     pub format: String,
     /// The size of its text and files.
     pub bytes: u64,
@@ -167,6 +167,7 @@ pub fn format_name(kind: BundleKind) -> &'static str {
         BundleKind::Scenario(Format::Toml) => "toml",
         BundleKind::Program => "program",
         BundleKind::Locustfile => "locustfile",
+        BundleKind::K6 => "k6",
     }
 }
 

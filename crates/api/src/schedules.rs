@@ -155,6 +155,9 @@ pub fn check_end(spec: RunSpec) -> Result<RunSpec, String> {
     let loads = spec.plan.loads();
     let all_loads_end = !loads.is_empty()
         && loads.iter().all(|load| load.iterations.is_some() || load.template().ends_at_us().is_some());
-    let ends = spec.run_time_ms.or(spec.plan.ends_at_us()).is_some() || all_loads_end || spec.search.is_some();
+    let ends = spec.run_time_ms.or(spec.plan.ends_at_us()).is_some()
+        || all_loads_end
+        || spec.search.is_some()
+        || spec.is_segmented();
     if ends { Ok(spec) } else { Err("a scheduled run must end by itself: give it a run time".to_owned()) }
 }

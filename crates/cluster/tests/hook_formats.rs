@@ -19,7 +19,8 @@ pub(crate) fn command() -> Command {
 #[test]
 fn hooks_keep_their_bytes_on_the_wire_in_the_log_and_in_snapshots() {
     let (values, worker) = (HookValues(r#"{"token":"abc"}"#.into()), WorkerId("w1".into()));
-    let outcome = HookOutcome { end: HookEnd::Succeeded, values: values.clone(), has_recorded: false };
+    let outcome =
+        HookOutcome { end: HookEnd::Succeeded, values: values.clone(), has_recorded: false, measurements: None };
     let job = HookJob { seq: 2, hook: Hook::Refresh, worker: worker.clone(), incarnation: Incarnation(3), at_us: 9 };
     let order = HookOrder { job: JOB, hook: Hook::Refresh, bundle: None, values: values.clone() };
     let shared = HookMessage::Values { run: JOB.run, version: 1, values: values.clone() };

@@ -8,6 +8,7 @@ mod comparison_formats;
 mod fixtures;
 mod golden;
 mod hook_formats;
+mod k6_formats;
 mod library_formats;
 mod load_formats;
 mod metric_formats;

@@ -31,6 +31,8 @@ pub struct RunOptions {
     pub scenario: PathBuf,
     /// What only locustfiles take.
     pub locust: LocustOptions,
+    /// For a k6 script.
+    pub k6: K6Options,
     /// What is sent with a locustfile, and what a worker does with it.
     pub project: ProjectOptions,
 
@@ -248,4 +250,13 @@ pub struct Log {
     pub skip: bool,
     /// Say nothing of the master that a run on one machine has, as long as nothing is wrong with it.
     pub is_for_one_machine: bool,
+}
+
+/// How a k6 script is run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct K6Options {
+    /// The program, instead of `k6` on the search path.
+    pub program: Option<PathBuf>,
+    /// Each is `KEY=VALUE`, or the name of a variable of this process.
+    pub variables: Vec<String>,
 }

@@ -17,6 +17,8 @@ pub const SCENARIO: &str = "scenario";
 pub const PROGRAM: &str = "program";
 /// The kind of locustfiles.
 pub const LOCUSTFILE: &str = "locustfile";
+/// A k6 script.
+pub const K6: &str = "k6";
 
 /// More are left out. A worker checks all of them when it prepares a run, and is replaced if that fails.
 const SERVERS_MAX: usize = 32;
@@ -28,6 +30,7 @@ pub fn describe_test(kind: BundleKind, scenario: &Scenario, observe_url: Option<
         BundleKind::Scenario(_) => SCENARIO,
         BundleKind::Program => PROGRAM,
         BundleKind::Locustfile => LOCUSTFILE,
+        BundleKind::K6 => K6,
     };
     let urls = hosts::base_urls(scenario).chain(observe_url).filter_map(|base| Url::parse(base).ok());
     let servers: BTreeSet<_> = urls

@@ -8,6 +8,7 @@ use akrida_model::bundle::Bundle;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::{Selected, select};
 use akrida_state::requirements::Support;
+use akrida_state::view::RunView;
 use akrida_users::native::registry::NativeUsers;
 use anyhow::Context;
 use serde_json::Value;
@@ -25,6 +26,14 @@ pub trait FileKind {
 
     /// What `akrida check` says of a file. `runtime` is the interpreter that was named.
     fn check(&self, file: &Path, runtime: Option<&Path>) -> anyhow::Result<Checked>;
+
+    /// Lets the file write reports of its own about a run that has ended.
+    ///
+    /// # Errors
+    /// If its code fails.
+    fn write_reports(&self, _: &RunView, _: &RunOptions) -> anyhow::Result<()> {
+        Ok(())
+    }
 }
 
 /// A file without errors.

@@ -38,6 +38,8 @@ pub enum BundleKind {
     Program,
     /// Code of a Python locustfile.
     Locustfile,
+    /// A k6 archive. The text describes its load and thresholds.
+    K6,
 }
 
 impl BundleKind {

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::stats::measurements::Measurements;
+
 /// Size of all values of a setup, as JSON. Each refresh writes them to the log and sends them to every worker.
 pub const VALUES_BYTES_MAX: usize = 256 * 1024;
 
@@ -107,12 +109,15 @@ pub struct HookOutcome {
     /// Whether it recorded a custom metric, which is in no statistics.
     #[serde(default)]
     pub has_recorded: bool,
+    /// What it measured, where that counts in the totals: for a k6 script.
+    #[serde(default)]
+    pub measurements: Option<Box<Measurements>>,
 }
 
-crate::layout!(HookOutcome { end, values } since 6 { has_recorded });
+crate::layout!(HookOutcome { end, values } since 6 { has_recorded, measurements });
 
 impl From<HookEnd> for HookOutcome {
     fn from(end: HookEnd) -> Self {
-        Self { end, values: HookValues::default(), has_recorded: false }
+        Self { end, values: HookValues::default(), has_recorded: false, measurements: None }
     }
 }

@@ -56,8 +56,7 @@ impl Index {
         let lengths = candidates.filter_map(|secret| {
             let common = text.bytes().zip(secret.bytes()).take_while(|(ours, theirs)| ours == theirs).count();
             let common = text.floor_char_boundary(common);
-            // All URLs of a server begin alike.
-            let is_long_start = common >= PREFIX_BYTES_MIN && !secret.starts_with("http");
+            let is_long_start = common >= count_public_bytes(secret) + PREFIX_BYTES_MIN;
             (common == secret.len() || is_long_start || text[common..].starts_with('…')).then_some(common)
         });
         lengths.max()
@@ -136,6 +135,7 @@ fn collect(value: &Value, index: &mut Index) {
 
 /// Masks the texts of failures and exceptions. Those that become equal are counted together.
 pub fn mask_measurements(measurements: &mut Measurements, mask: impl Fn(&str) -> String) {
+    measurements.script.exits.values_mut().for_each(|reason| *reason = mask(reason).into());
     for (key, count) in std::mem::take(&mut measurements.errors) {
         let key = ErrorKey { text: mask(&key.text).into(), ..key };
         measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
@@ -144,6 +144,13 @@ pub fn mask_measurements(measurements: &mut Measurements, mask: impl Fn(&str) ->
         let key = ExceptionKey { message: mask(&key.message).into(), traceback: mask(&key.traceback).into() };
         measurements.merge(&Measurements { exceptions: [(key, count)].into(), ..Measurements::default() });
     }
+}
+
+/// All URLs of a server begin alike, so its origin is no sign of a secret one.
+fn count_public_bytes(secret: &str) -> usize {
+    let rest = secret.strip_prefix("http://").or_else(|| secret.strip_prefix("https://"));
+    let path = rest.map(|rest| rest.trim_start_matches(|next| !matches!(next, '/' | '?' | '@')));
+    path.filter(|path| !path.starts_with('@')).map_or(0, |path| secret.len() - path.len())
 }
 
 #[cfg(test)]
@@ -208,5 +215,15 @@ mod tests {
             secrets.mask("abcdefghijk https://shop.test/hook/1 https://shop.test/a"),
             "*** *** https://shop.test/a"
         );
+    }
+
+    #[test]
+    fn a_truncated_secret_url_is_masked_and_its_server_is_not() {
+        let secrets = Secrets::from_values(&[
+            "https://hooks.example.test/services/0123456789abcdef".to_owned(),
+            "httpd-0123456789abcdef".to_owned(),
+        ]);
+        assert_eq!(secrets.mask("https://hooks.example.test/services/0123456789a httpd-0123456789ab"), "*** ***");
+        assert_eq!(secrets.mask("https://hooks.example.test/status"), "https://hooks.example.test/status");
     }
 }

@@ -19,8 +19,11 @@ pub const SEED: Setting<u64> = Setting::new("seed");
 /// The queries that observe the target.
 pub const OBSERVE: Setting<ObserveSpec> = Setting::new("observe");
 
+/// Each worker runs one fixed segment of a k6 script, which drives its own load and ends by itself.
+pub const SEGMENTED: Setting<bool> = Setting::new("k6");
+
 /// What workers of this build can do.
-const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name];
+const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]

@@ -31,14 +31,16 @@ impl TreeMeter {
         let check = |id| self.is_child.get(&id).copied().unwrap_or_else(|| read_parent(id) == Some(std::process::id()));
         self.is_child = ids.map(|id| (id, check(id))).collect();
         let children = self.is_child.iter().filter(|(_, is_child)| **is_child).map(|(id, _)| Pid::from_raw(*id));
-        children
-            .chain([Pid::this()])
-            .filter_map(|id| ClockId::pid_cpu_clock_id(id).ok()?.now().ok())
-            .map(Duration::from)
-            .sum()
+        children.chain([Pid::this()]).filter_map(read_process_time).sum()
     }
 }
 
 fn read_parent(id: i32) -> Option<u32> {
     fs::read_to_string(format!("/proc/{id}/stat")).ok()?.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse().ok()
+}
+
+/// The CPU time that a process has used, unless it is gone.
+#[must_use]
+pub fn read_process_time(id: Pid) -> Option<Duration> {
+    Some(ClockId::pid_cpu_clock_id(id).ok()?.now().ok()?.into())
 }

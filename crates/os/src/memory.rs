@@ -3,7 +3,12 @@
 /// Resident memory in bytes; 0 where the system does not tell.
 #[must_use]
 pub fn resident_bytes() -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    read_resident_bytes("self")
+}
+
+/// The resident memory of another process, or 0 if it is gone.
+pub fn read_resident_bytes(process: impl std::fmt::Display) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
     resident_bytes_of(&status)
 }
 

@@ -122,6 +122,9 @@ pub fn conclude(
         tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
     }
     outputs::print_summary(view);
+    if let Err(error) = crate::kinds::for_file(&options.scenario).write_reports(view, options) {
+        print_to_stderr(&format!("akrida: {error:#}\n"));
+    }
     outputs.finish(view, scenario, options)?;
     Ok(outcome::announce(&view.verdict))
 }

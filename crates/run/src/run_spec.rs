@@ -16,7 +16,7 @@ use akrida_model::limits;
 use akrida_model::observe::ObserveSpec;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::settings::OBSERVE;
+use akrida_model::settings::{OBSERVE, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
@@ -63,7 +63,8 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         params.arrival_rate_per_s.is_none() || scenario.has_shared_load(),
         "--arrival-rate conflicts with the `load` that every selected class has; remove one"
     );
-    let plan = scenario.plan(&load, params.users, rate, params.run_time);
+    ensure!(!load.is_segmented || !params.reset_stats, "--reset-stats is not supported for a k6 script");
+    let plan = scenario.plan(&load, params.users, rate, params.run_time.filter(|_| !load.is_segmented));
     ensure!(plan.users_max() <= limits::USERS_MAX, "all loads together have more than {} users", limits::USERS_MAX);
     let has_arrivals = plan.distribution().is_some();
     let gate = gate(scenario, params);
@@ -93,7 +94,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         provenance: None,
         storage_warning: None,
         gate: Some(gate),
-        settings: params.to_settings().with(OBSERVE, observe),
+        settings: params.to_settings().with(OBSERVE, observe).with(SEGMENTED, load.is_segmented.then_some(true)),
         baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
     })
 }

@@ -1,7 +1,7 @@
 //! Which parts of a bundle hold secrets.
 
 use akrida_kind::bundle_file::ReadLarge;
-use akrida_model::bundle::{Bundle, BundlePart};
+use akrida_model::bundle::{Bundle, BundleKind, BundlePart};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::model::Scenario;
@@ -17,6 +17,7 @@ pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
     // One that does not compile here counts as secret throughout.
     let has_literal = scenario.as_ref().map_or(!is_code, |scenario| {
         scenario.secrets.has_literal
+            || (matches!(bundle.kind, BundleKind::Scenario(_)) && has_credential_field(&bundle.text))
             || akrida_scenario::hosts::base_urls(scenario).any(|host| has_login(host) && bundle.text.contains(host))
     });
     let is_secret = |(part, content): &(BundlePart, &[u8])| match part {
@@ -49,4 +50,34 @@ fn list_secret_files(scenario: &Scenario) -> impl Iterator<Item = &str> {
 
 fn has_login(host: &str) -> bool {
     without_login(host) != host
+}
+
+/// A password in a body or in a URL, which is no template, variable or path of an extraction.
+fn has_credential_field(text: &str) -> bool {
+    let is_literal =
+        |value: &String| value.len() > "false".len() && !value.contains('{') && !value.starts_with(['$', '[']);
+    akrida_samples::mask::find_in_message(&[], text.as_bytes()).iter().any(is_literal)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_credential_that_is_spelled_out_counts() {
+        for text in
+            ["json: { password: hunter-22 }", r#"{"password": "hunter-22"}"#, "proxy: http://ann:hunter-22@proxy.test"]
+        {
+            assert!(has_credential_field(text), "{text}");
+        }
+        for text in [
+            "password: '{{ row.password }}'",
+            "token: ${TOKEN}",
+            "token: { json: $.token, secret: true }",
+            "token:\n  header: X-Token",
+            "secret: [tenant]",
+        ] {
+            assert!(!has_credential_field(text), "{text}");
+        }
+    }
 }

@@ -75,6 +75,8 @@ pub struct Load {
     pub start_after: Option<StartAfter>,
     /// The capacity search, of which `model` is the first step.
     pub search: Option<akrida_criteria::search::spec::SearchSpec>,
+    /// A k6 script drives the load, and `model` only holds its peak.
+    pub is_segmented: bool,
 }
 
 /// What the load is made of.

@@ -107,7 +107,7 @@ impl Run {
 
     pub(super) fn note_idle_users(&mut self) {
         let is_spare = |known: &Participant| known.replaces.is_some() && known.state == ParticipantState::Joining;
-        if self.phase() == RunPhase::Active && !self.participants.iter().any(is_spare) {
+        if self.phase() == RunPhase::Active && !self.participants.iter().any(is_spare) && !self.spec.is_segmented() {
             self.idle_users_max = self.idle_users_max.max(self.slots.users_of_nobody(self.plan().users_max()));
         }
     }

@@ -3,12 +3,13 @@
 //! A master that ignores a command or a field diverges from the others. So a leader writes none that the cluster's version
 //! lacks, and raises that version, by a command, once every master has announced a higher one.
 
+use akrida_model::bundle::BundleKind;
 use akrida_model::layout::Versioned;
 
 use crate::ClusterState;
 use crate::command::{Command, RunSpec, StopReason};
 use crate::hooks::HookChange;
-use crate::library::LibraryChange;
+use crate::library::{LibraryChange, SavedScenario};
 use crate::schedules::ScheduleChange;
 use crate::webhooks::WebhookChange;
 
@@ -42,6 +43,12 @@ impl Command {
             }),
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
             Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
+            Self::SetScenario { bundle, .. }
+            | Self::Library(LibraryChange::Save { scenario: SavedScenario { bundle, .. }, .. })
+                if bundle.kind == BundleKind::K6 =>
+            {
+                since(RELEASE_0_3, "k6")
+            }
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
             Self::SetAvailability(_) => since(RELEASE_0_3, "placement"),
             Self::Schedule { change: ScheduleChange::Settle { start: Ok(spec), .. }, .. } => {

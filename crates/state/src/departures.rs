@@ -127,6 +127,9 @@ impl Run {
 
     fn replace(&mut self, position: usize, time_ms: u64) -> Vec<Effect> {
         match (self.phase(), self.spec.distribution.on_loss) {
+            (RunPhase::Preparing, _) if self.lacks_segment_of(position) => {
+                self.stop(0, StopReason::NoWorkerReady, time_ms)
+            }
             (RunPhase::Preparing, _) => self.deal_afresh(),
             (RunPhase::Active, LossPolicy::Replace) => self.pass_on(position, true),
             (RunPhase::Active, LossPolicy::Fail) => {

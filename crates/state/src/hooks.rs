@@ -103,6 +103,8 @@ impl Run {
         let next = match self.phase() {
             RunPhase::Preparing => hooks.setup.is_none().then_some(Hook::Setup),
             RunPhase::Active | RunPhase::Stopping => Some(Hook::Refresh),
+            // k6 runs no teardown after a failed setup.
+            RunPhase::Ended if self.spec.is_segmented() && self.awaits_setup() => None,
             // A setup that failed half-way may have left fixtures behind.
             RunPhase::Ended => {
                 (hooks.teardown.is_none() && (hooks.setup.is_some() || self.was_launched())).then_some(Hook::Teardown)
@@ -111,9 +113,14 @@ impl Run {
         next.filter(|hook| self.spec.hooks.timeout(*hook).is_some())
     }
 
-    fn finish_job(&mut self, HookOutcome { end, values, has_recorded }: HookOutcome) {
+    fn finish_job(&mut self, HookOutcome { end, values, has_recorded, measurements }: HookOutcome) {
         let Some(hooks) = &mut self.extension.hooks else { return };
         let Some(HookJob { seq, hook, worker, at_us, .. }) = hooks.job.take() else { return };
+        if let Some(mut measured) = measurements {
+            let now_us = self.stats.until_us;
+            measured.errors.values_mut().for_each(|count| (count.first_seen_us, count.last_seen_us) = (now_us, now_us));
+            self.stats.total.merge(&measured);
+        }
         // The steps of a scenario file were found before the run; code in Rust shows only now.
         if let Some(gate) = self.spec.gate.as_mut().filter(|gate| has_recorded && gate.scenario_gaps.is_empty()) {
             gate.scenario_gaps.push(format!("no threshold sees what the {} has recorded", hook.as_str()).into());

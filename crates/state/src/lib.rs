@@ -53,6 +53,7 @@ mod run_spec;
 mod runs;
 pub mod schedules;
 mod search;
+mod segments;
 pub mod slots;
 pub mod snapshot;
 mod spares;

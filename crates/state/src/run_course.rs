@@ -33,6 +33,7 @@ impl Run {
             return Err(Refusal::RunIsStopping);
         }
         self.refuse_if_searching()?;
+        self.refuse_if_segmented()?;
         if !self.spec.plan.loads().is_empty() {
             return Err(Refusal::PlanIsFixed);
         }
@@ -64,6 +65,7 @@ impl Run {
             return Err(Refusal::RunIsPreparing);
         }
         self.refuse_if_searching()?;
+        self.refuse_if_segmented()?;
         let next = self.stats.segment + 1;
         if self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us < fresh_us) {
             // What is measured from now on is still to be forgotten.

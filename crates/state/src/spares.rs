@@ -58,6 +58,7 @@ impl ClusterState {
             free.sort_by_cached_key(|(_, worker)| rank(worker));
         }
         let lacking = match policy.workers {
+            _ if run.spec.is_segmented() && run.was_launched() => 0,
             None if run.was_launched() => usize::MAX,
             _ if run.has_tried_enough() => 0,
             None => leaving,

@@ -8,7 +8,7 @@ use akrida_config::quantity::bytes_of;
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Scenario")]
 pub struct ScenarioFlags {
-    /// Scenario file, or locustfile in Python [default: akrida.yml, else locustfile.py]
+    /// Scenario file, locustfile or k6 script [default: akrida.yml, else locustfile.py]
     #[arg(short = 'f', long, visible_alias = "scenario", value_name = "FILE")]
     pub locustfile: Option<PathBuf>,
     /// Python that has Locust, or its virtual environment, for a locustfile [default: the active one]
@@ -18,6 +18,12 @@ pub struct ScenarioFlags {
     /// the local modules that it imports]
     #[arg(long, value_name = "DIR")]
     pub project: Option<PathBuf>,
+    /// The k6 program, for a k6 script [default: k6 on the search path]
+    #[arg(long, value_name = "PATH")]
+    pub k6: Option<PathBuf>,
+    /// Variable for a k6 script; KEY alone takes the value from the environment
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub env: Vec<String>,
     /// Configuration file to read in addition
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,

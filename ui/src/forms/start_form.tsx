@@ -70,8 +70,8 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   const isWithoutDraft = ofMasters.value !== null && draft !== null && draft !== ofMasters.value.text;
   // The load of a run that somebody else starts meanwhile does not get into a form that is being filled in.
   const [before] = useState(last);
-  // A named scenario has its own load.
-  const load = offered(name === null ? before : null, scenario);
+  // A named scenario has its own load, and so has a k6 script.
+  const load = offered(name === null && scenario?.format !== "k6" ? before : null, scenario);
   const arrivalRate = load.arrival_rate_per_s;
   const isTaken = last !== null && last.status !== "stopped" && !supportsSharing(cluster);
   // Only what somebody typed: the host of the last run may have been that of its scenario, which has another one now.

@@ -29,7 +29,7 @@ const PAUSE_MS = 300;
 const RETRY_MS = 5_000;
 
 /** Formats of scenarios whose users are code. */
-const CODE = ["program", "locustfile"];
+const CODE = ["program", "locustfile", "k6"];
 
 /** What one begins with when the masters have no scenario. */
 const FIRST = `host: http://127.0.0.1:8000

@@ -28,6 +28,9 @@ impl Coordinator {
             }
         }
         let ends_at_us = match reason {
+            // A script that aborts on one worker stops all.
+            StopReason::Quit if run.spec().is_segmented() => Some(at_us),
+            StopReason::Iterations => self.idle_everywhere(run, at_us),
             StopReason::Quit => self.idle_everywhere(run, at_us),
             // A search would blame the target for the arrivals that this worker cannot serve.
             StopReason::DataExhausted if run.search().is_some() => Some(at_us.max(self.lower_bound_us(run, at))),

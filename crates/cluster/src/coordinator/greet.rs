@@ -221,18 +221,20 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },
         settings: spec.settings.clone(),
-        processes: number_processes(run.participants(), position),
+        processes: number_processes(run, position),
     }
 }
 
 /// A worker of 0.2.0 does not tell its processes, and assumes that all workers have equally many.
-fn number_processes(participants: &[Participant], position: usize) -> Option<ProcessNumbers> {
-    let own = participants.get(position)?.processes?;
+fn number_processes(run: &Run, position: usize) -> Option<ProcessNumbers> {
+    let (participants, is_segmented) = (run.participants(), run.spec().is_segmented());
+    let size = |one: &Participant| if is_segmented { Some(1) } else { one.processes };
+    let own = size(participants.get(position)?)?;
     // A spare takes over the numbers of a worker of its own size, so that none is missing.
-    let inherits = |one: &Participant| one.replaces.filter(|at| participants[*at].processes == one.processes);
+    let inherits = |one: &Participant| one.replaces.filter(|at| size(&participants[*at]) == size(one));
     let original = std::iter::successors(Some(position), |at| inherits(&participants[*at])).last()?;
     let count = |some: &[Participant]| {
-        some.iter().filter(|one| inherits(one).is_none()).map(|one| one.processes.unwrap_or(own) as usize).sum()
+        some.iter().filter(|one| inherits(one).is_none()).map(|one| size(one).unwrap_or(own) as usize).sum()
     };
     Some(ProcessNumbers { first: count(&participants[..original]), total: count(participants) })
 }

@@ -173,7 +173,7 @@ impl Evidence<'_> {
             || matches!(threshold.metric, Metric::Requests | Metric::Count | Metric::Sum);
         let is_too_low = match threshold.operator {
             Operator::Greater | Operator::GreaterOrEqual => true,
-            Operator::Equal => observed.signed() < threshold.limit.signed(),
+            Operator::Equal | Operator::NotEqual => observed.signed() < threshold.limit.signed(),
             Operator::Less | Operator::LessOrEqual => false,
         };
         observed.unit == Unit::Microseconds || (self.criteria.rules == Rules::Current && adds_up && is_too_low)
@@ -257,6 +257,7 @@ pub(super) fn violates_limit(measured: &Measurements, criteria: Criteria<'_>) ->
     let applies_to_part = |threshold: &&Threshold| match threshold.operator {
         Operator::Less | Operator::LessOrEqual => true,
         Operator::Equal => threshold.limit.value == 0,
+        Operator::NotEqual => false,
         Operator::Greater | Operator::GreaterOrEqual => threshold.metric == Metric::Rate,
     };
     let at_once = |threshold: &Threshold| Threshold { judged: Judged::AtEnd, ..threshold.clone() };

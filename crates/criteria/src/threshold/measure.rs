@@ -92,6 +92,7 @@ impl Fraction {
             Operator::Greater => order.is_gt(),
             Operator::GreaterOrEqual => order.is_ge(),
             Operator::Equal => order.is_eq(),
+            Operator::NotEqual => order.is_ne(),
         }
     }
 
@@ -101,7 +102,7 @@ impl Fraction {
         match operator {
             Operator::Less => order.is_lt(),
             Operator::LessOrEqual | Operator::Equal => order.is_le(),
-            Operator::Greater | Operator::GreaterOrEqual => true,
+            Operator::Greater | Operator::GreaterOrEqual | Operator::NotEqual => true,
         }
     }
 }
@@ -274,7 +275,7 @@ impl Sample {
             Metric::FailuresPerS => per_s(self.failures),
             Metric::Requests => Some(Fraction::whole(self.requests)),
             Metric::Failures => Some(Fraction::whole(self.failures)),
-            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate => None,
+            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate | Metric::K6(_) => None,
         }
     }
 }

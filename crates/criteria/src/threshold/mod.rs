@@ -8,6 +8,7 @@ mod builtin;
 pub mod coverage;
 pub mod custom;
 pub mod evaluate;
+pub mod k6;
 mod measure;
 pub mod parse;
 pub mod quantity;
@@ -90,6 +91,8 @@ pub enum Metric {
     Value,
     /// The share of a rate, or the growth of a counter per second; the unit of the limit tells which.
     Rate,
+    /// A figure of a k6 script's metric, judged by k6's rules.
+    K6(k6::Aggregate),
 }
 
 /// How a figure has to compare with the limit.
@@ -105,6 +108,8 @@ pub enum Operator {
     GreaterOrEqual,
     /// `==`
     Equal,
+    /// `!=`, which only k6 scripts have.
+    NotEqual,
 }
 
 impl Threshold {
@@ -126,12 +131,12 @@ impl Threshold {
     fn patience(&self) -> Duration {
         // Over the whole run, counts are judged by what they may still become.
         let adds_up = self.is_per_second()
-            || self.metric == Metric::Sum
+            || matches!(self.metric, Metric::Sum | Metric::K6(k6::Aggregate::Count | k6::Aggregate::PerSecond))
             || self.metric.is_count() && self.judged != Judged::Continuously;
         let has_to_be_high = match self.operator {
             Operator::Greater | Operator::GreaterOrEqual => true,
             Operator::Equal => self.limit.value > 0,
-            Operator::Less | Operator::LessOrEqual => false,
+            Operator::Less | Operator::LessOrEqual | Operator::NotEqual => false,
         };
         if adds_up && has_to_be_high { WATERMARK_WAIT_MAX } else { WATERMARK_WAIT }
     }
@@ -146,7 +151,7 @@ impl Metric {
             Self::FailRatio | Self::Rate => Unit::PartsPerMillion,
             Self::Rps | Self::FailuresPerS => Unit::MillionthsPerSecond,
             Self::Requests | Self::Failures | Self::MissedArrivals => Unit::Count,
-            Self::Count | Self::Sum | Self::Value => Unit::Decimal { is_negative: false, places: 0 },
+            Self::Count | Self::Sum | Self::Value | Self::K6(_) => Unit::Decimal { is_negative: false, places: 0 },
         }
     }
 

@@ -11,6 +11,7 @@ use super::histogram::Histogram;
 use super::metrics::Metrics;
 use super::observed::Observed;
 use super::resolution::{NameQuota, Resolution};
+use super::script::ScriptReport;
 use super::sources::Sources;
 use super::text::{error_text, traceback_text};
 use super::unanswered::Unanswered;
@@ -77,6 +78,9 @@ pub struct Measurements {
     /// The series of observed queries. Their values are among the metrics, too.
     #[serde(default)]
     pub observed: Observed,
+    /// Of a k6 script.
+    #[serde(default)]
+    pub script: ScriptReport,
 }
 
 crate::layout!(Measurements {
@@ -84,7 +88,7 @@ crate::layout!(Measurements {
 } optional {
     rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
 } since 6 {
-    unanswered, builtins, sources, unfinished_timings, observed
+    unanswered, builtins, sources, unfinished_timings, observed, script
 });
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -337,6 +341,7 @@ impl Measurements {
         self.sources.merge(&other.sources);
         self.unfinished_timings.merge(&other.unfinished_timings);
         self.observed.merge(&other.observed);
+        self.script.merge(&other.script);
         if let Some(lag) = &other.schedule_lag {
             self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
         }

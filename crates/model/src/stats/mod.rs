@@ -21,6 +21,7 @@ pub mod recorder;
 pub mod recording;
 pub mod resolution;
 pub mod run;
+pub mod script;
 pub mod series;
 pub mod sources;
 pub mod sum;

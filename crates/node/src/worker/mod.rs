@@ -134,7 +134,7 @@ fn start_worker(
 pub async fn open_source(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Arc<dyn UserSource>> {
     match &role.listen {
         Some(address) => kinds::open_bridge(address, &role.options).await,
-        None => Ok(Arc::clone(test) as _),
+        None => Ok(kinds::extend_source(Arc::clone(test) as _, &role.options.scenario)),
     }
 }
 

@@ -6,8 +6,9 @@ pub mod scenario_file;
 use std::path::Path;
 use std::sync::Arc;
 
+use akrida_k6::{K6Kind, WithK6};
 use akrida_kind::bundle_file::ReadLarge;
-use akrida_kind::{Features, FileKind, TestKind};
+use akrida_kind::{Features, FileKind, TestKind, UserSource};
 use akrida_locustfile::LocustfileKind;
 pub use akrida_locustfile::open_bridge;
 use akrida_model::bundle::{Bundle, BundleKind};
@@ -19,7 +20,13 @@ use self::scenario_file::ScenarioKind;
 /// The kind of what `-f` names.
 #[must_use]
 pub fn for_file(file: &Path) -> &'static dyn FileKind {
-    if akrida_locustfile::is_one(file) { &LocustfileKind } else { &ScenarioKind }
+    if akrida_locustfile::is_one(file) {
+        &LocustfileKind
+    } else if akrida_k6::is_script(file) {
+        &K6Kind
+    } else {
+        &ScenarioKind
+    }
 }
 
 /// The same on a worker, which may be told to run the files that it is sent.
@@ -35,6 +42,7 @@ pub fn for_bundle(bundle: &Bundle) -> &'static dyn TestKind {
         BundleKind::Scenario(_) => &ScenarioKind,
         BundleKind::Program => &ProgramKind,
         BundleKind::Locustfile => &LocustfileKind,
+        BundleKind::K6 => &K6Kind,
     }
 }
 
@@ -48,4 +56,10 @@ pub fn unpack(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Sce
 #[must_use]
 pub fn features(bundle: &Bundle) -> Features {
     for_bundle(bundle).features(bundle)
+}
+
+/// What a worker runs. One that takes locustfiles from the masters takes k6 scripts too.
+#[must_use]
+pub fn extend_source(source: Arc<dyn UserSource>, file: &Path) -> Arc<dyn UserSource> {
+    if akrida_locustfile::is_sent(file) { Arc::new(WithK6(source)) } else { source }
 }

@@ -65,7 +65,10 @@ impl World {
         }
         self.step_worker(
             at,
-            Input::HookEnded(job, HookOutcome { end, values: values_of(job.run), has_recorded: false }),
+            Input::HookEnded(
+                job,
+                HookOutcome { end, values: values_of(job.run), has_recorded: false, measurements: None },
+            ),
         );
     }
 }

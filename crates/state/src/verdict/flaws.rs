@@ -7,7 +7,7 @@ use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 
-use super::{Gate, is_of_listener, list};
+use super::{Gate, is_of_listener, k6, list};
 use crate::command::StopReason;
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView};
@@ -17,6 +17,9 @@ pub(super) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -
     let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
     if let Some(search) = &view.search {
         return search_flaw(view, search, gate.may_be_stopped).into_iter().chain(of_teardown).collect();
+    }
+    if view.script.is_some() {
+        return k6::find_flaws(view).chain(thresholds(view)).chain(of_teardown).collect();
     }
     let stopped = time_until_stop(view).filter(|_| !gate.may_be_stopped);
     let of_run = [stopped.map(|time| format!("another client stopped it after {time}")), thresholds(view)];
@@ -33,6 +36,9 @@ pub(super) fn so_far(view: &RunView) -> Vec<String> {
         return Vec::new();
     }
     let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
+    if view.script.is_some() {
+        return k6::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
+    }
     [thresholds(view).filter(|_| has_failed), failures(view), exceptions(view), listeners(view)]
         .into_iter()
         .flatten()
@@ -42,7 +48,7 @@ pub(super) fn so_far(view: &RunView) -> Vec<String> {
 /// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
 pub(super) fn fatal_failure(view: &RunView) -> Option<String> {
     let of_setup = view.hooks.setup_failure().map(|failure| format!("the run was not started, since {failure}"));
-    let cause = of_setup.or_else(|| without_processes(view))?;
+    let cause = of_setup.or_else(|| k6::find_fatal(view)).or_else(|| without_processes(view))?;
     Some(view.hooks.teardown_failure().map_or_else(|| cause.clone(), |failure| format!("{cause}; {failure}")))
 }
 
@@ -106,7 +112,7 @@ fn failures(view: &RunView) -> Option<String> {
     Some(format!("requests failed: {} of {}{hint}", view.total.failures, view.total.requests))
 }
 
-fn exceptions(view: &RunView) -> Option<String> {
+pub(super) fn exceptions(view: &RunView) -> Option<String> {
     let of_users = view.exceptions.iter().filter(|exception| !is_of_listener(&exception.traceback));
     let count = of_users.map(|exception| exception.count).fold(0, u64::saturating_add);
     (count > 0).then(|| format!("exceptions of users: {count}"))

@@ -3,6 +3,7 @@
 mod comparison;
 mod flaws;
 pub mod gaps;
+mod k6;
 pub(crate) mod stalls;
 #[cfg(test)]
 mod tests;
@@ -109,7 +110,8 @@ impl Defects {
             return Self::default();
         }
         let mut defects = stalls::find(run);
-        defects.gaps.extend(gaps::find(run));
+        defects.gaps.extend(gaps::find(run).chain(k6::find_uncovered(run)));
+        defects.stalls.extend(k6::find_overflow(run));
         defects
     }
 
@@ -145,11 +147,16 @@ impl RunView {
 #[must_use]
 pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
     if let Some(message) = flaws::fatal_failure(view) {
-        return Verdict { exit_code: Some(1), reasons: vec![message.clone()], warnings: Vec::new(), message };
+        return Verdict {
+            exit_code: Some(k6::find_process_code(view).unwrap_or(1)),
+            reasons: vec![message.clone()],
+            warnings: Vec::new(),
+            message,
+        };
     }
     let Defects { stalls, gaps } = view.defects.clone().unwrap_or_else(|| Defects::from_older_view(view, gate));
     let mut flaws = [flaws::at_the_end(view, gate, locustfile_code.is_some()), stalls].concat();
-    let mut warnings = [gaps::in_view(view, gate), gaps].concat();
+    let mut warnings = [gaps::in_view(view, gate), gaps, k6::find_gaps(view)].concat();
     let compared = comparison::judge(view);
     flaws.extend(compared.flaw);
     warnings.extend(compared.gap.into_iter().chain(find_outages(view, true)));
@@ -168,7 +175,10 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
     causes.extend(by_locustfile);
     match gate.exit_code_on_error {
         0 => warnings.extend(flaws.iter().map(|flaw| format!("allowed by --exit-code-on-error 0: {flaw}"))),
-        code => causes.extend(flaws.into_iter().map(|flaw| (code, flaw))),
+        code => {
+            let code = k6::find_exit_code(view).filter(|_| code == 1).unwrap_or(code);
+            causes.extend(flaws.into_iter().map(|flaw| (code, flaw)));
+        }
     }
     match compared.inconclusive {
         Some(open) if gate.is_strict => causes.push((INVALID, open)),

@@ -73,6 +73,7 @@ impl RunView {
             gate: None,
             analysis: None,
             observed: Vec::new(),
+            script: None,
             defects: None,
             verdict: crate::verdict::Verdict::pending(Vec::new()),
         }

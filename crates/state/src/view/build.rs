@@ -109,6 +109,7 @@ impl RunView {
             search: SearchView::from_run(run),
             gate: run.spec().gate.clone(),
             defects: Some(Defects::from_run(run)),
+            script: run.spec().is_segmented().then(|| stats.total.script.clone()),
             ..empty
         }
     }
@@ -131,7 +132,8 @@ pub(super) fn validity(run: &Run, incidents: &Incidents) -> Validity {
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, incidents)
         .after(incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
-        .with_idle_time(idle::longest_of(run))
+        .with_idle_time(idle::longest_of(run).filter(|_| !run.spec().is_segmented()))
+        .with_reasons(run.find_segment_shortfalls())
         .with_silence(silence)
         .with_reasons(no_requests.into_iter().collect())
         .with_reasons(super::resolution::notes(&run.stats().total))

@@ -147,6 +147,9 @@ pub struct RunView {
     /// The queries that observe its target.
     #[serde(default)]
     pub observed: Vec<observed::QueryView>,
+    /// Present for a k6 script, whose verdict follows k6's rules.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub script: Option<akrida_model::stats::script::ScriptReport>,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,

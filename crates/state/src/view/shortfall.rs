@@ -47,7 +47,7 @@ pub struct ShortfallInterval {
 impl Shortfall {
     /// `None` while less is missing than the plan has in an average second.
     pub(super) fn from_run(run: &Run) -> Option<Self> {
-        Self::of_plan(run, run.plan(), run.extension.delivery.as_ref()?)
+        Self::of_plan(run, run.plan(), run.extension.delivery.as_ref().filter(|_| !run.spec().is_segmented())?)
     }
 
     /// The same for the plan of the run, or of one of its loads.

@@ -121,7 +121,7 @@ impl HookRunner {
                 HookEnd::Failed(one_line(&masker.mask_values(&self.values.mask(&reason))))
             }
         };
-        HookOutcome { end, values, has_recorded: false }
+        HookOutcome { end, values, has_recorded: false, measurements: None }
     }
 }
 

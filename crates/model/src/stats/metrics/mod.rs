@@ -13,8 +13,11 @@ use serde::{Deserialize, Serialize};
 
 pub use self::fixed::{Fixed, InvalidNumber};
 pub use self::values::MetricValues;
+use super::script::CHECK_PREFIX;
 use super::text::cut_at;
-use crate::limits::{ENDPOINT_NAME_CHARS_MAX, METRIC_NAME_CHARS_MAX, METRICS_MAX, OTHER, STREAM_NAMES_MAX};
+use crate::limits::{
+    ENDPOINT_NAME_CHARS_MAX, METRIC_NAME_CHARS_MAX, METRICS_MAX, OTHER, SCRIPT_SERIES_MAX, STREAM_NAMES_MAX,
+};
 
 /// How the values of a metric are aggregated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,15 +122,46 @@ impl StreamMetric {
     }
 }
 
+/// Metrics that share a limit.
+#[derive(Clone, Copy, PartialEq)]
+enum Family {
+    Stream(StreamMetric),
+    Check,
+    Tagged,
+    Plain,
+}
+
+impl Family {
+    fn from_name(name: &str) -> Self {
+        match StreamMetric::split(name) {
+            Some((metric, _)) => Self::Stream(metric),
+            None if name.starts_with(CHECK_PREFIX) => Self::Check,
+            None if name.ends_with('}') => Self::Tagged,
+            None => Self::Plain,
+        }
+    }
+
+    fn is_full<V>(self, known: &BTreeMap<Arc<str>, V>) -> bool {
+        let limit = match self {
+            Self::Stream(_) => STREAM_NAMES_MAX,
+            Self::Check | Self::Tagged => SCRIPT_SERIES_MAX,
+            Self::Plain => METRICS_MAX,
+        };
+        known.len() >= limit && known.keys().filter(|name| Self::from_name(name) == self).count() >= limit
+    }
+}
+
 /// The name under which a metric is kept beside the known ones: its own, "(other)" for a stream beyond the limit, or none.
 fn admit<V>(known: &BTreeMap<Arc<str>, V>, name: &Arc<str>) -> Option<Arc<str>> {
-    let family = |name: &str| StreamMetric::split(name).map(|(metric, _)| metric);
-    let own = family(name);
-    let limit = if own.is_some() { STREAM_NAMES_MAX } else { METRICS_MAX };
-    if known.contains_key(name) || known.keys().filter(|known| family(known) == own).count() < limit {
+    let family = Family::from_name(name);
+    if known.contains_key(name) || !family.is_full(known) {
         return Some(Arc::clone(name));
     }
-    own.map(|metric| metric.name(OTHER))
+    match family {
+        Family::Stream(metric) => Some(metric.name(OTHER)),
+        Family::Check => Some(format!("{CHECK_PREFIX}{OTHER}").into()),
+        Family::Tagged | Family::Plain => None,
+    }
 }
 
 /// The values of all metrics that have any, by name.
@@ -135,6 +169,12 @@ fn admit<V>(known: &BTreeMap<Arc<str>, V>, name: &Arc<str>) -> Option<Arc<str>> 
 pub struct Metrics(pub BTreeMap<Arc<str>, MetricValues>);
 
 impl Metrics {
+    /// Whether further custom metrics are dropped.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        Family::Plain.is_full(&self.0)
+    }
+
     /// Whether there are none.
     #[must_use]
     pub fn is_empty(&self) -> bool {

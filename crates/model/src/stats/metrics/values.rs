@@ -148,7 +148,22 @@ impl MetricValues {
     #[must_use]
     pub fn percentile(&self, thousandths: u32) -> Option<Fixed> {
         let rank = (u128::from(self.count) * u128::from(thousandths)).div_ceil(100_000);
-        let rank = u64::try_from(rank).unwrap_or(u64::MAX).max(1);
+        self.at_rank(u64::try_from(rank).unwrap_or(u64::MAX).max(1))
+    }
+
+    /// A quantile as k6 defines it: linear between the two nearest values. `ppm` is at most a million.
+    #[must_use]
+    pub fn interpolate(&self, ppm: u32) -> Option<Fixed> {
+        let position = i128::from(self.count.checked_sub(1)?) * i128::from(ppm);
+        let index = u64::try_from(position / 1_000_000).ok()?;
+        let low = if index == 0 { self.min } else { self.at_rank(index + 1)? };
+        let high = self.at_rank(index.saturating_add(2).min(self.count))?;
+        Some(Fixed(
+            low.0 + Fixed::quotient(high.0.saturating_sub(low.0).saturating_mul(position % 1_000_000), 1_000_000).0,
+        ))
+    }
+
+    fn at_rank(&self, rank: u64) -> Option<Fixed> {
         let below_zero = self.negative.count();
         let value = if rank <= below_zero {
             -value_at(&self.negative, below_zero - rank + 1)?

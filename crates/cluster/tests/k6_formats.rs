@@ -1,0 +1,54 @@
+//! Runs of k6 scripts keep their bytes, and stay out of older clusters.
+
+use std::sync::Arc;
+
+use akrida_criteria::threshold::k6;
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_model::hooks::{HookEnd, HookOutcome};
+use akrida_model::ids::RunId;
+use akrida_model::plan::Plan;
+use akrida_model::plan::rate::SpawnRate;
+use akrida_model::settings::{RunSettings, SEGMENTED};
+use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::script::ScriptReport;
+use akrida_state::command::{Command, Refusal, RunSpec};
+
+use crate::golden::compare;
+use crate::golden::variants::sample_of;
+
+#[test]
+fn they_keep_their_bytes_and_need_version_6() {
+    let bundle = Arc::new(Bundle {
+        name: "s.js".into(),
+        kind: BundleKind::K6,
+        text: "{}".into(),
+        files: [].into(),
+        selection: Default::default(),
+        large_files: [].into(),
+    });
+    let expressions = ["count!=1", "rate>1", "rate<1", "value<1", "avg<1", "min<1", "max<1", "p(99.9)<1"];
+    let spec = RunSpec {
+        thresholds: expressions.map(|text| k6::parse("m{a:b}", text, text == "rate>1", None).unwrap()).into(),
+        settings: RunSettings::default().with(SEGMENTED, Some(true)),
+        ..RunSpec::of_one_class("s.js", "VU", Plan::new(1, SpawnRate::ONE_PER_SECOND, None))
+    };
+    let (start, keep) =
+        (Command::StartRun { run: RunId(7), spec: spec.into() }, Command::SetScenario { bundle, replaces: true });
+    for command in [&start, &keep] {
+        assert_eq!((command.find_unsupported(5), command.find_unsupported(6)), (Some("k6"), None));
+    }
+    let script = ScriptReport { exits: [(110, "failed".into())].into(), times: ["m".into()].into() };
+    let hook = HookOutcome {
+        measurements: Some(Measurements { script, ..Measurements::default() }.into()),
+        ..HookEnd::Succeeded.into()
+    };
+    compare(
+        "k6",
+        &[
+            sample_of("start", &start),
+            sample_of("keep", &keep),
+            sample_of("hook", &hook),
+            sample_of("refusal", &Refusal::RunIsSegmented),
+        ],
+    );
+}

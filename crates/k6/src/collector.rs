@@ -1,0 +1,299 @@
+//! Turns the samples and the log of one k6 process into measurements.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use akrida_model::hooks::HookValues;
+use akrida_model::one_line::one_line;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
+use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
+use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
+use akrida_samples::mask::{Masker, find_in_message};
+use akrida_users::clock::PlanClock;
+
+use crate::limits::TAG_CACHE_BYTES_MAX;
+use crate::log::{K6Error, LogLine, MARKED_AS_FAILED};
+use crate::outline::{Outline, strip_tags};
+use crate::output::OutputLine;
+
+/// Gauges of one process, whose values cannot be merged.
+pub(crate) const PROCESS_GAUGES: [&str; 2] = ["vus", "vus_max"];
+
+/// k6's summary always has it.
+const EXPECTED_DURATION: &str = "http_req_duration{expected_response:true}";
+
+#[derive(Default)]
+pub(crate) struct Collector {
+    pub(crate) masker: Masker,
+    pub(crate) vus: u64,
+    pub(crate) last_error: Option<String>,
+    /// Set at the launch.
+    pub(crate) clock: Option<PlanClock>,
+    /// Whether this process runs the whole load.
+    pub(crate) is_alone: bool,
+    /// Its gauges have the run's last values.
+    pub(crate) is_teardown: bool,
+    recorder: Recorder,
+    report: ScriptReport,
+    /// The names of the metrics with tags.
+    submetrics: BTreeSet<Arc<str>>,
+    metrics: HashMap<Vec<u8>, Metric>,
+    tags: TagCache,
+    /// An HTTP request whose last line has not come yet.
+    request: Option<Request>,
+}
+
+struct Metric {
+    id: MetricId,
+    kind: MetricKind,
+    submetrics: Vec<(MetricId, BTreeMap<String, String>)>,
+}
+
+struct Request {
+    sample: Sample<'static>,
+    failure: Option<Arc<str>>,
+}
+
+#[derive(Default)]
+struct TagCache {
+    sets: Vec<TagSet>,
+    positions: HashMap<Arc<[u8]>, usize>,
+    last: usize,
+    bytes: usize,
+}
+
+#[derive(Default)]
+struct TagSet {
+    text: Arc<[u8]>,
+    tags: BTreeMap<String, String>,
+    request: Option<(EndpointId, Option<Arc<str>>)>,
+    check: Option<MetricId>,
+    group: Option<EndpointId>,
+}
+
+impl Collector {
+    pub(crate) fn new(outline: &Outline, masker: Masker, max_names: Option<u32>) -> Self {
+        let tagged = outline.thresholds.iter().map(|one| one.metric.as_str()).filter(|name| name.contains('{'));
+        let mut collector =
+            Self { masker, submetrics: tagged.chain([EXPECTED_DURATION]).map(Arc::from).collect(), ..Self::default() };
+        collector.recorder.max_names = max_names;
+        collector
+    }
+
+    pub(crate) fn add_output(&mut self, line: &[u8]) {
+        let added = match OutputLine::parse(line) {
+            Some(OutputLine::Metric { name, kind, is_time }) => return self.declare(&name, kind, is_time),
+            Some(OutputLine::Point { metric, value, tags }) => self.add_point(&metric, value, &tags),
+            // Extensions may print.
+            None if memchr::memmem::find(line, br#""metric":"#).is_none() => return self.add_log(line),
+            None => None,
+        };
+        if added.is_none() {
+            self.fail(&K6Error::from_cause("k6 wrote a sample that is too long, incomplete or of an unknown form"));
+        }
+    }
+
+    pub(crate) fn add_log(&mut self, line: &[u8]) {
+        let line = LogLine::parse(line);
+        // The statistics have each failure, and a segment may well be without iterations.
+        if line.message == "Request Failed"
+            || line.message.starts_with("No script iterations")
+            || line.message.trim().is_empty()
+        {
+            return;
+        }
+        let text = self.masker.mask_values(&line.to_text());
+        // k6 2 logs an exception that ends it as it logs that of an iteration.
+        if line.is_own_error() && !line.hint.is_empty() && self.clock.is_none() {
+            self.last_error = Some(text);
+        } else if line.source == "stacktrace" || (line.is_own_error() && text.starts_with("Uncaught (in promise)")) {
+            let masked = self.masker.mask_values(&line.message);
+            let (message, trace) = masked.split_once("\n\t").unwrap_or((&masked, ""));
+            if self.recorder.record_exception(message, trace) {
+                tracing::warn!("k6: {text}");
+            }
+        } else if line.is_own_error() {
+            // `test.fail()` counts even if the process is stopped later, as that of a hook is.
+            if text.starts_with("test marked as failed") {
+                self.fail(&K6Error { exit_code: MARKED_AS_FAILED, message: text.clone() });
+            }
+            if !text.contains("k6 received a") {
+                tracing::warn!("k6: {text}");
+            }
+            self.last_error = Some(text);
+        } else if matches!(&*line.level, "warning" | "error") {
+            tracing::warn!("k6: {text}");
+        } else {
+            tracing::info!("k6: {text}");
+        }
+    }
+
+    /// Only fields with a credential's name: a setup also returns URLs and ids, which belong in request names.
+    pub(crate) fn add_setup_secrets(&mut self, values: &HookValues) {
+        find_in_message(&[], values.0.as_bytes()).iter().for_each(|secret| self.masker.add(secret));
+    }
+
+    pub(crate) fn fail(&mut self, error: &K6Error) {
+        self.report.exits.entry(error.exit_code).or_insert_with(|| one_line(&error.message));
+    }
+
+    /// Takes what was measured since the last call.
+    pub(crate) fn drain(&mut self) -> Measurements {
+        let script = ScriptReport { exits: self.report.exits.clone(), times: std::mem::take(&mut self.report.times) };
+        Measurements { script, ..self.recorder.drain() }
+    }
+
+    fn declare(&mut self, name: &str, kind: MetricKind, is_time: bool) {
+        let metrics = &mut self.recorder.metrics;
+        let submetrics = self
+            .submetrics
+            .iter()
+            .filter(|tagged| strip_tags(tagged) == name)
+            .map(|tagged| (metrics.metric(tagged, kind), parse_filter(&tagged[name.len() + 1..])))
+            .collect();
+        self.metrics.insert(name.into(), Metric { id: metrics.metric(&name.into(), kind), kind, submetrics });
+        self.report.times.extend(is_time.then(|| name.into()));
+    }
+
+    fn add_point(&mut self, name: &[u8], value: f64, tags: &[u8]) -> Option<()> {
+        if name == b"vus" {
+            self.vus = value as u64;
+        }
+        if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
+            return Some(());
+        }
+        let Self { recorder, masker, request, clock, is_teardown, .. } = self;
+        let now_us = || clock.map_or(0, |clock| clock.now_us());
+        let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
+        let number = match metric.kind {
+            MetricKind::Rate => Fixed::whole((value != 0.0).into()),
+            _ => to_fixed(value),
+        };
+        let at_us = match metric.kind {
+            MetricKind::Gauge if *is_teardown => u64::MAX,
+            MetricKind::Gauge => now_us(),
+            _ => 0,
+        };
+        let matching = metric
+            .submetrics
+            .iter()
+            .filter(|(_, filter)| filter.iter().all(|(key, value)| set.tags.get(key) == Some(value)));
+        matching.map(|(id, _)| *id).chain([metric.id]).for_each(|id| recorder.metrics.record(id, number, at_us));
+
+        let time_us = (value * 1e3 + 0.5) as u64;
+        let sample = |endpoint| Sample {
+            endpoint,
+            latency_us: time_us,
+            failure: None,
+            content_bytes: 0,
+            phases: Phases::default(),
+            lag_us: None,
+            ended_us: now_us(),
+        };
+        let phase_us = Some(time_us).filter(|us| *us > 0);
+        match (name, &mut *request) {
+            (b"http_req_duration" | b"grpc_req_duration" | b"ws_connecting", _) => {
+                let (endpoint, failure) = set.describe_request(name, recorder, masker);
+                *request = Some(Request { sample: sample(endpoint), failure });
+            }
+            (b"http_req_connecting", Some(open)) => open.sample.phases.connect_us = phase_us,
+            (b"http_req_tls_handshaking", Some(open)) => open.sample.phases.tls_us = phase_us,
+            (b"http_req_waiting", Some(open)) => open.sample.phases.first_byte_us = phase_us,
+            (b"group_duration", _) => {
+                let endpoint = set.group.unwrap_or_else(|| {
+                    recorder.endpoint(&EndpointKey::group(
+                        &masker.mask_values(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::"))),
+                    ))
+                });
+                recorder.record(&sample(*set.group.insert(endpoint)));
+            }
+            (b"checks", _) => {
+                let id = set.check.unwrap_or_else(|| {
+                    recorder.metrics.metric(&one_line(&masker.mask_values(&set.name_check())), MetricKind::Rate)
+                });
+                recorder.metrics.record(*set.check.insert(id), number, 0);
+            }
+            _ => {}
+        }
+        if let Some(done) =
+            request.take_if(|_| matches!(name, b"http_req_waiting" | b"grpc_req_duration" | b"ws_connecting"))
+        {
+            recorder.count_exchange();
+            recorder.record(&Sample { failure: done.failure.as_deref(), ..done.sample });
+        }
+        Some(())
+    }
+}
+
+impl TagCache {
+    fn find(&mut self, text: &[u8]) -> Option<&mut TagSet> {
+        if self.sets.get(self.last).is_none_or(|set| *set.text != *text) {
+            self.last = self.positions.get(text).copied().or_else(|| self.insert(text))?;
+        }
+        self.sets.get_mut(self.last)
+    }
+
+    fn insert(&mut self, text: &[u8]) -> Option<usize> {
+        if self.bytes > TAG_CACHE_BYTES_MAX {
+            *self = Self::default();
+        }
+        let tags: Option<_> = serde_json::from_str(&String::from_utf8_lossy(text)).ok()?;
+        let set = TagSet { text: text.into(), tags: tags.unwrap_or_default(), ..TagSet::default() };
+        self.bytes += text.len();
+        self.positions.insert(Arc::clone(&set.text), self.sets.len());
+        self.sets.push(set);
+        Some(self.sets.len() - 1)
+    }
+}
+
+impl TagSet {
+    fn get(&self, key: &str) -> Option<&str> {
+        self.tags.get(key).map(String::as_str)
+    }
+
+    fn name_check(&self) -> String {
+        let path = format!("{}::{}", self.get("group").unwrap_or_default(), self.get("check").unwrap_or("(unnamed)"));
+        format!("{CHECK_PREFIX}{}", path.trim_start_matches("::"))
+    }
+
+    /// The endpoint, and the failure if there is one.
+    fn describe_request(
+        &mut self,
+        metric: &[u8],
+        recorder: &mut Recorder,
+        masker: &Masker,
+    ) -> (EndpointId, Option<Arc<str>>) {
+        if let Some(known) = &self.request {
+            return known.clone();
+        }
+        let status = self.get("status");
+        let (method, has_failed) = match metric {
+            b"grpc_req_duration" => ("GRPC", status.is_some_and(|status| status != "0")),
+            b"ws_connecting" => ("WS", status != Some("101")),
+            _ => (self.get("method").unwrap_or("HTTP"), self.get("expected_response") == Some("false")),
+        };
+        let name = masker.mask_text(self.get("name").or(self.get("url")).unwrap_or("(unnamed)"));
+        let reason = || {
+            self.get("error")
+                .map_or_else(|| format!("status {}", status.unwrap_or("unknown")), |error| masker.mask_text(error))
+                .into()
+        };
+        let described = (recorder.endpoint(&EndpointKey::request(method, &name)), has_failed.then(reason));
+        self.request.insert(described).clone()
+    }
+}
+
+/// Whole numbers stay exact beyond what their product with a million would.
+fn to_fixed(value: f64) -> Fixed {
+    let whole = value as i64;
+    Fixed(i128::from(whole) * Fixed::SCALE + i128::from(((value - whole as f64) * 1e6).round() as i64))
+}
+
+/// Reads what follows the opening brace, such as `status:200, name:"a"}`.
+fn parse_filter(text: &str) -> BTreeMap<String, String> {
+    let clean = |word: &str| word.trim().trim_matches(['"', '\'']).to_owned();
+    let pairs = text.strip_suffix('}').unwrap_or(text).split(',').filter_map(|pair| pair.split_once(':'));
+    pairs.map(|(key, value)| (clean(key), clean(value))).collect()
+}

@@ -1,0 +1,47 @@
+//! `setup()` and `teardown()`, each in a process that stays paused.
+
+use akrida_actors::engine::user_pool::Taken;
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
+use akrida_model::masking::mask_measurements;
+use akrida_wire::ProcessNumbers;
+
+use crate::limits::HOOK_NAMES_MAX;
+use crate::log::K6Error;
+use crate::runner::Runner;
+
+/// So small that k6 initialises hardly a VU for it.
+const SEGMENT: ProcessNumbers = ProcessNumbers { first: 999, total: 1_000 };
+
+pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut cancelled: Taken) -> HookOutcome {
+    let started = tokio::select! {
+        started = runner.start(SEGMENT, Some(HOOK_NAMES_MAX)) => started,
+        () = &mut cancelled => return HookEnd::Interrupted.into(),
+    };
+    let mut process = match started {
+        Ok(process) => process,
+        Err(error) => return HookEnd::Failed(error.message.into()).into(),
+    };
+    process.collector.lock().add_setup_secrets(&values);
+    process.collector.lock().is_teardown = hook == Hook::Teardown;
+    let call = async {
+        process.control.put_setup_data(&values).await?;
+        process.control.run_hook(hook, runner.script.outline.hooks.timeout(hook).unwrap_or_default()).await
+    };
+    let result = tokio::select! {
+        result = call => result,
+        () = cancelled => return HookEnd::Interrupted.into(),
+    };
+    let result = process.stop().await.and(result);
+    let mut collector = process.collector.lock();
+    collector.masker.add_setup_values(result.as_ref().unwrap_or(&values));
+    let outcome = match result {
+        Ok(values) => HookOutcome { values, ..HookEnd::Succeeded.into() },
+        Err(K6Error { exit_code, message }) => {
+            collector.fail(&K6Error { exit_code, message: String::new() });
+            HookEnd::Failed(collector.masker.mask_values(&message).into()).into()
+        }
+    };
+    let mut measurements = collector.drain();
+    mask_measurements(&mut measurements, |text| collector.masker.mask_values(text));
+    HookOutcome { measurements: Some(measurements.into()), ..outcome }
+}

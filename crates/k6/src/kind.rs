@@ -1,0 +1,179 @@
+//! The interface of a kind of test, for k6 scripts.
+
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use akrida_actors::engine::user_pool::ExternalRunner;
+use akrida_api::StartRun;
+use akrida_kind::bundle_file::{Packed, ReadLarge};
+use akrida_kind::options::{K6Options, RunOptions};
+use akrida_kind::requirements::K6;
+use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, TestKind, UserSource, Users, WorkerRun};
+use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_scenario::model::Scenario;
+use akrida_state::requirements::Support;
+use akrida_state::view::RunView;
+use anyhow::{bail, ensure};
+use serde_json::Value;
+
+use crate::outline::Outline;
+use crate::program::Program;
+use crate::runner::{Runner, check_network};
+use crate::script::Script;
+
+const NO_HOST: &str = "a k6 script names its own hosts; pass one with --env, and read it from __ENV";
+
+/// Whether a file is a k6 script or archive, by its extension.
+#[must_use]
+pub fn is_script(file: &Path) -> bool {
+    matches!(file.extension().and_then(|extension| extension.to_str()), Some("js" | "mjs" | "cjs" | "ts" | "tar"))
+}
+
+/// k6 scripts.
+#[derive(Debug)]
+pub struct K6Kind;
+
+fn features() -> Features {
+    Features { runtime: Some("k6"), heeds_load: true, ..Features::default() }
+}
+
+impl TestKind for K6Kind {
+    fn unpack(&self, bundle: &Bundle, _: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+        ensure!(bundle.selection.host.is_none(), NO_HOST);
+        Outline::from_bundle(bundle)?.to_scenario(&bundle.name)
+    }
+
+    fn check_plain_worker(&self, bundle: &Bundle) -> anyhow::Result<()> {
+        bail!("{} is a k6 script, which only workers with '-f -' run", bundle.name)
+    }
+
+    fn features(&self, _: &Bundle) -> Features {
+        features()
+    }
+
+    fn apply_request(&self, bundle: Arc<Bundle>, start: &StartRun, _: bool) -> anyhow::Result<Arc<Bundle>> {
+        let (Outline { flags: (vus, duration), vus_max, .. }, params) = (Outline::from_bundle(&bundle)?, &start.params);
+        let is_unchanged = [1, vus, vus_max].contains(&params.users)
+            && [None, duration].contains(&params.run_time)
+            && start.options.is_empty();
+        ensure!(
+            is_unchanged,
+            "the VUs, duration and variables of {} were fixed when it was sent; send it again with other ones",
+            bundle.name
+        );
+        Ok(bundle)
+    }
+}
+
+impl FileKind for K6Kind {
+    fn create_test(&self) -> Arc<dyn Test> {
+        Arc::new(ScriptFile::default())
+    }
+
+    fn check(&self, file: &Path, _: Option<&Path>) -> anyhow::Result<Checked> {
+        let options = K6Options { program: std::env::var_os("AKRIDA_K6").map(Into::into), variables: Vec::new() };
+        let script = Script::from_file(file, &options, None, None)?;
+        let mut scenario = script.outline.to_scenario(&file.display().to_string())?;
+        Arc::make_mut(&mut scenario).remarks = script.find_cluster_caveats();
+        Ok(Checked { scenario, loaded_by: Some(format!("k6 {}", script.program.version)) })
+    }
+
+    fn write_reports(&self, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+        crate::summary::handle(view, options)
+    }
+}
+
+/// The script that `-f` names, packed once.
+#[derive(Default)]
+struct ScriptFile(OnceLock<Arc<Script>>);
+
+impl ScriptFile {
+    fn open(&self, options: &RunOptions) -> anyhow::Result<&Arc<Script>> {
+        if let Some(script) = self.0.get() {
+            return Ok(script);
+        }
+        ensure!(options.host.is_none(), "--host: {NO_HOST}");
+        ensure!(options.selection() == Default::default(), "a k6 script has no user classes or task tags to select");
+        ensure!(
+            !options.load_flags.contains(&"--spawn-rate"),
+            "--spawn-rate is not supported for a k6 script; give it stages"
+        );
+        let script = Script::from_options(options)?;
+        Ok(self.0.get_or_init(|| script.into()))
+    }
+}
+
+impl Test for ScriptFile {
+    fn load(&self, options: &RunOptions, purpose: Purpose, _: &[(&str, Value)]) -> anyhow::Result<Loaded> {
+        ensure!(purpose != Purpose::Debug, "--debug-user is not supported for a k6 script; use 'k6 run --http-debug'");
+        Ok(Loaded { options: options.clone(), process: None })
+    }
+
+    fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>> {
+        self.open(options)?.outline.to_scenario(&options.scenario.display().to_string())
+    }
+
+    fn features(&self, _: &RunOptions) -> anyhow::Result<Features> {
+        Ok(features())
+    }
+
+    fn create_runner(
+        &self,
+        options: &RunOptions,
+        _: &Scenario,
+        _: Option<Arc<dyn ExternalRunner>>,
+    ) -> anyhow::Result<Option<Arc<dyn ExternalRunner>>> {
+        Ok(Some(Arc::new(Runner::new(Arc::clone(self.open(options)?), options)?)))
+    }
+
+    fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed> {
+        let script = self.open(options)?;
+        let mut packed = script.pack(&options.scenario.display().to_string())?;
+        if !options.project.stays_here {
+            packed.notes.warnings = script.find_cluster_caveats();
+            packed.notes.listing.push(
+                "a k6 script is divided once: its load cannot be edited, and no worker joins or takes over later"
+                    .to_owned(),
+            );
+        }
+        Ok(packed)
+    }
+}
+
+impl UserSource for ScriptFile {
+    fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+        if run.bundle.kind == BundleKind::K6 { prepare(run) } else { run.prepare_plain() }
+    }
+}
+
+/// A worker's source of users, and k6 scripts beside it.
+pub struct WithK6(pub Arc<dyn UserSource>);
+
+impl UserSource for WithK6 {
+    fn describe_support(&self, options: &RunOptions) -> Support {
+        let mut support = self.0.describe_support(options);
+        match Program::find(options.k6.program.as_deref()).and_then(|_| check_network(&options.network)) {
+            Ok(()) => support.kinds.push(K6.into()),
+            Err(error) if options.k6.program.is_none() && error.is::<std::io::Error>() => {}
+            Err(error) => tracing::warn!("this worker declines k6 scripts: {error:#}"),
+        }
+        support
+    }
+
+    fn cores_max(&self, options: &RunOptions) -> Option<u32> {
+        self.0.cores_max(options)
+    }
+
+    fn count_processes(&self, options: &RunOptions) -> Option<u32> {
+        self.0.count_processes(options)
+    }
+
+    fn prepare(&self, run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+        if run.bundle.kind == BundleKind::K6 { prepare(run) } else { self.0.prepare(run) }
+    }
+}
+
+fn prepare(run: &WorkerRun<'_>) -> anyhow::Result<Users> {
+    let runner = Runner::new(Script::from_run(run)?.into(), run.options)?;
+    Ok(Users { external_runner: Some(Arc::new(runner)), ..run.kind.unpack(run.bundle, run.read_large)?.into() })
+}

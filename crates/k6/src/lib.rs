@@ -1,0 +1,20 @@
+//! k6 scripts as a kind of test. Each worker drives the user's own `k6` through one execution segment.
+
+mod archive;
+mod collector;
+mod control;
+mod hooks;
+mod kind;
+mod limits;
+mod log;
+mod outline;
+mod output;
+mod process;
+mod program;
+mod runner;
+mod script;
+mod segment;
+mod summary;
+
+pub use self::kind::{K6Kind, WithK6, is_script};
+pub use self::log::K6Error;

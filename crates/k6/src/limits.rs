@@ -1,0 +1,30 @@
+//! Bounds and timeouts.
+
+use std::time::Duration;
+
+/// A script with its imports and files.
+pub(crate) const ARCHIVE_BYTES_MAX: usize = 256 * 1024 * 1024;
+
+/// A line of k6's output or log.
+pub(crate) const LINE_BYTES_MAX: u64 = 1024 * 1024;
+
+/// The text of all tag sets that are kept in parsed form.
+pub(crate) const TAG_CACHE_BYTES_MAX: usize = 1024 * 1024;
+
+/// Request names in a setup or a teardown, whose samples travel in one message.
+pub(crate) const HOOK_NAMES_MAX: u32 = 100;
+
+/// k6 writes its samples this often.
+pub(crate) const FLUSH_EVERY: Duration = Duration::from_millis(200);
+
+/// How often a process is asked whether it is ready or has exited.
+pub(crate) const POLL_EVERY: Duration = Duration::from_millis(20);
+
+/// For a call of k6's API that runs no script code.
+pub(crate) const API_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// From SIGTERM to SIGKILL. The leader waits longer for the last samples.
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How much longer than its plan a script may take before k6 counts as hung.
+pub(crate) const OVERRUN_MAX: Duration = Duration::from_secs(60);

@@ -1,0 +1,77 @@
+//! k6's log in JSON, and its exit codes.
+
+use std::process::ExitStatus;
+
+use akrida_model::stats::script::SEGMENT_FAILED;
+use serde::Deserialize;
+
+pub(crate) const SETUP_TIMED_OUT: u8 = 100;
+pub(crate) const TEARDOWN_TIMED_OUT: u8 = 101;
+pub(crate) const INVALID_CONFIGURATION: u8 = 104;
+pub(crate) const SIGNALLED: u8 = 105;
+pub(crate) const EXCEPTION: u8 = 107;
+pub(crate) const ABORTED: u8 = 108;
+pub(crate) const MARKED_AS_FAILED: u8 = 110;
+
+/// A failure that k6 reports.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct K6Error {
+    /// k6's exit code, or 1 if it crashed.
+    pub exit_code: u8,
+    /// k6's words, with its file and line.
+    pub message: String,
+}
+
+impl K6Error {
+    pub(crate) fn from_exit(status: ExitStatus, last_error: Option<String>) -> Self {
+        match status.code().and_then(|code| u8::try_from(code).ok()).filter(|code| *code != 0).zip(last_error) {
+            Some((exit_code, message)) => Self { exit_code, message },
+            None => Self::from_cause(format_args!("k6 ended unexpectedly ({status})")),
+        }
+    }
+
+    /// A failure that is not the script's.
+    pub(crate) fn from_cause(cause: impl std::fmt::Display) -> Self {
+        Self { exit_code: SEGMENT_FAILED, message: cause.to_string() }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct LogLine {
+    pub(crate) level: String,
+    #[serde(rename = "msg")]
+    pub(crate) message: String,
+    /// `console` for what the script prints, `stacktrace` for an exception.
+    pub(crate) source: String,
+    pub(crate) hint: String,
+    error: String,
+}
+
+impl LogLine {
+    pub(crate) fn parse(line: &[u8]) -> Self {
+        serde_json::from_slice(line).unwrap_or_else(|_| {
+            let message = String::from_utf8_lossy(line).into_owned();
+            let is_crash = message.starts_with("panic:") || message.starts_with("fatal error:");
+            Self { message, level: if is_crash { "error" } else { "info" }.to_owned(), ..Self::default() }
+        })
+    }
+
+    /// Whether it can be the reason for k6's exit.
+    pub(crate) fn is_own_error(&self) -> bool {
+        self.level == "error" && self.source != "console"
+    }
+
+    pub(crate) fn to_text(&self) -> String {
+        join_lines(&if self.error.is_empty() {
+            self.message.clone()
+        } else {
+            format!("{}: {}", self.message, self.error)
+        })
+    }
+}
+
+pub(crate) fn join_lines(text: &str) -> String {
+    text.trim().lines().map(str::trim).collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,81 @@
+//! The user's `k6`.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, ensure};
+use serde_json::Value;
+
+use crate::archive::Archive;
+use crate::log::{K6Error, LogLine};
+
+/// These take effect when the script is packed. On a worker they would change its segment alone.
+pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS"];
+
+/// With these, each process would report its part as the whole.
+const OUTPUT_VARIABLES: [&str; 5] =
+    ["K6_OUT", "K6_WEB_DASHBOARD", "K6_SUMMARY_EXPORT", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
+
+/// Unless the user sets these, k6 does not download another k6 for an extension.
+const DOWNLOAD_VARIABLES: [&str; 2] = ["K6_AUTO_EXTENSION_RESOLUTION", "K6_BINARY_PROVISIONING"];
+
+pub(crate) struct Program {
+    path: PathBuf,
+    pub(crate) version: String,
+    major: u32,
+}
+
+impl Program {
+    pub(crate) fn find(named: Option<&Path>) -> anyhow::Result<Self> {
+        let path = named.unwrap_or(Path::new("k6")).to_owned();
+        let name = path.display();
+        let output = Command::new(&path).arg("version").stdin(Stdio::null()).output().with_context(|| {
+            format!("a k6 script needs k6 1.0 or later, on the search path or as --k6 PATH: cannot start {name}")
+        })?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let parse = |word: &str| Some((word.to_owned(), word.strip_prefix('v')?.split_once('.')?.0.parse().ok()?));
+        let (version, major) = text
+            .split_whitespace()
+            .find_map(parse)
+            .with_context(|| format!("{name} is not k6: it prints no version"))?;
+        ensure!(major >= 1, "{name} is k6 {version}; 1.0 or later is needed");
+        Ok(Self { path, version, major })
+    }
+
+    pub(crate) fn no_summary_flag(&self) -> &'static str {
+        if self.major == 1 { "--no-summary" } else { "--summary-mode=disabled" }
+    }
+
+    pub(crate) fn command(&self, subcommand: &str) -> Command {
+        let mut command = Command::new(&self.path);
+        command.args([subcommand, "--quiet", "--log-format=json", "--log-output=stderr", "--include-system-env-vars"]);
+        let ours = env::vars_os().map(|(name, _)| name).filter(|name| name.as_encoded_bytes().starts_with(b"AKRIDA_"));
+        ours.chain(OUTPUT_VARIABLES.map(Into::into)).for_each(|name| _ = command.env_remove(name));
+        command.envs(
+            DOWNLOAD_VARIABLES.into_iter().filter(|name| env::var_os(name).is_none()).map(|name| (name, "false")),
+        );
+        command.env("K6_NO_USAGE_REPORT", "true").env("K6_LINGER", "false").stdin(Stdio::null());
+        command
+    }
+
+    /// The variables are in the archive, where the process list does not show them.
+    pub(crate) fn command_on(&self, subcommand: &str, archive: &Archive, metadata: &Value) -> std::io::Result<Command> {
+        let mut command = self.command(subcommand);
+        let given = metadata["env"].as_object().into_iter().flatten().map(|(name, _)| name.as_str());
+        // The environment would win over the archive.
+        given.chain(LOAD_VARIABLES).for_each(|name| _ = command.env_remove(name));
+        command.args(["--type=archive", "-"]).stdin(archive.to_file(metadata)?);
+        Ok(command)
+    }
+}
+
+/// Runs k6 to its end, and returns its output and its log.
+pub(crate) fn complete(command: &mut Command) -> Result<(Vec<u8>, Vec<LogLine>), K6Error> {
+    let output = command.output().map_err(|error| K6Error::from_cause(format_args!("cannot start k6: {error}")))?;
+    let log: Vec<_> = output.stderr.split_inclusive(|byte| *byte == b'\n').map(LogLine::parse).collect();
+    if output.status.success() {
+        return Ok((output.stdout, log));
+    }
+    Err(K6Error::from_exit(output.status, log.iter().rfind(|line| line.is_own_error()).map(LogLine::to_text)))
+}

@@ -1,0 +1,128 @@
+//! Starts k6 for the engine of a worker.
+
+use std::sync::Arc;
+
+use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::{EngineServices, RunLinks};
+use akrida_actors::worker::RunWarning;
+use akrida_kind::options::{NetworkOptions, RunOptions};
+use akrida_model::hooks::{Hook, HookOutcome, HookValues};
+use akrida_scenario::model::Scenario;
+use akrida_users::shared::exhausted::ExhaustedNotice;
+use akrida_wire::{Assignment, ProcessNumbers};
+use anyhow::ensure;
+use futures_util::future::LocalBoxFuture;
+
+use crate::collector::{Collector, PROCESS_GAUGES};
+use crate::log::K6Error;
+use crate::outline::strip_tags;
+use crate::process::Process;
+use crate::script::Script;
+use crate::segment::Segment;
+
+#[derive(Clone)]
+pub(crate) struct Runner {
+    pub(crate) script: Arc<Script>,
+    is_insecure: bool,
+    ignored_flags: Vec<&'static str>,
+}
+
+/// Refuses the options without which load could reach another server.
+pub(crate) fn check_network(network: &NetworkOptions) -> anyhow::Result<()> {
+    ensure!(network.allowed_hosts.is_empty(), "--allow-host cannot be enforced for a k6 script");
+    ensure!(network.pinned_addresses.is_empty(), "--resolve is not supported for a k6 script; use its option hosts");
+    ensure!(network.unix_socket.is_none(), "--unix-socket is not supported for a k6 script");
+    Ok(())
+}
+
+impl Runner {
+    pub(crate) fn new(script: Arc<Script>, options: &RunOptions) -> anyhow::Result<Self> {
+        let NetworkOptions { tls, dns, .. } = &options.network;
+        check_network(&options.network)?;
+        let ignored = [
+            ("--cacert", tls.ca.is_some()),
+            ("--client-cert", tls.client.is_some()),
+            ("--dns", dns.is_some()),
+            ("--request-log", options.request_log.is_some()),
+        ];
+        Ok(Self {
+            script,
+            is_insecure: tls.insecure,
+            ignored_flags: ignored.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag)).collect(),
+        })
+    }
+
+    /// Starts a paused process for one of `total` equal segments.
+    pub(crate) async fn start(
+        &self,
+        ProcessNumbers { first, total }: ProcessNumbers,
+        max_names: Option<u32>,
+    ) -> Result<Process, K6Error> {
+        let mut metadata = self.script.metadata();
+        let options = &mut metadata["options"];
+        options["executionSegment"] = format!("{first}/{total}:{}/{total}", first + 1).into();
+        options["executionSegmentSequence"] =
+            Vec::from_iter((0..=total).map(|at| format!("{at}/{total}"))).join(",").into();
+        // It tells which requests have failed.
+        if let Some(tags) = options["systemTags"].as_array_mut() {
+            tags.push("expected_response".into());
+        }
+        let Self { script, is_insecure, .. } = self.clone();
+        let command = tokio::task::spawn_blocking(move || {
+            let mut command = script.program.command_on("run", &script.archive, &metadata)?;
+            command.args(["--no-setup", "--no-teardown", "--no-thresholds", script.program.no_summary_flag()]);
+            command.args(is_insecure.then_some("--insecure-skip-tls-verify"));
+            Ok(command)
+        });
+        let mut collector = Collector::new(&self.script.outline, self.script.create_masker(), max_names);
+        collector.is_alone = total == 1;
+        Process::start(command.await.map_err(K6Error::from_cause)?, collector).await
+    }
+}
+
+impl ExternalRunner for Runner {
+    fn run_hook(&self, hook: Hook, values: HookValues, cancelled: Taken) -> LocalBoxFuture<'static, HookOutcome> {
+        Box::pin(crate::hooks::run(self.clone(), hook, values, cancelled))
+    }
+
+    fn prepare(
+        &self,
+        _: &Scenario,
+        assignment: &Assignment,
+        links: &RunLinks,
+        services: EngineServices,
+    ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
+        let (runner, Assignment { run, processes, max_names, .. }) = (self.clone(), assignment.clone());
+        let of_run = [
+            (assignment.stop_timeout_ms > 0).then_some("--stop-timeout"),
+            links.capture.trace_sampled_ppm().map(|_| "--trace-context"),
+        ];
+        for flag in self.ignored_flags.iter().chain(of_run.iter().flatten()) {
+            links.warnings.do_send(RunWarning { run, text: format!("{flag} has no effect on a k6 script") });
+        }
+        // Said once, and only if there is a second segment.
+        if processes.is_some_and(|numbers| numbers.first == 1) {
+            self.script
+                .find_segment_caveats()
+                .into_iter()
+                .for_each(|text| links.warnings.do_send(RunWarning { run, text }));
+        }
+        let ended = ExhaustedNotice { run, to: links.exhausted.clone() };
+        Box::pin(async move {
+            let (numbers, outline) = (processes.ok_or("the masters have assigned no segment")?, &runner.script.outline);
+            if numbers.total > 1
+                && outline.thresholds.iter().any(|one| PROCESS_GAUGES.contains(&strip_tags(&one.metric)))
+            {
+                return Err("a threshold on vus or vus_max needs --workers 1: k6 counts them for each process".into());
+            }
+            let process = runner.start(numbers, max_names).await.map_err(|error| error.message)?;
+            Ok(Box::new(Segment::new(process, outline.duration_max, services.setup_values(), ended)) as _)
+        })
+    }
+}
+
+impl std::fmt::Debug for Runner {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Runner")
+    }
+}

@@ -1,0 +1,216 @@
+//! A packed script: from a file, into a bundle, and out of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::env;
+use std::path::Path;
+use std::time::Duration;
+
+use akrida_kind::WorkerRun;
+use akrida_kind::bundle_file::{Files, INLINE_FILES_BYTES_MAX, LargeFile, Packed, file_in};
+use akrida_kind::options::{K6Options, RunOptions};
+use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
+use akrida_model::environment::EnvironmentVariable;
+use akrida_os::file::read_up_to;
+use akrida_samples::mask::Masker;
+use anyhow::{Context, ensure};
+use serde_json::{Value, json};
+
+use crate::archive::Archive;
+use crate::limits::ARCHIVE_BYTES_MAX;
+use crate::log::{INVALID_CONFIGURATION, K6Error};
+use crate::outline::{Outline, strip_tags};
+use crate::program::{LOAD_VARIABLES, Program, complete};
+
+const ARCHIVE: &str = "archive.tar";
+
+pub(crate) struct Script {
+    pub(crate) program: Program,
+    pub(crate) archive: Archive,
+    pub(crate) outline: Outline,
+    variables: BTreeMap<String, String>,
+}
+
+impl Script {
+    pub(crate) fn from_options(options: &RunOptions) -> anyhow::Result<Self> {
+        let vus = options.load_flags.contains(&"--users").then_some(options.params.users);
+        Self::from_file(&options.scenario, &options.k6, vus, options.params.run_time)
+    }
+
+    pub(crate) fn from_file(
+        file: &Path,
+        k6: &K6Options,
+        vus: Option<u64>,
+        duration: Option<Duration>,
+    ) -> anyhow::Result<Self> {
+        let pack = || {
+            let variables = collect_variables(file, &k6.variables)?;
+            let program = Program::find(k6.program.as_deref())?;
+            let mut command = program.command("archive");
+            command.args(["--exclude-env-vars", "--archive-out=-"]).arg(std::path::absolute(file)?);
+            // What k6 inherits stays off its command line.
+            let given = variables
+                .iter()
+                .filter(|(name, value)| env::var(name).as_ref() != Ok(*value) || name.starts_with("AKRIDA_"));
+            command.args(given.map(|(name, value)| format!("--env={name}={value}")));
+            command
+                .args(vus.map(|vus| format!("--vus={vus}")))
+                .args(duration.map(|time| format!("--duration={}ms", time.as_millis())));
+            let masker = Masker::from_environment(variables.clone());
+            let (bytes, _) = complete(&mut command)
+                .map_err(|error| K6Error { message: masker.mask_values(&error.message), ..error })?;
+            ensure!(bytes.len() <= ARCHIVE_BYTES_MAX, "with its files it has more than {ARCHIVE_BYTES_MAX} bytes");
+            let mut script = Self { program, archive: Archive::read(&bytes)?, outline: Outline::default(), variables };
+            script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
+            Ok(script)
+        };
+        pack().with_context(|| file.display().to_string())
+    }
+
+    pub(crate) fn from_run(run: &WorkerRun<'_>) -> anyhow::Result<Self> {
+        let variables = run.bundle.files.iter().filter_map(|(name, value)| {
+            Some((EnvironmentVariable::parse(name)?.name.to_owned(), String::from_utf8_lossy(&value.0).into_owned()))
+        });
+        Ok(Self {
+            program: Program::find(run.options.k6.program.as_deref())?,
+            archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
+            outline: Outline::from_bundle(run.bundle)?,
+            variables: variables.collect(),
+        })
+    }
+
+    /// The variables travel beside the archive, as secrets.
+    pub(crate) fn pack(&self, name: &str) -> anyhow::Result<Packed> {
+        let variables = self
+            .variables
+            .iter()
+            .map(|(name, value)| (format!("${{{name}}}").into(), FileContent(value.as_bytes().into())));
+        let (mut inline, mut large, mut bytes) = (BTreeMap::from_iter(variables), BTreeMap::new(), Vec::new());
+        self.archive.write(&self.archive.metadata, &mut bytes)?;
+        if bytes.len() <= INLINE_FILES_BYTES_MAX {
+            inline.insert(ARCHIVE.into(), FileContent(bytes.into()));
+        } else {
+            large.insert(ARCHIVE.into(), LargeFile::of_bytes(bytes));
+        }
+        let bundle = Bundle {
+            name: name.into(),
+            kind: BundleKind::K6,
+            text: serde_json::to_string(&self.outline)?.into(),
+            files: BTreeMap::new(),
+            selection: BundleSelection::default(),
+            large_files: BTreeMap::new(),
+        };
+        Ok(Files::new(inline, large).packed_with(bundle, self.outline.to_scenario(name)?))
+    }
+
+    /// What makes the script behave differently on several workers.
+    pub(crate) fn find_segment_caveats(&self) -> Vec<String> {
+        let mut caveats = Vec::new();
+        if self.archive.sources().any(|text| text.contains("__VU")) {
+            caveats.push(
+                "__VU starts at 1 on each worker; exec.vu.idInTest of k6/execution is unique in the run".to_owned(),
+            );
+        }
+        if self.archive.metadata["options"]["rps"].as_u64() > Some(0) {
+            caveats.push("the option rps limits each worker, not the run".to_owned());
+        }
+        caveats
+    }
+
+    /// Those, and the variables that workers do not get.
+    pub(crate) fn find_cluster_caveats(&self) -> Vec<String> {
+        let mut caveats = self.find_segment_caveats();
+        let uses = self.archive.sources().flat_map(|text| text.split("__ENV").skip(1));
+        let names: BTreeSet<_> = uses
+            .filter_map(|rest| {
+                rest.trim_start_matches(['.', '[', '"', '\''])
+                    .split(|next: char| !next.is_ascii_alphanumeric() && next != '_')
+                    .next()
+            })
+            .collect();
+        let unsent =
+            names.into_iter().filter(|name| !self.variables.contains_key(*name) && env::var_os(name).is_some());
+        caveats.extend(unsent.map(|name| {
+            format!("workers take __ENV.{name} from their own environment; --env {name} sends the value from here")
+        }));
+        caveats
+    }
+
+    /// The archive's metadata, with the variables.
+    pub(crate) fn metadata(&self) -> Value {
+        let mut metadata = self.archive.metadata.clone();
+        metadata["env"] = json!(self.variables);
+        metadata
+    }
+
+    pub(crate) fn create_masker(&self) -> Masker {
+        Masker::from_environment(self.variables.clone())
+    }
+
+    fn describe(&self) -> anyhow::Result<Outline> {
+        let text = String::from_utf8(self.inspect(self.metadata())?)?;
+        let options: Value = serde_json::from_str(&text).context("unexpected output of k6 inspect")?;
+        let mut outline = Outline::from_options(&options, &self.archive.main)?;
+        outline.has_secrets = !options["tlsAuth"].is_null() || self.create_masker().mask_values(&text) != text;
+        let with_rate = outline.thresholds.iter().filter(|one| one.expression.trim_start().starts_with("rate"));
+        for metric in with_rate.map(|one| strip_tags(&one.metric)).collect::<BTreeSet<_>>() {
+            if self.is_counter(metric)? {
+                outline.counters.insert(metric.to_owned());
+            }
+        }
+        Ok(outline)
+    }
+
+    /// k6 tells a metric's type only with its first sample, but it allows `count` for counters alone.
+    fn is_counter(&self, metric: &str) -> Result<bool, K6Error> {
+        if ["checks", "http_req_failed"].contains(&metric) {
+            return Ok(false);
+        }
+        let mut metadata = self.metadata();
+        metadata["options"]["thresholds"] = json!({ metric: ["count>0"] });
+        match self.inspect(metadata) {
+            Err(error) if error.exit_code == INVALID_CONFIGURATION => Ok(false),
+            result => result.map(|_| true),
+        }
+    }
+
+    fn inspect(&self, mut metadata: Value) -> Result<Vec<u8>, K6Error> {
+        // `k6 run` has this default, and `k6 inspect` lacks it.
+        let options = &mut metadata["options"];
+        if options["vus"].is_null() && options["scenarios"].is_null() {
+            options["vus"] = 1.into();
+        }
+        let mut command = self.program.command_on("inspect", &self.archive, &metadata).map_err(K6Error::from_cause)?;
+        Ok(complete(command.args(["--execution-requirements", "--no-thresholds=false"]))?.0)
+    }
+}
+
+/// From weak to strong, as in k6: those stored in an archive, the environment's, `--env`.
+fn collect_variables(file: &Path, given: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
+    let (bytes, mut variables) = (read_up_to(file, ARCHIVE_BYTES_MAX)?, BTreeMap::new());
+    ensure!(
+        !bytes.starts_with(&[0xff, 0xfe]) && !bytes.starts_with(&[0xfe, 0xff]),
+        "it is saved as UTF-16; k6 reads UTF-8"
+    );
+    if file.extension().is_some_and(|extension| extension == "tar") {
+        variables = serde_json::from_value(Archive::read(&bytes)?.metadata["env"].take()).unwrap_or_default();
+    }
+    let names: Vec<String> = variables.keys().cloned().chain(LOAD_VARIABLES.map(str::to_owned)).collect();
+    variables.extend(names.into_iter().filter_map(|name| env::var(&name).ok().map(|value| (name, value))));
+    for entry in given {
+        let (name, value) = match entry.split_once('=') {
+            Some((name, value)) => (name, value.to_owned()),
+            None => (
+                entry.as_str(),
+                env::var(entry).ok().with_context(|| {
+                    format!("--env {entry}: it is not set; expected KEY=VALUE, or a variable's name")
+                })?,
+            ),
+        };
+        ensure!(
+            EnvironmentVariable::named(name).is_some_and(|one| one.name == name),
+            "--env: invalid name {name:?}; allowed: letters, digits and _"
+        );
+        variables.insert(name.to_owned(), value);
+    }
+    Ok(variables)
+}

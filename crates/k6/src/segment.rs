@@ -1,0 +1,175 @@
+//! A worker's share of a script, from its launch to its last sample.
+
+use std::cell::Cell;
+use std::future::ready;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use akrida_actors::engine::user_pool::{Taken, UserPool};
+use akrida_cluster::worker::Sealed;
+use akrida_model::hooks::HookValues;
+use akrida_model::ids::UserIndex;
+use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::ranges::RowRange;
+use akrida_os::{cpu, memory};
+use akrida_state::command::StopReason;
+use akrida_users::clock::PlanClock;
+use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::exhausted::ExhaustedNotice;
+use futures_util::future::LocalBoxFuture;
+use nix::unistd::Pid;
+use tokio::sync::mpsc;
+use tokio::time::{sleep_until, timeout};
+
+use crate::limits::{FLUSH_EVERY, OVERRUN_MAX};
+use crate::log::{ABORTED, EXCEPTION, K6Error, MARKED_AS_FAILED};
+use crate::process::{Process, SharedCollector};
+
+enum Order {
+    Launch(PlanClock),
+    Stop,
+    LeaseExpired,
+}
+
+/// k6 starts and stops its VUs itself, so orders about single users do nothing.
+pub(crate) struct Segment {
+    /// Closes when the process is gone.
+    orders: mpsc::Sender<Order>,
+    collector: SharedCollector,
+    process: Pid,
+    cores: f64,
+    cpu_used: Cell<(Instant, Duration)>,
+}
+
+impl Segment {
+    pub(crate) fn new(
+        mut process: Process,
+        duration_max: Duration,
+        values: Arc<OnceLock<HookValues>>,
+        ended: ExhaustedNotice,
+    ) -> Self {
+        let (sender, mut orders) = mpsc::channel(2);
+        let segment = Self {
+            orders: sender,
+            collector: process.collector.clone(),
+            process: process.id(),
+            cores: akrida_os::container::cpu::usable_cores(),
+            cpu_used: Cell::new((Instant::now(), Duration::ZERO)),
+        };
+        actix_rt::spawn(async move {
+            let Some(Order::Launch(clock)) = orders.recv().await else { return };
+            let values = values.get().cloned().unwrap_or_default();
+            process.collector.lock().add_setup_secrets(&values);
+            let given = process.control.put_setup_data(&values).await;
+            sleep_until(clock.instant_of(0).into()).await;
+            process.collector.lock().clock = Some(clock);
+            let end = match given {
+                Ok(()) => supervise(&mut process, duration_max, &mut orders).await,
+                failed => failed,
+            };
+            ended.tell(conclude(end, &process.collector));
+        });
+        segment
+    }
+
+    fn end(&self, order: Order) -> Taken {
+        // Only the first order to end counts, and there is room for it.
+        let _ = self.orders.try_send(order);
+        let orders = self.orders.clone();
+        Box::pin(async move { orders.closed().await })
+    }
+
+    fn measure_cpu_permille(&self) -> u16 {
+        let Some(used) = cpu::read_process_time(self.process).filter(|_| !self.orders.is_closed()) else { return 0 };
+        let (since, before) = self.cpu_used.replace((Instant::now(), used));
+        (used.saturating_sub(before).div_duration_f64(since.elapsed()) / self.cores * 1e3).min(1e3) as u16
+    }
+}
+
+async fn supervise(
+    process: &mut Process,
+    duration_max: Duration,
+    orders: &mut mpsc::Receiver<Order>,
+) -> Result<(), K6Error> {
+    process.control.resume().await?;
+    let hung =
+        |_| K6Error::from_cause(format_args!("k6 still ran {OVERRUN_MAX:?} after the end of its plan, and was killed"));
+    let order = tokio::select! {
+        end = timeout(duration_max.saturating_add(OVERRUN_MAX), process.wait()) => return end.map_err(hung)?,
+        order = orders.recv() => order,
+    };
+    process.stop().await?;
+    match order {
+        Some(Order::LeaseExpired) => {
+            Err(K6Error::from_cause("a worker lost contact with the masters, and stopped its segment"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Records how the process ended, and returns whether the other segments go on.
+fn conclude(end: Result<(), K6Error>, collector: &SharedCollector) -> StopReason {
+    let mut collector = collector.lock();
+    collector.vus = 0;
+    let Err(error) = end else { return StopReason::Iterations };
+    let is_of_script = [ABORTED, EXCEPTION, MARKED_AS_FAILED].contains(&error.exit_code);
+    let error = if is_of_script { error } else { K6Error::from_cause(error) };
+    collector.fail(&error);
+    if error.exit_code == MARKED_AS_FAILED { StopReason::Iterations } else { StopReason::Quit }
+}
+
+impl UserPool for Segment {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+        // Initialising the VUs is no part of the load.
+        self.measure_cpu_permille();
+        let _ = self.orders.try_send(Order::Launch(clock));
+        Box::pin(ready(()))
+    }
+
+    fn start(&self, _: Vec<UserSpec>) -> Taken {
+        Box::pin(ready(()))
+    }
+
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+        Box::pin(ready(()))
+    }
+
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+        Box::pin(ready(()))
+    }
+
+    fn suspend(&self, _: StopMode) -> Taken {
+        self.end(Order::LeaseExpired)
+    }
+
+    fn resume(&self, _: u64) -> Taken {
+        Box::pin(ready(()))
+    }
+
+    fn stop_all(&self, _: StopMode) -> Taken {
+        self.end(Order::Stop)
+    }
+
+    fn give_rows(&self, _: u32, _: &[RowRange]) {}
+
+    fn memory_bytes(&self) -> u64 {
+        if self.orders.is_closed() { 0 } else { memory::read_resident_bytes(self.process) }
+    }
+
+    fn drain(&self, _: u32) -> LocalBoxFuture<'static, Sealed> {
+        let (cpu_permille, collector, orders) =
+            (self.measure_cpu_permille(), self.collector.clone(), self.orders.clone());
+        Box::pin(async move {
+            // k6 still holds the interval's last samples.
+            let _ = timeout(FLUSH_EVERY, orders.closed()).await;
+            let mut collector = collector.lock();
+            Sealed { users: vec![collector.vus], cpu_permille, measurements: collector.drain(), ..Sealed::default() }
+        })
+    }
+}
+
+impl std::fmt::Debug for Segment {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Segment").field(&self.process).finish()
+    }
+}
