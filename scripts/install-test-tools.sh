@@ -28,6 +28,7 @@ readonly LOCUST_PLUGINS_VERSION=5.0.3
 readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wsproto==1.3.2)
 readonly COMPARISON_TEST_PACKAGES=(cmarkgfm==2025.10.22 jsonschema==4.26.0 pyyaml==6.0.5)
 readonly CREDENTIAL_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 botocore==1.45.8 cryptography==51.0.1 oauthlib==4.0.1 pyjwt==2.15.1)
+readonly K6_VERSION=1.2.3
 readonly ACTIONLINT_VERSION=1.7.12
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
@@ -219,5 +220,6 @@ if "$is_full"; then
   install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
   install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"
+  install_conda k6 "k6==$K6_VERSION"
   install_conda actionlint "actionlint==$ACTIONLINT_VERSION"
 fi

@@ -1,0 +1,165 @@
+"""Lost processes, unfit workers, and what k6 alone would not report."""
+
+import os
+import signal
+import subprocess
+
+import pytest
+from clusters import wait_for
+
+LOOP = "export default () => { get('/load'); sleep(0.1); }"
+
+
+def list_processes(*selection):
+    return [
+        int(id)
+        for id in subprocess.run(["pgrep", "-r", "R,S,D,T", "-x", "k6", *selection], capture_output=True).stdout.split()
+    ]
+
+
+def find_k6(cluster, worker):
+    [id] = list_processes("-P", str(cluster.processes[worker].pid))
+    return id
+
+
+def write_program(cluster, text):
+    program = cluster.directory / cluster.write("other-k6", f"#!/bin/sh\n{text}\n")
+    program.chmod(0o755)
+    return program
+
+
+def test_a_killed_leader_loses_no_sample(cluster):
+    cluster.start(3)
+    cluster.add_workers(3)
+    run = cluster.submit(cluster.script(LOOP, vus=6, iterations=480, thresholds={"http_reqs": ["count==480"]}))
+    cluster.wait_for_load("/load", 100)
+    cluster.kill(cluster.leader())
+    cluster.assert_exact(cluster.ended(run), "/load")
+
+
+def test_k6_dies_with_its_worker_and_no_spare_repeats_its_segment(cluster):
+    cluster.start(worker_timeout_s=5)
+    cluster.add_workers(3)
+    run = cluster.submit(cluster.script(LOOP, vus=2, duration="1h"), "--workers", "2")
+    cluster.wait_for_load("/load")
+    lost, other = cluster.workers_of(run)
+    k6 = find_k6(cluster, lost)
+    cluster.kill(lost)
+    wait_for("the end of k6", lambda: k6 not in list_processes())
+    wait_for("the shortfall", lambda: "1 of 2 segments" in str(cluster.api(f"runs/{run}")["validity"]))
+    assert cluster.workers_of(run) == {other}
+    assert "sets its own load" in cluster.request("/stats/reset")[1]
+    summary = cluster.stop(run)
+    assert (summary["verdict"]["exit_code"], summary["validity"]["verdict"].lower()) == (105, "invalid")
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, signal.SIGABRT])
+def test_a_crash_of_k6_never_passes(shared, number):
+    run = shared.submit(shared.script(LOOP, vus=3, duration="1h"), "--exit-code-on-error", "0")
+    shared.wait_for_load("/load")
+    os.kill(find_k6(shared, min(shared.workers_of(run))), number)
+    verdict = shared.ended(run)["verdict"]
+    assert verdict["exit_code"] == 1 and "k6" in verdict["reasons"][0]
+
+
+def test_an_unfit_worker_is_replaced_or_fails_the_run(cluster):
+    cluster.start()
+    error = '{"level":"error","msg":"unknown module: k6/x/sql"}'
+    cluster.add_worker(
+        "-unfit", "-f", "-", "--k6", write_program(cluster, f"echo k6 v1.0.0; echo '{error}' >&2; exit 107")
+    )
+    cluster.add_worker("plain")
+    cluster.add_worker("restricted", "-f", "-", "--allow-host", "127.0.0.1")
+    cluster.add_workers(2)
+    file = cluster.script(LOOP, vus=5, iterations=11)
+    done = cluster.run("cluster", file, "--workers", "2")
+    assert (done.returncode, done.counts) == (0, {"/load": 11})
+    assert "k6/x/sql" in cluster.log("generator--unfit")
+    done = cluster.run("cluster", file)
+    assert (done.returncode, done.counts) == (1, {})
+    assert "k6/x/sql" in done.stderr.splitlines()[-1]
+    cluster.processes["generator--unfit"].terminate()
+    cluster.processes["generator--unfit"].wait()
+    wait_for("its departure", lambda: "generator--unfit" not in cluster.workers())
+    assert cluster.run("cluster", file).counts == {"/load": 11}
+
+
+def test_bad_input(cluster):
+    for arguments, message in [
+        (("--k6", "./none"), "needs k6 1.0"),
+        (("--k6", write_program(cluster, "echo k6 v0.49.0")), "v0.49.0"),
+        (("--allow-host", "127.0.0.1"), "cannot be enforced"),
+        (("-H", cluster.target.url), "--env"),
+        (("--env", "a-b=c"), "invalid name"),
+    ]:
+        done = cluster.run("local", cluster.script(LOOP), *arguments)
+        assert (done.returncode, done.counts) == (2, {}) and message in done.stderr
+
+
+def test_flags_replace_the_load(shared):
+    file = shared.script("export default () => { get('/load'); sleep(2); }", vus=1, iterations=99)
+    assert shared.run("cluster", file, "-u", "5", "-t", "1s").counts == {"/load": 5}
+
+
+@pytest.mark.parametrize(
+    ("text", "options", "message"),
+    [
+        ("get('/broken')", {"systemTags": ["url"]}, "covers 1 of the failed"),
+        ("get('/'); get('/broken')", {"thresholds": {"http_req_failed{status:200}": ["rate==0"]}}, "covers 1 of"),
+        ("get('/'); throw 1", {}, "exceptions"),
+        ("get('/')", {"thresholds": {"checks": ["rate==1"]}}, "without samples"),
+        (
+            "get('/'); sleep(2)",
+            {
+                "scenarios": {
+                    "s": {"executor": "constant-arrival-rate", "rate": 9, "duration": "1s", "preAllocatedVUs": 1}
+                }
+            },
+            "k6 dropped",
+        ),
+    ],
+)
+def test_a_doubtful_pass_warns_and_fails_if_strict(cluster, text, options, message):
+    file = cluster.script(f"export default () => {{ {text} }}", **options)
+    lenient, strict = (cluster.run("local", file, *flags).summary["verdict"] for flags in ([], ["--strict"]))
+    assert lenient["passed"] and message in str(lenient["warnings"])
+    assert not strict["passed"] and message in str(strict["reasons"])
+
+
+def test_limits_hide_no_threshold(cluster):
+    text = "const c = new Counter('late');"
+    text += "export default () => { for (let at = 0; at < 300; at++) check(1, { [at]: true }); c.add(1) }"
+    assert cluster.run("local", cluster.script(text, thresholds={"late": ["count<1"]})).returncode == 99
+    text = "const all = [...Array(120).keys()].map((at) => new Counter('c' + at));"
+    text += "export default () => all.forEach((c) => c.add(1))"
+    done = cluster.run("local", cluster.script(text, thresholds={"c119": ["count<1"]}))
+    assert done.returncode == 1 and "fewer than 100 metrics" in done.stderr
+
+
+def test_secrets_reach_only_the_target(cluster):
+    cluster.start(cluster={"encryption_key": "ab" * 32})
+    cluster.add_workers(1)
+    text = """export function setup() { return { token: 'can' + 'ary-of-setup' }; }
+    export default ({ token }) => { get(`/broken/${__ENV.API_KEY}/${token}`);
+      console.log(token); throw new Error(__ENV.API_KEY + token); }"""
+    done = cluster.run("cluster", cluster.script(text), "--env", "API_KEY=canary-of-flag")
+    assert done.counts == {"/broken/canary-of-flag/canary-of-setup": 1}
+    assert "canary" not in f"{done.stderr}{done.summary}{done.data}"
+    assert not [file for file in cluster.directory.rglob("*") if file.is_file() and b"canary" in file.read_bytes()]
+
+
+def test_a_schedule_needs_no_run_time(cluster):
+    cluster.start()
+    cluster.add_workers(1)
+    cluster.command(
+        "scenarios",
+        "save",
+        "nightly",
+        "-f",
+        cluster.script(LOOP, iterations=3),
+        "--env",
+        f"TARGET={cluster.target.url}",
+    )
+    cluster.command("schedules", "add", "often", "--scenario", "nightly", "--cron", "*/5 * * * * *")
+    run = wait_for("a run", lambda: cluster.events("run.ended"))[0]["run"]["id"]
+    assert cluster.ended(run)["totals"]["requests"] == 3
