@@ -52,10 +52,8 @@ pub(super) fn place(spec: &RunSpec, candidates: &[Candidate<'_>]) -> Placement {
         }
         connected => choose(spec, candidates, &mut eligible, policy.workers.map_or(connected, |_| least)),
     };
-    if let (None, Ok(chosen)) = (policy.workers, &mut chosen)
-// A segment on a worker that declines it would fail the run.
-&& !spec.is_segmented()
-    {
+    // A segment on a worker that declines it would fail the run.
+    if let (None, false, Ok(chosen)) = (policy.workers, spec.is_segmented(), &mut chosen) {
         let others = (0..candidates.len()).filter(|at| eligible.binary_search(at).is_err());
         chosen.extend(others.filter(|at| is_also_tried(spec, &candidates[*at])));
     }
