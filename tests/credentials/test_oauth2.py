@@ -119,3 +119,11 @@ def test_the_wait_for_a_token_is_in_the_latency_of_an_arrival(serve, run):
     assert (
         run(serve(answer), {"get": "/page", "auth": {"oauth2": CLIENT}}, load={}, arguments=arguments).returncode == 0
     )
+
+
+def test_a_request_that_is_not_sent_has_no_latency(serve, run):
+    steps = {"get": "/page"}, {"get": "/page", "auth": {"oauth2": CLIENT | {"client_id": "{{ 1 // 0 }}"}}}
+    done = run(
+        serve(lambda _: (200, "")), *steps, arguments=["--threshold", "min > 0ms", "--threshold", "failures == 2"]
+    )
+    assert (done.returncode, done.counts) == (0, (4, 2))

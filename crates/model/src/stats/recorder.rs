@@ -174,6 +174,13 @@ impl Recorder {
         }
     }
 
+    /// Records the failure of a request that was never sent. It has no latency, which would lower the percentiles.
+    pub fn record_unsent(&mut self, endpoint: EndpointId, failure: &str, at_us: u64) {
+        let Some(slot) = self.endpoints.get_mut(endpoint.index()) else { return };
+        slot.timers.get_or_insert_default().untimed.failed += 1;
+        self.record_error(endpoint, failure, at_us);
+    }
+
     /// Records a value of a built-in metric.
     pub fn record_builtin(&mut self, metric: &Builtin, value: Fixed) {
         self.open.rest.record(metric, value);

@@ -21,6 +21,7 @@ pub(super) struct EndpointTimers {
     failed_latency: Timer<LATENCY_DIGITS>,
     corrected: Timer<LATENCY_DIGITS>,
     content_bytes: u64,
+    pub(super) untimed: Untimed,
     connect: Timer<PHASE_DIGITS>,
     tls: Timer<PHASE_DIGITS>,
     first_byte: Timer<PHASE_DIGITS>,
@@ -65,7 +66,7 @@ impl EndpointTimers {
             connect: self.connect.into_histogram(),
             tls: self.tls.into_histogram(),
             first_byte: self.first_byte.into_histogram(),
-            untimed: Untimed::default(),
+            untimed: self.untimed,
         }
     }
 }

@@ -122,11 +122,23 @@ impl Runner {
         );
     }
 
-    /// Records a request that could not be made: a failure that took no time and reached no wire.
+    /// Records a request that could not be made: a failure without a latency.
     pub(crate) fn record_not_sent(&mut self, endpoint: EndpointId, reason: &str) {
-        let (latency, ended, phases) = (Duration::ZERO, Instant::now(), Phases::default());
-        let failed = Exchanged { latency, ended, phases, failure: Some(reason), content_bytes: 0 };
-        self.record_exchanged(endpoint, &failed);
+        self.note_outcome(Duration::ZERO, Some(reason));
+        let (failure, ended_us) = (self.mask(reason, None), self.context.clock.now_us());
+        self.context.recorder.borrow_mut().record_unsent(endpoint, &failure, ended_us);
+        let sample = Sample {
+            endpoint,
+            latency_us: 0,
+            failure: Some(&failure),
+            content_bytes: 0,
+            phases: Phases::default(),
+            lag_us: None,
+            ended_us,
+        };
+        if self.context.sampler.borrow().is_interested(&sample) {
+            self.observe(&sample, None);
+        }
     }
 
     /// Records what has ended, if there is no request and response to show.
@@ -171,14 +183,18 @@ impl Runner {
 
     /// Records a request of any protocol.
     pub(crate) fn record_sample(&mut self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
-        self.failures += u64::from(sample.failure.is_some());
-        let latency = Duration::from_micros(sample.latency_us);
-        self.show_secrets();
-        self.context.show(&Event::Samples { latency, failure: sample.failure });
+        self.note_outcome(Duration::from_micros(sample.latency_us), sample.failure);
         match sample.failure {
             None => self.count_sample(sample, exchange),
             Some(text) => self.count_sample(&Sample { failure: Some(&self.mask(text, exchange)), ..*sample }, exchange),
         }
+    }
+
+    #[inline]
+    fn note_outcome(&mut self, latency: Duration, failure: Option<&str>) {
+        self.failures += u64::from(failure.is_some());
+        self.show_secrets();
+        self.context.show(&Event::Samples { latency, failure });
     }
 
     #[inline]

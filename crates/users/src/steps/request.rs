@@ -218,7 +218,7 @@ impl Runner {
         None
     }
 
-    /// Records a request that could not be rendered: a failure that took no time and reached no wire.
+    /// Records a request that could not be rendered: a failure without a latency.
     pub(crate) fn record_unsent(&mut self, request: &RequestProgram, reason: &str) -> Flow {
         let endpoint = match &request.endpoint {
             EndpointSource::Known(endpoint) => *endpoint,
