@@ -164,6 +164,7 @@ full_steps() {
   tests kubernetes env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/kubernetes --quiet
   tests credentials env AKRIDA=target/ci/akrida target/tools/credentials/bin/pytest tests/credentials --quiet
   tests k6 env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/k6 --quiet
+  tests manual env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/manual --quiet
   check fuzz-targets cargo build --locked --manifest-path fuzz/Cargo.toml --all-features --profile ci --target-dir target/fuzz
   tests upgrade bash scripts/check-upgrade.sh
   check release-trial bash scripts/release.sh --trial ci
