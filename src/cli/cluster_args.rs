@@ -270,7 +270,7 @@ pub struct FollowArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
-    /// Exit code if a request failed or a user raised an exception [default: the run's]
+    /// Exit code of a failed run; with 0, a missed threshold passes too [default: the run's]
     #[arg(long, value_name = "CODE", value_parser = values::exit_code)]
     pub exit_code_on_error: Option<u8>,
     /// Exit with 3 if the measurement is INVALID

@@ -276,7 +276,7 @@ fn parse_run(
             Ok(Invocation::Worker(taken))
         }
         Err(error) if starts_locust(&worker.options, worker.listen.as_deref()) => {
-            let notice = format!("{}; options newer than 0.1.0 go only to the locustfile", error.summary());
+            let notice = format!("{}; unreserved options go only to the locustfile", error.summary());
             worker.options.notices.push(notice);
             Ok(Invocation::Worker(worker))
         }

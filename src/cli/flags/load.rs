@@ -54,7 +54,7 @@ pub struct LoadFlags {
     /// Pass/fail criterion in addition to the scenario's thresholds, such as 'p95 < 300ms'; may be repeated
     #[arg(long, value_name = "LIMIT", value_parser = values::threshold)]
     pub threshold: Vec<Threshold>,
-    /// Exit code if a request failed or a user raised an exception [default: 1]
+    /// Exit code of a failed run; with 0, a missed threshold passes too [default: 1]
     #[arg(long, value_name = "CODE", value_parser = values::exit_code, allow_negative_numbers = true)]
     pub exit_code_on_error: Option<u8>,
     /// Exit with 3 if the measurement is INVALID

@@ -63,7 +63,7 @@ pub struct Flags {
                   LOCUST_* or AKRIDA_* variables, such as AKRIDA_SPAWN_RATE; the command line wins. A first argument \
                   that names a command is that command; after '--' it is a user class.\n\nExit codes of a run: 0 it \
                   passed; 1 it failed; 2 an option, a file or the scenario is wrong; 3 the measurement is INVALID, with \
-                  --fail-on-invalid."
+                  --strict or --fail-on-invalid. A k6 script has the codes of k6."
 )]
 pub(crate) struct CommandLine {
     #[command(flatten)]

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Output")]
 pub struct OutputFlags {
-    /// Write the statistics to PREFIX_stats.csv, PREFIX_stats_history.csv, PREFIX_failures.csv and
-    /// PREFIX_exceptions.csv
+    /// Write the statistics to PREFIX_stats.csv, PREFIX_stats_history.csv, PREFIX_failures.csv,
+    /// PREFIX_exceptions.csv, PREFIX_endpoint_series.csv and PREFIX_worker_series.csv
     #[arg(long, value_name = "PREFIX")]
     pub csv: Option<PathBuf>,
     /// With --csv: write the history of each endpoint, not only of the total
