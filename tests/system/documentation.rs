@@ -56,7 +56,7 @@ fn links(text: &str) -> Vec<String> {
 #[test]
 fn every_link_leads_somewhere() {
     let mut broken = Vec::new();
-    for page in ["docs", "docs/internals", ""].into_iter().flat_map(pages_in) {
+    for page in ["docs", "docs/internals", "docs/recipes", "docs/tutorial", ""].into_iter().flat_map(pages_in) {
         let text = fs::read_to_string(&page).unwrap();
         for link in links(&text).into_iter().filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
@@ -94,7 +94,7 @@ fn the_table_of_contents_has_every_page_once() {
     let mut listed = links(&summary);
     listed.sort();
     let docs = sources().join("docs");
-    let paths = ["docs", "docs/internals"].into_iter().flat_map(pages_in);
+    let paths = ["docs", "docs/internals", "docs/recipes", "docs/tutorial"].into_iter().flat_map(pages_in);
     let names = paths.map(|page| page.strip_prefix(&docs).unwrap().to_str().unwrap().to_owned());
     let mut pages: Vec<_> = names.filter(|name| name != "SUMMARY.md").collect();
     pages.sort();
