@@ -113,7 +113,7 @@ def test_a_broken_endpoint_fails_the_run_and_nothing_is_sent(run, serve, reply, 
 def test_the_wait_for_a_token_is_in_the_latency_of_an_arrival(serve, run):
     def answer(request):
         time.sleep(1 if request.path == "/token" else 0)
-        return 200, {"access_token": "a-slow-token", "token_type": "Bearer"}
+        return 200, {"access_token": "a-slow-token", "token_type": "Bearer", "expires_in": 600}
 
     arguments = ["--arrival-rate", "5", "-t", "2s", "--stop-timeout", "60", "--threshold", "max(/page) >= 1s"]
     assert (

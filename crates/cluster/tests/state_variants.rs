@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::result::Verdict;
-use akrida_criteria::threshold::{Judged, Metric, Operator};
+use akrida_criteria::threshold::{Judged, Metric, Operator, k6};
 use akrida_model::bundle::BundleKind;
 use akrida_model::document::Format;
 use akrida_model::ids::{RunId, Seq, WorkerId};
@@ -39,7 +39,10 @@ fn of_specs() -> Vec<Sample> {
     ];
     [
         samples_of("format", &[Format::Yaml, Format::Json, Format::Toml]),
-        samples_of("bundle-kind", &[BundleKind::Scenario(Format::Yaml), BundleKind::Program, BundleKind::Locustfile]),
+        samples_of(
+            "bundle-kind",
+            &[BundleKind::Scenario(Format::Yaml), BundleKind::Program, BundleKind::Locustfile, BundleKind::K6],
+        ),
         samples_of("task-order", &[TaskOrder::Random, TaskOrder::Sequential]),
         samples_of("wait-time", &waits),
         samples_of("distribution", &[Distribution::Uniform, Distribution::Poisson]),
@@ -66,9 +69,16 @@ fn of_thresholds() -> Vec<Sample> {
         Metric::Sum,
         Metric::Value,
         Metric::Rate,
+        Metric::K6(k6::Aggregate::Count),
     ];
-    let operators =
-        [Operator::Less, Operator::LessOrEqual, Operator::Greater, Operator::GreaterOrEqual, Operator::Equal];
+    let operators = [
+        Operator::Less,
+        Operator::LessOrEqual,
+        Operator::Greater,
+        Operator::GreaterOrEqual,
+        Operator::Equal,
+        Operator::NotEqual,
+    ];
     [
         samples_of("threshold-window", &[Judged::AtEnd, Judged::Continuously, Judged::Sustained { violated_s: 30 }]),
         samples_of("threshold-metric", &metrics),
@@ -188,6 +198,7 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::HostActionOutOfOrder,
         Refusal::PlanIsFixed,
         Refusal::RunIsSearching,
+        Refusal::RunIsSegmented,
         Refusal::WorkersBusy { needed: 3, free: 1 },
         Refusal::TooFewWorkers { needed: 3, connected: 2 },
         Refusal::TooManyRuns,
