@@ -1,6 +1,6 @@
 """What a worker of a cluster achieves beside one process alone, and what the loss of the leader costs.
 
-Started by cluster.sh. See docs/performance.md.
+Started by cluster.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Requests for each CPU-second of load generators that send the same to the same nginx. See docs/performance.md.
+"""Requests for each CPU-second of load generators that send the same to the same nginx. See docs/explanation/performance.md.
 
 Started by compare.sh. Prints Markdown; writes it and all single figures as JSON into a folder.
 """

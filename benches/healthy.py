@@ -1,4 +1,4 @@
-"""Whether a healthy target is reported as healthy. See docs/performance.md."""
+"""Whether a healthy target is reported as healthy. See docs/explanation/performance.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a k6 script costs in Akrida, beside `k6 run`. See docs/performance.md."""
+"""What a k6 script costs in Akrida, beside `k6 run`. See docs/explanation/performance.md."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """What a locustfile costs in Akrida and in Locust, and what its users notice of a lost leader.
 
-Started by locustfiles.sh. See docs/performance.md.
+Started by locustfiles.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

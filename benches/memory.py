@@ -1,4 +1,4 @@
-"""Resident memory of Akrida for each idle user and open stream, and at the top of a ramp. See docs/performance.md.
+"""Resident memory of Akrida for each idle user and open stream, and at the top of a ramp. See docs/explanation/performance.md.
 
 Started by memory.sh.
 """

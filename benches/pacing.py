@@ -1,4 +1,4 @@
-"""How evenly 2000 requests a second arrive, by the target's own log. See docs/performance.md.
+"""How evenly 2000 requests a second arrive, by the target's own log. See docs/explanation/performance.md.
 
 Started by pacing.sh. Needs a build with the open model (`load.arrival_rate`).
 """

@@ -1,4 +1,4 @@
-"""User-space instructions, or system calls, of Akrida for each request. See docs/performance.md.
+"""User-space instructions, or system calls, of Akrida for each request. See docs/explanation/performance.md.
 
 Started by instructions.sh and syscalls.sh. Takes the difference of two runs that last equally long, one with many
 requests and one with few, so that start, end, and what happens once a second cancel. Prints one number; exits with 1 if

@@ -1,4 +1,4 @@
-"""Whether percentiles are those of the durations that the target has logged. See docs/performance.md.
+"""Whether percentiles are those of the durations that the target has logged. See docs/explanation/performance.md.
 
 Started by percentiles.sh. Needs a build with the open model (`load.arrival_rate`).
 """

@@ -1,4 +1,4 @@
-"""Whether comparisons and findings are right about real runs. See docs/performance.md."""
+"""Whether comparisons and findings are right about real runs. See docs/explanation/performance.md."""
 
 from __future__ import annotations
 

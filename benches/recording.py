@@ -1,4 +1,4 @@
-"""What share of a request's processor time it takes at least to record its latency. See docs/performance.md.
+"""What share of a request's processor time it takes at least to record its latency. See docs/explanation/performance.md.
 
 Started by recording.sh. The figure is a lower bound: samples are recorded by a program that does nothing else, so the
 histograms are always in the processor's caches.

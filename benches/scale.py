@@ -1,6 +1,6 @@
 """What many workers that report many endpoints cost the masters of a cluster.
 
-Started by scale.sh. See docs/performance.md.
+Started by scale.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """What runs side by side cost the leader, and how soon a queued run starts.
 
-Started by sharing.sh. See docs/performance.md.
+Started by sharing.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

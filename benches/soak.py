@@ -1,6 +1,6 @@
 """A cluster under load for hours, with faults at random: nothing lost, and neither memory nor disk grow without end.
 
-Started by soak.sh. See docs/performance.md.
+Started by soak.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Whether percentiles tell of a target that freezes: the stall test. See docs/performance.md.
+"""Whether percentiles tell of a target that freezes: the stall test. See docs/explanation/performance.md.
 
 Started by stall.sh. Needs a build with the open model (`load.arrival_rate`).
 """

@@ -1,6 +1,6 @@
 """What the web port of a master costs and how soon it tells what has happened.
 
-Started by web.sh. See docs/performance.md.
+Started by web.sh. See docs/explanation/performance.md.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 #
 #   akrida --config config/master-ha.yml --node master-1
 #
-# docs/configuration.md explains every key; `akrida check-config config/master-ha.yml` prints what follows from this file.
+# docs/reference/configuration.md explains every key; `akrida check-config config/master-ha.yml` prints what follows from this file.
 
 master_cluster:
   enabled: true

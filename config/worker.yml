@@ -2,7 +2,7 @@
 #
 #   akrida --config config/worker.yml
 #
-# docs/configuration.md explains every key; `akrida check-config config/worker.yml` prints what follows from this file.
+# docs/reference/configuration.md explains every key; `akrida check-config config/worker.yml` prints what follows from this file.
 
 worker:
   master:

@@ -2,7 +2,7 @@
 #
 #   scripts/deploy-distributed.sh       makes the secret if there is none, applies an overlay and waits for the masters
 #
-# docs/kubernetes.md explains it.
+# docs/recipes/operating/kubernetes.md explains it.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

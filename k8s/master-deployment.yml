@@ -6,7 +6,7 @@ metadata:
   labels:
     app: locust-master
 spec:
-  # As many as master-config names. docs/kubernetes.md says how to change that.
+  # As many as master-config names. docs/recipes/operating/kubernetes.md says how to change that.
   replicas: 3
   serviceName: locust-master-headless
   # All at once: a cluster is founded when all masters are there.

@@ -3,7 +3,7 @@
 #   kubectl apply -n monitoring -k monitoring
 #
 # Grafana's sidecar finds the dashboard by its label. Prometheus gets the rules as a volume. Where Prometheus Operator runs,
-# operator/ has the rules as it wants them, and has it find masters and workers. docs/kubernetes.md explains it.
+# operator/ has the rules as it wants them, and has it find masters and workers. docs/recipes/operating/kubernetes.md explains it.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

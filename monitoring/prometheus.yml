@@ -1,5 +1,5 @@
 # Prometheus for a cluster on machines of your own. Copy this folder to /etc/prometheus and name your hosts below, or in the
-# files of targets/, which are read again whenever they change. docs/monitoring.md says what each metric means.
+# files of targets/, which are read again whenever they change. docs/reference/monitoring.md says what each metric means.
 #
 # Prometheus itself listens on 9090, too. On a machine that also runs a master or worker, give one of them another port:
 # `monitoring.metrics_port` there, or `--web.listen-address` here.

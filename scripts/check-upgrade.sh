@@ -4,7 +4,7 @@
 #
 # usage: scripts/check-upgrade.sh [REVISION [TESTS]]
 #
-# REVISION  a tag or commit, by default that of 0.2.0; docs/upgrade.md says what must fit together
+# REVISION  a tag or commit, by default that of 0.2.0; docs/recipes/operating/upgrade.md says what must fit together
 # TESTS     those with this in their names instead of all tests of clusters, such as cluster_restore
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

@@ -23,7 +23,7 @@ readonly MASTER_REPLICAS="${MASTER_REPLICAS:-3}"
 
 named="$(grep -c -- '- { name: locust-master-' k8s/configmaps/master-config.yml)"
 if [[ "$MASTER_REPLICAS" != "$named" ]]; then
-  echo "MASTER_REPLICAS=$MASTER_REPLICAS, but k8s/configmaps/master-config.yml names $named masters: docs/kubernetes.md" \
+  echo "MASTER_REPLICAS=$MASTER_REPLICAS, but k8s/configmaps/master-config.yml names $named masters: docs/recipes/operating/kubernetes.md" \
     "says how to change their number" >&2
   exit 2
 fi
@@ -37,7 +37,7 @@ apis="$(kubectl api-versions)"
 scaler=""
 if [[ "$apis" != *custom.metrics.k8s.io/* ]] && grep -q 'name: locust_users_per_worker$' "$top/overlay"; then
   # While one of its metrics has no value, an autoscaler adds workers and takes none away.
-  echo "Nothing serves custom metrics here: the autoscaler goes by CPU and memory, not by users. docs/kubernetes.md says how to" \
+  echo "Nothing serves custom metrics here: the autoscaler goes by CPU and memory, not by users. docs/recipes/operating/kubernetes.md says how to" \
     "change that."
   scaler+=$'      - { op: test, path: /spec/metrics/2/type, value: Pods }\n      - { op: remove, path: /spec/metrics/2 }\n'
 fi

@@ -1,5 +1,5 @@
 # What k8s/ deploys, with values. helm install akrida helm/akrida -n locust --create-namespace
-# docs/kubernetes.md explains it.
+# docs/recipes/operating/kubernetes.md explains it.
 
 image:
   repository: akrida
@@ -17,14 +17,14 @@ accounts: []
 #    role: tester                                 # or viewer, operator
 #    passwordFrom: { name: accounts, key: ann }   # or hashFrom, with the output of `akrida hash-password`
 
-# See docs/webhooks.md. Optional: format, events, timeout, maxAttempts, and caFrom for a private CA.
+# See docs/reference/webhooks.md. Optional: format, events, timeout, maxAttempts, and caFrom for a private CA.
 webhooks: []
 #  - name: ci
 #    urlFrom: { name: webhooks, key: ci-url }
 #    secretFrom: { name: webhooks, key: ci-key }  # not needed with `format: slack`
 
 masters:
-  # 1, 3 or 5. docs/kubernetes.md says how to change it later.
+  # 1, 3 or 5. docs/recipes/operating/kubernetes.md says how to change it later.
   count: 3
   # Only one on a node. Switch it off to try things out on a single node.
   spread: true
@@ -39,7 +39,7 @@ masters:
   # Mutual TLS between masters and workers: a secret with ca.crt, tls.crt and tls.key, as cert-manager makes it. The certificate
   # is for locust-master-0 and so on. Workers need one of their own below.
   tlsSecret: ""
-  # Variables, which win over the configuration: docs/command-line.md has them all.
+  # Variables, which win over the configuration: docs/reference/command-line.md has them all.
   env: {}
   # Which nodes may run them.
   nodeSelector: {}

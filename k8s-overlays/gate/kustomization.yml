@@ -1,4 +1,4 @@
-# A run for a pipeline, on masters that are there: the job fails if the run does. docs/kubernetes.md says how to use it.
+# A run for a pipeline, on masters that are there: the job fails if the run does. docs/recipes/operating/kubernetes.md says how to use it.
 
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

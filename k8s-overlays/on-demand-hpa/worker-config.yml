@@ -5,7 +5,7 @@ metadata:
   name: worker-config
 data:
   worker.yml: |
-    # docs/configuration.md explains every key.
+    # docs/reference/configuration.md explains every key.
     worker:
       drain_on_shutdown: true
       master:

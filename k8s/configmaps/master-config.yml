@@ -4,7 +4,7 @@ metadata:
   name: master-config
 data:
   master.yml: |
-    # Read by every master: the name of its pod says which one it is. docs/configuration.md explains every key.
+    # Read by every master: the name of its pod says which one it is. docs/reference/configuration.md explains every key.
     master_cluster:
       nodes:
         - { name: locust-master-0, host: locust-master-0, priority: 100 }

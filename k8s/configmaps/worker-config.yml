@@ -4,7 +4,7 @@ metadata:
   name: worker-config
 data:
   worker.yml: |
-    # docs/configuration.md explains every key.
+    # docs/reference/configuration.md explains every key.
     worker:
       master:
         hosts:

@@ -1,4 +1,4 @@
-# The rule with which prometheus-adapter serves the users of a worker to worker-hpa.yml. docs/kubernetes.md shows how to add it
+# The rule with which prometheus-adapter serves the users of a worker to worker-hpa.yml. docs/recipes/operating/kubernetes.md shows how to add it
 # to a shared adapter. An adapter that serves nothing else can read this ConfigMap in place of all its rules.
 #
 # Prometheus must give the metric the labels `namespace` and `pod`.

@@ -1,4 +1,4 @@
-//! Writes outcomes as JSON, as `docs/drills.md` describes it.
+//! Writes outcomes as JSON, as `docs/recipes/operating/drills.md` describes it.
 
 use std::time::Duration;
 

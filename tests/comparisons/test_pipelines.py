@@ -1,4 +1,4 @@
-"""The recipes of docs/pipelines.md: their shell steps run against stand-ins for the APIs of GitHub and GitLab."""
+"""The jobs of docs/reference/pipelines.md: their shell steps run against stand-ins for GitHub and GitLab."""
 
 import contextlib
 import io
@@ -18,7 +18,7 @@ from servers import RecorderHandler, Server
 from shops import SLOW, after, arrivals, single
 
 pytestmark = pytest.mark.extended
-GITHUB, GITLAB = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/pipelines.md").read_text(), re.DOTALL)
+GITHUB, GITLAB = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/reference/pipelines.md").read_text(), re.DOTALL)
 TOKEN = "a-token"
 
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida::config::keys;
 
-const MANUAL: &str = include_str!("../../docs/configuration.md");
+const MANUAL: &str = include_str!("../../docs/reference/configuration.md");
 
 #[test]
 fn every_key_has_a_row_and_every_row_a_key() {

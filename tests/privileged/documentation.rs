@@ -50,22 +50,22 @@ fn typed(line: &str) -> String {
 
 #[test]
 fn the_first_run_works_as_it_is_told() {
-    follow("first-run.md", &[]);
+    follow("tutorial/first-run.md", &[]);
 }
 
 #[test]
 fn the_cluster_on_one_machine_works_as_it_is_told() {
-    follow("cluster.md", &[]);
+    follow("tutorial/cluster.md", &[]);
 }
 
 #[test]
 fn a_drill_works_as_it_is_told() {
-    follow("drills.md", &[]);
+    follow("recipes/operating/drills.md", &[]);
 }
 
 #[test]
 fn the_worked_scenarios_can_be_tried_as_it_is_told() {
-    follow("scenarios.md", &[]);
+    follow("reference/scenarios.md", &[]);
 }
 
 #[test]
@@ -77,5 +77,5 @@ fn files_of_other_tools_are_imported_as_it_is_told() {
         ("staging.json", "tests/system/postman/environment.json"),
         ("locustfile.py", "crates/import/samples/locustfile.py"),
     ];
-    follow("moving.md", &samples);
+    follow("tutorial/moving.md", &samples);
 }

@@ -19,6 +19,13 @@ fn pages_in(folder: &str) -> Vec<PathBuf> {
     entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")).collect()
 }
 
+/// The pages of the manual, without the internals.
+fn manual_pages() -> Vec<PathBuf> {
+    let parts =
+        ["docs", "docs/tutorial", "docs/recipes", "docs/recipes/operating", "docs/reference", "docs/explanation"];
+    parts.into_iter().flat_map(pages_in).collect()
+}
+
 /// The lines of a page that are text, and not part of a block of code.
 fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut is_code = false;
@@ -56,7 +63,7 @@ fn links(text: &str) -> Vec<String> {
 #[test]
 fn every_link_leads_somewhere() {
     let mut broken = Vec::new();
-    for page in ["docs", "docs/internals", "docs/recipes", "docs/tutorial", ""].into_iter().flat_map(pages_in) {
+    for page in [manual_pages(), pages_in("docs/internals"), pages_in("")].concat() {
         let text = fs::read_to_string(&page).unwrap();
         for link in links(&text).into_iter().filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((&link, ""));
@@ -78,9 +85,10 @@ fn a_release_has_what_its_manual_links_to() {
     let copied: Vec<&str> = copied.split("\ncp ").next().unwrap().split_whitespace().collect();
     let readme = fs::read_to_string(sources().join("README.md")).unwrap();
     let mut named = links(&readme);
-    for page in pages_in("docs") {
+    for page in manual_pages() {
+        let to_top = "../".repeat(page.strip_prefix(sources()).unwrap().components().count() - 1);
         let links = links(&fs::read_to_string(page).unwrap());
-        named.extend(links.iter().filter_map(|link| link.strip_prefix("../")).map(str::to_owned));
+        named.extend(links.iter().filter_map(|link| link.strip_prefix(&to_top)).map(str::to_owned));
     }
     for link in named.iter().filter(|link| !link.contains("://")) {
         let top = link.split(['/', '#']).next().unwrap();
@@ -94,7 +102,7 @@ fn the_table_of_contents_has_every_page_once() {
     let mut listed = links(&summary);
     listed.sort();
     let docs = sources().join("docs");
-    let paths = ["docs", "docs/internals", "docs/recipes", "docs/tutorial"].into_iter().flat_map(pages_in);
+    let paths = manual_pages().into_iter().chain(pages_in("docs/internals"));
     let names = paths.map(|page| page.strip_prefix(&docs).unwrap().to_str().unwrap().to_owned());
     let mut pages: Vec<_> = names.filter(|name| name != "SUMMARY.md").collect();
     pages.sort();
@@ -105,7 +113,7 @@ fn the_table_of_contents_has_every_page_once() {
 fn examples_of_moving_from_other_tools_are_scenarios() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("users.csv"), "name\nann\n").unwrap();
-    let page = fs::read_to_string(sources().join("docs/moving.md")).unwrap();
+    let page = fs::read_to_string(sources().join("docs/tutorial/moving.md")).unwrap();
     let examples = blocks(&page, "yaml");
     assert!(examples.len() >= 3);
     for example in examples {
@@ -123,5 +131,5 @@ fn the_book_is_made() {
     let output = mdbook.arg("build").arg("--dest-dir").arg(folder.path()).current_dir(sources()).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && !said.contains("WARN"), "{said}");
-    assert!(folder.path().join("first-run.html").exists());
+    assert!(folder.path().join("tutorial/first-run.html").exists());
 }

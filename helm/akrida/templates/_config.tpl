@@ -1,6 +1,6 @@
 {{/* master.yml. */}}
 {{- define "akrida.masterConfig" -}}
-# Read by every master: the name of its pod says which one it is. docs/configuration.md explains every key.
+# Read by every master: the name of its pod says which one it is. docs/reference/configuration.md explains every key.
 master_cluster:
   nodes:
     {{- range $i := until (int .Values.masters.count) }}
@@ -66,7 +66,7 @@ master:
 {{- define "akrida.workerConfig" -}}
 {{- $root := first . }}
 {{- $group := last . -}}
-# docs/configuration.md explains every key.
+# docs/reference/configuration.md explains every key.
 worker:
   {{- if (include "akrida.onDemand" $root | fromYaml).scaler }}
   drain_on_shutdown: true

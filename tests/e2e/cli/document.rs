@@ -3,14 +3,14 @@
 use akrida::cli::option_table::options;
 use akrida::cli::{Exit, command};
 
-const MANUAL: &str = include_str!("../../../docs/command-line.md");
+const MANUAL: &str = include_str!("../../../docs/reference/command-line.md");
 
 #[test]
 fn every_option_is_in_the_manual_with_its_variable() {
     for option in options() {
         let name = if option.positional { "`USER_CLASS...`".to_owned() } else { format!("`--{}", option.key) };
         let row = MANUAL.lines().find(|line| line.split('|').nth(2).is_some_and(|cell| names(cell, &name)));
-        let row = row.unwrap_or_else(|| panic!("{name} has no row in docs/command-line.md"));
+        let row = row.unwrap_or_else(|| panic!("{name} has no row in docs/reference/command-line.md"));
         // The manual says once that each of Locust's variables has a twin of ours.
         if let Some(variable) = option.locust_variable.as_ref().or(option.akrida_variables.first()) {
             assert!(row.contains(&format!("`{variable}`")), "{variable} is missing in: {row}");

@@ -309,7 +309,7 @@ fn values_of_the_chart_replace_its_own_and_keep_their_type() {
 /// `helm upgrade` with any value of its own resets all others, unless it is told to reuse them.
 #[test]
 fn no_upgrade_in_the_manual_resets_the_values_of_a_release() {
-    let manual = fs::read_to_string(sources().join("docs/kubernetes.md")).unwrap();
+    let manual = fs::read_to_string(sources().join("docs/recipes/operating/kubernetes.md")).unwrap();
     let upgrades: Vec<_> = manual.lines().filter(|line| line.contains("helm upgrade")).collect();
     assert!(!upgrades.is_empty() && upgrades.iter().all(|line| line.contains("--reuse-values")), "{upgrades:#?}");
 }

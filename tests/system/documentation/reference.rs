@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use super::{pages_in, sources};
+use super::{manual_pages, sources};
 
 /// Files, programs and groups of balancers that are named as metrics are.
 const NO_METRICS: [&str; 7] = [
@@ -31,7 +31,7 @@ fn words_in(page: &str, begin: &str, belongs: fn(char) -> bool) -> BTreeSet<Stri
 }
 
 fn page(name: &str) -> String {
-    fs::read_to_string(sources().join("docs").join(name)).unwrap()
+    fs::read_to_string(sources().join("docs/reference").join(name)).unwrap()
 }
 
 fn is_of_name(character: char) -> bool {
@@ -45,7 +45,7 @@ fn every_path_of_the_api_is_in_the_manual() {
     let belongs = |character: char| character.is_alphanumeric() || "/{}_-.".contains(character);
     let told = words_in(&page("http.md"), "/api/", belongs);
     assert!(known.len() > 20);
-    assert_eq!(known.difference(&told).collect::<Vec<_>>(), Vec::<&String>::new(), "are not in docs/http.md");
+    assert_eq!(known.difference(&told).collect::<Vec<_>>(), Vec::<&String>::new(), "are not in docs/reference/http.md");
     assert_eq!(told.difference(&known).collect::<Vec<_>>(), Vec::<&String>::new(), "do not exist");
 }
 
@@ -85,7 +85,11 @@ fn every_metric_is_in_the_manual() {
     let table: String = page("monitoring.md").lines().filter(|line| line.starts_with("| `")).collect();
     let told = words_in(&table, "locust_", is_of_name);
     assert!(own.len() > 30);
-    assert_eq!(own.difference(&told).collect::<Vec<_>>(), Vec::<&String>::new(), "are not in docs/monitoring.md");
+    assert_eq!(
+        own.difference(&told).collect::<Vec<_>>(),
+        Vec::<&String>::new(),
+        "are not in docs/reference/monitoring.md"
+    );
     assert_eq!(told.difference(&known).collect::<Vec<_>>(), Vec::<&String>::new(), "do not exist");
 }
 
@@ -95,7 +99,7 @@ fn every_metric_that_a_page_names_exists() {
     let exists = |word: &str| {
         known.contains(word) || known.iter().any(|begin| begin.ends_with('_') && word.starts_with(begin.as_str()))
     };
-    for page in pages_in("docs") {
+    for page in manual_pages() {
         let text = fs::read_to_string(&page).unwrap();
         for begin in ["locust_", "akrida_"] {
             let mut words = words_in(&text, begin, is_of_name);

@@ -295,7 +295,7 @@ fn nginx_counts_its_requests_for_an_exporter_on_its_own_machine() {
 
 /// The configuration of keepalived that the manual has.
 pub(crate) fn documented_pair() -> &'static str {
-    let documentation = include_str!("../../../docs/load-balancing.md");
+    let documentation = include_str!("../../../docs/recipes/operating/load-balancing.md");
     let (_, rest) = documentation.split_once("```keepalived\n").unwrap();
     rest.split_once("```").unwrap().0
 }
