@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use akrida_kind::runtime::RuntimeError;
 use akrida_kind::{Purpose, Test};
-use akrida_locust::python::controller::InitError;
 use akrida_node::master;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
@@ -104,11 +104,7 @@ fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {
     let exit = exit.unwrap_or_else(|error| {
         print_to_stderr(&format!("akrida: {error:#}\n"));
         match error.downcast_ref() {
-            Some(InitError { exit_code: 0, .. }) => Exit::Passed,
-            Some(InitError { exit_code, .. }) => Exit::Failed { code: (*exit_code).into() },
-            None if let Some(akrida_k6::K6Error { exit_code, .. }) = error.downcast_ref() => {
-                Exit::from_code(*exit_code)
-            }
+            Some(RuntimeError { exit_code, .. }) => Exit::from_code(*exit_code),
             None if error.is::<TransientError>() => Exit::Failed { code: 1 },
             None => Exit::Usage,
         }

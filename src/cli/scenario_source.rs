@@ -16,7 +16,7 @@ pub(super) const DEFAULT_SCENARIO: &str = "akrida.yml";
 pub(super) const DEFAULT_LOCUSTFILE: &str = "locustfile.py";
 
 /// How scenario files and locustfiles end, and no user class does.
-const FILE_ENDINGS: [&str; 7] = [".js", ".ts", ".yml", ".yaml", ".json", ".toml", ".py"];
+const FILE_ENDINGS: [&str; 5] = [".yml", ".yaml", ".json", ".toml", ".py"];
 
 /// Where the scenario of a run comes from.
 #[derive(Clone, Debug)]
@@ -80,7 +80,8 @@ fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf,
         return Ok(named.or(found.map(PathBuf::from)).filter(is_for_locust).unwrap_or_default());
     }
     let is_here = |name: &str| environment.current_dir.join(name).is_file();
-    let has_ending = |name: &str| FILE_ENDINGS.iter().any(|ending| name.ends_with(ending));
+    let has_ending =
+        |name: &str| FILE_ENDINGS.iter().any(|ending| name.ends_with(ending)) || akrida_k6::is_script(name.as_ref());
     let classes = &flags.scenario.user_classes;
     let without_option = classes.iter().find(|class| named.is_none() && has_ending(class) && is_here(class));
     let here = find_default(environment).filter(|_| without_option.is_none());

@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from clusters import wait_for
@@ -51,6 +52,22 @@ def test_k6_dies_with_its_worker_and_no_spare_repeats_its_segment(cluster):
     assert "sets its own load" in cluster.request("/stats/reset")[1]
     summary = cluster.stop(run)
     assert (summary["verdict"]["exit_code"], summary["validity"]["verdict"].lower()) == (105, "invalid")
+
+
+def test_a_worker_that_is_lost_after_its_segment_leaves_no_load_missing(cluster):
+    cluster.start(worker_timeout_s=5)
+    workers = cluster.add_workers(2)
+    # With one VU, one segment is empty and ends at once.
+    run = cluster.submit(cluster.script(LOOP, vus=1, duration="1h"))
+    cluster.wait_for_load("/load")
+    children = {worker: ("-P", str(cluster.processes[worker].pid)) for worker in workers}
+    [idle] = wait_for("an ended segment", lambda: [one for one in workers if not list_processes(*children[one])])
+    reported = cluster.target.counts["/load"]
+    wait_for("further statistics", lambda: cluster.api(f"runs/{run}")["totals"]["requests"] > reported + 30)
+    cluster.kill(idle)
+    wait_for("the loss", lambda: idle not in cluster.workers_of(run))
+    validity = cluster.stop(run)["validity"]
+    assert validity["verdict"].lower() == "degraded" and "segments" not in str(validity)
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, signal.SIGABRT])
@@ -106,6 +123,11 @@ def test_flags_replace_the_load(shared):
     [
         ("get('/broken')", {"systemTags": ["url"]}, "covers 1 of the failed"),
         ("get('/'); get('/broken')", {"thresholds": {"http_req_failed{status:200}": ["rate==0"]}}, "covers 1 of"),
+        (
+            "get('/broken', { a: '1', b: '1' }); get('/broken')",
+            {"thresholds": {"http_req_failed{a:1}": ["rate<=1"], "http_req_failed{b:1}": ["rate<=1"]}},
+            "covers 1 of",
+        ),
         ("get('/'); throw 1", {}, "exceptions"),
         ("get('/')", {"thresholds": {"checks": ["rate==1"]}}, "without samples"),
         (
@@ -126,6 +148,31 @@ def test_a_doubtful_pass_warns_and_fails_if_strict(cluster, text, options, messa
     assert not strict["passed"] and message in str(strict["reasons"])
 
 
+@pytest.mark.parametrize("filters", [[""], ["{a:1}", "{a:2}"]])
+def test_failures_that_thresholds_cover_pass_if_strict(cluster, filters):
+    text = "export default () => { get('/'); get('/broken', { a: '1' }); get('/broken', { a: '2' }) }"
+    file = cluster.script(text, thresholds={f"http_req_failed{tags}": ["rate<=1"] for tags in filters})
+    assert cluster.run("local", file, "--strict").returncode == 0
+
+
+def test_handle_summary_is_that_of_the_script_that_ran(cluster):
+    file = cluster.script("export default () => { get('/load'); sleep(2) }", thresholds={"http_reqs": ["count>5"]})
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(cluster.run, "local", file)
+        wait_for("the request", lambda: cluster.target.counts.get("/load"))
+        cluster.script(LOOP, thresholds={"iterations": ["count>0"]})
+        done = running.result()
+    assert done.data["metrics"]["http_reqs"]["thresholds"] == {"count>5": {"ok": False}}
+    assert "thresholds" not in done.data["metrics"]["iterations"]
+
+
+def test_a_saved_script_refuses_other_vus(shared):
+    shared.command("scenarios", "save", "five", "-f", shared.script(LOOP, vus=5, iterations=5))
+    for users in 1, 2:
+        status, answer = shared.request("/api/v1/scenarios/start", {"name": "five", "users": users})
+        assert status == 400 and "were fixed" in answer
+
+
 def test_limits_hide_no_threshold(cluster):
     text = "const c = new Counter('late');"
     text += "export default () => { for (let at = 0; at < 300; at++) check(1, { [at]: true }); c.add(1) }"
@@ -139,11 +186,12 @@ def test_limits_hide_no_threshold(cluster):
 def test_secrets_reach_only_the_target(cluster):
     cluster.start(cluster={"encryption_key": "ab" * 32})
     cluster.add_workers(1)
-    text = """export function setup() { return { token: 'can' + 'ary-of-setup' }; }
+    text = """export function setup() { const token = 'can' + 'ary-of-setup';
+      get(`/session/${token}`); console.log(token); sleep(0.5); return { token }; }
     export default ({ token }) => { get(`/broken/${__ENV.API_KEY}/${token}`);
       console.log(token); throw new Error(__ENV.API_KEY + token); }"""
     done = cluster.run("cluster", cluster.script(text), "--env", "API_KEY=canary-of-flag")
-    assert done.counts == {"/broken/canary-of-flag/canary-of-setup": 1}
+    assert done.counts == {"/session/canary-of-setup": 1, "/broken/canary-of-flag/canary-of-setup": 1}
     assert "canary" not in f"{done.stderr}{done.summary}{done.data}"
     assert not [file for file in cluster.directory.rglob("*") if file.is_file() and b"canary" in file.read_bytes()]
 

@@ -37,7 +37,9 @@ fn they_keep_their_bytes_and_need_version_6() {
     for command in [&start, &keep] {
         assert_eq!((command.find_unsupported(5), command.find_unsupported(6)), (Some("k6"), None));
     }
-    let script = ScriptReport { exits: [(110, "failed".into())].into(), times: ["m".into()].into() };
+    let script =
+        ScriptReport { exits: [(110, "failed".into())].into(), times: ["m".into()].into(), ..ScriptReport::default() };
+    let ended = ScriptReport { covered_failures: 7, ended_segments: [2].into(), ..script.clone() };
     let hook = HookOutcome {
         measurements: Some(Measurements { script, ..Measurements::default() }.into()),
         ..HookEnd::Succeeded.into()
@@ -49,6 +51,7 @@ fn they_keep_their_bytes_and_need_version_6() {
             sample_of("keep", &keep),
             sample_of("hook", &hook),
             sample_of("refusal", &Refusal::RunIsSegmented),
+            sample_of("ended", &ended),
         ],
     );
 }

@@ -11,7 +11,7 @@ use tar::{EntryType, Header};
 const METADATA: &str = "metadata.json";
 const MAIN: &str = "data";
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Archive {
     pub(crate) metadata: Value,
     pub(crate) main: Vec<u8>,

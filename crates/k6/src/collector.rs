@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::HookValues;
 use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKey;
@@ -13,13 +14,15 @@ use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
 use akrida_samples::mask::{Masker, find_in_message};
 use akrida_users::clock::PlanClock;
 
-use crate::limits::TAG_CACHE_BYTES_MAX;
-use crate::log::{K6Error, LogLine, MARKED_AS_FAILED};
+use crate::limits::{HELD_BYTES_MAX, TAG_CACHE_BYTES_MAX};
+use crate::log::{LogLine, MARKED_AS_FAILED};
 use crate::outline::{Outline, strip_tags};
 use crate::output::OutputLine;
 
 /// Gauges of one process, whose values cannot be merged.
 pub(crate) const PROCESS_GAUGES: [&str; 2] = ["vus", "vus_max"];
+
+const FAILED: &str = "http_req_failed";
 
 /// k6's summary always has it.
 const EXPECTED_DURATION: &str = "http_req_duration{expected_response:true}";
@@ -39,10 +42,26 @@ pub(crate) struct Collector {
     report: ScriptReport,
     /// The names of the metrics with tags.
     submetrics: BTreeSet<Arc<str>>,
+    /// Whether a threshold counts all failed HTTP requests, whatever their tags.
+    covers_all_failures: bool,
     metrics: HashMap<Vec<u8>, Metric>,
     tags: TagCache,
     /// An HTTP request whose last line has not come yet.
     request: Option<Request>,
+    held: Option<HeldLines>,
+}
+
+/// One of k6's two pipes.
+#[derive(Clone, Copy)]
+pub(crate) enum Stream {
+    Output,
+    Log,
+}
+
+#[derive(Default)]
+struct HeldLines {
+    lines: Vec<(Stream, Box<[u8]>)>,
+    bytes: usize,
 }
 
 struct Metric {
@@ -78,11 +97,35 @@ impl Collector {
         let tagged = outline.thresholds.iter().map(|one| one.metric.as_str()).filter(|name| name.contains('{'));
         let mut collector =
             Self { masker, submetrics: tagged.chain([EXPECTED_DURATION]).map(Arc::from).collect(), ..Self::default() };
+        collector.covers_all_failures = outline.thresholds.iter().any(|one| one.metric == FAILED);
         collector.recorder.max_names = max_names;
         collector
     }
 
-    pub(crate) fn add_output(&mut self, line: &[u8]) {
+    pub(crate) fn add_line(&mut self, stream: Stream, line: &[u8]) {
+        match (&mut self.held, stream) {
+            (Some(held), _) => {
+                held.lines.push((stream, line.into()));
+                held.bytes += line.len();
+                if held.bytes > HELD_BYTES_MAX {
+                    self.release_lines();
+                }
+            }
+            (None, Stream::Output) => self.add_output(line),
+            (None, Stream::Log) => self.add_log(line),
+        }
+    }
+
+    /// Keeps lines unread until [`Self::release_lines`], when more secrets may be known.
+    pub(crate) fn hold_lines(&mut self) {
+        self.held = Some(HeldLines::default());
+    }
+
+    pub(crate) fn release_lines(&mut self) {
+        self.held.take().unwrap_or_default().lines.iter().for_each(|(stream, line)| self.add_line(*stream, line));
+    }
+
+    fn add_output(&mut self, line: &[u8]) {
         let added = match OutputLine::parse(line) {
             Some(OutputLine::Metric { name, kind, is_time }) => return self.declare(&name, kind, is_time),
             Some(OutputLine::Point { metric, value, tags }) => self.add_point(&metric, value, &tags),
@@ -91,11 +134,13 @@ impl Collector {
             None => None,
         };
         if added.is_none() {
-            self.fail(&K6Error::from_cause("k6 wrote a sample that is too long, incomplete or of an unknown form"));
+            self.fail(&RuntimeError::from_cause(
+                "k6 wrote a sample that is too long, incomplete or of an unknown form",
+            ));
         }
     }
 
-    pub(crate) fn add_log(&mut self, line: &[u8]) {
+    fn add_log(&mut self, line: &[u8]) {
         let line = LogLine::parse(line);
         // The statistics have each failure, and a segment may well be without iterations.
         if line.message == "Request Failed"
@@ -117,7 +162,7 @@ impl Collector {
         } else if line.is_own_error() {
             // `test.fail()` counts even if the process is stopped later, as that of a hook is.
             if text.starts_with("test marked as failed") {
-                self.fail(&K6Error { exit_code: MARKED_AS_FAILED, message: text.clone() });
+                self.fail(&RuntimeError { exit_code: MARKED_AS_FAILED, message: text.clone() });
             }
             if !text.contains("k6 received a") {
                 tracing::warn!("k6: {text}");
@@ -135,13 +180,19 @@ impl Collector {
         find_in_message(&[], values.0.as_bytes()).iter().for_each(|secret| self.masker.add(secret));
     }
 
-    pub(crate) fn fail(&mut self, error: &K6Error) {
+    pub(crate) fn fail(&mut self, error: &RuntimeError) {
         self.report.exits.entry(error.exit_code).or_insert_with(|| one_line(&error.message));
+    }
+
+    /// All samples of the segment with this number have been added.
+    pub(crate) fn end_segment(&mut self, number: usize) {
+        self.report.ended_segments.extend(u16::try_from(number));
     }
 
     /// Takes what was measured since the last call.
     pub(crate) fn drain(&mut self) -> Measurements {
-        let script = ScriptReport { exits: self.report.exits.clone(), times: std::mem::take(&mut self.report.times) };
+        let kept = ScriptReport { exits: self.report.exits.clone(), ..ScriptReport::default() };
+        let script = std::mem::replace(&mut self.report, kept);
         Measurements { script, ..self.recorder.drain() }
     }
 
@@ -164,7 +215,7 @@ impl Collector {
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
             return Some(());
         }
-        let Self { recorder, masker, request, clock, is_teardown, .. } = self;
+        let Self { recorder, masker, request, clock, is_teardown, report, covers_all_failures, .. } = self;
         let now_us = || clock.map_or(0, |clock| clock.now_us());
         let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
         let number = match metric.kind {
@@ -180,6 +231,9 @@ impl Collector {
             .submetrics
             .iter()
             .filter(|(_, filter)| filter.iter().all(|(key, value)| set.tags.get(key) == Some(value)));
+        if value != 0.0 && name == FAILED.as_bytes() && (*covers_all_failures || matching.clone().next().is_some()) {
+            report.covered_failures += 1;
+        }
         matching.map(|(id, _)| *id).chain([metric.id]).for_each(|id| recorder.metrics.record(id, number, at_us));
 
         let time_us = (value * 1e3 + 0.5) as u64;

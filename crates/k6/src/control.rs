@@ -3,13 +3,14 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::{Hook, HookValues, VALUES_BYTES_MAX};
 use awc::error::PayloadError;
 use awc::http::Method;
 use serde_json::{Value, json};
 
 use crate::limits::API_TIMEOUT;
-use crate::log::{ABORTED, EXCEPTION, K6Error, SETUP_TIMED_OUT, TEARDOWN_TIMED_OUT, join_lines};
+use crate::log::{ABORTED, EXCEPTION, SETUP_TIMED_OUT, TEARDOWN_TIMED_OUT, join_lines};
 
 /// The status of a process that has initialised its VUs.
 const PAUSED_BEFORE_RUN: u64 = 4;
@@ -35,12 +36,12 @@ impl Control {
             .is_ok_and(|status| status["data"]["attributes"]["status"] == PAUSED_BEFORE_RUN)
     }
 
-    pub(crate) async fn resume(&self) -> Result<(), K6Error> {
+    pub(crate) async fn resume(&self) -> Result<(), RuntimeError> {
         let status = json!({"data": {"type": "status", "id": "default", "attributes": {"paused": false}}});
         self.call(Method::PATCH, "status", status.to_string(), API_TIMEOUT).await.map(drop)
     }
 
-    pub(crate) async fn put_setup_data(&self, values: &HookValues) -> Result<(), K6Error> {
+    pub(crate) async fn put_setup_data(&self, values: &HookValues) -> Result<(), RuntimeError> {
         let Some(data) = values.0.strip_prefix(r#"{"data":"#).and_then(|rest| rest.strip_suffix('}')) else {
             return Ok(());
         };
@@ -48,7 +49,7 @@ impl Control {
     }
 
     /// The values are `{"data": ...}`, or `{}` for `undefined`. They stay text, so that no number changes.
-    pub(crate) async fn run_hook(&self, hook: Hook, timeout: Duration) -> Result<HookValues, K6Error> {
+    pub(crate) async fn run_hook(&self, hook: Hook, timeout: Duration) -> Result<HookValues, RuntimeError> {
         let answer = self.call(Method::POST, hook.as_str(), String::new(), timeout + API_TIMEOUT).await?;
         if hook != Hook::Setup {
             return Ok(HookValues::default());
@@ -57,19 +58,19 @@ impl Control {
         let values = values.filter(|values| *values == "{}" || values.starts_with(r#"{"data":"#));
         values
             .map(|values| HookValues(values.into()))
-            .ok_or_else(|| K6Error::from_cause("k6 returned its data in an unknown form"))
+            .ok_or_else(|| RuntimeError::from_cause("k6 returned its data in an unknown form"))
     }
 
-    async fn call(&self, method: Method, path: &str, body: String, timeout: Duration) -> Result<String, K6Error> {
+    async fn call(&self, method: Method, path: &str, body: String, timeout: Duration) -> Result<String, RuntimeError> {
         let unanswered =
-            |error: &dyn std::fmt::Display| K6Error::from_cause(format_args!("k6 does not answer: {error}"));
+            |error: &dyn std::fmt::Display| RuntimeError::from_cause(format_args!("k6 does not answer: {error}"));
         let request =
             self.client.request(method, format!("http://{}/v1/{path}", self.address)).force_close().timeout(timeout);
         let mut response = request.send_body(body).await.map_err(|error| unanswered(&error))?.timeout(API_TIMEOUT);
         let body = response.body().limit(VALUES_BYTES_MAX).await.map_err(|error| match error {
-            PayloadError::Overflow => {
-                K6Error::from_cause(format_args!("its data has more than {VALUES_BYTES_MAX} bytes; use a SharedArray"))
-            }
+            PayloadError::Overflow => RuntimeError::from_cause(format_args!(
+                "its data has more than {VALUES_BYTES_MAX} bytes; use a SharedArray"
+            )),
             error => unanswered(&error),
         })?;
         if response.status().is_success() {
@@ -85,6 +86,6 @@ impl Control {
         ];
         let exit_code =
             known.into_iter().find(|(start, _)| message.starts_with(start)).map_or(EXCEPTION, |(_, code)| code);
-        Err(K6Error { exit_code, message })
+        Err(RuntimeError { exit_code, message })
     }
 }

@@ -1,12 +1,12 @@
 //! `setup()` and `teardown()`, each in a process that stays paused.
 
 use akrida_actors::engine::user_pool::Taken;
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::masking::mask_measurements;
 use akrida_wire::ProcessNumbers;
 
 use crate::limits::HOOK_NAMES_MAX;
-use crate::log::K6Error;
 use crate::runner::Runner;
 
 /// So small that k6 initialises hardly a VU for it.
@@ -23,21 +23,30 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
     };
     process.collector.lock().add_setup_secrets(&values);
     process.collector.lock().is_teardown = hook == Hook::Teardown;
+    // A setup may use or print a token before it returns it.
+    if hook == Hook::Setup {
+        process.collector.lock().hold_lines();
+    }
     let call = async {
         process.control.put_setup_data(&values).await?;
         process.control.run_hook(hook, runner.script.outline.hooks.timeout(hook).unwrap_or_default()).await
     };
     let result = tokio::select! {
-        result = call => result,
-        () = cancelled => return HookEnd::Interrupted.into(),
+        result = call => Some(result),
+        () = cancelled => None,
     };
+    if let Some(Ok(returned)) = &result {
+        process.collector.lock().add_setup_secrets(returned);
+    }
+    process.collector.lock().release_lines();
+    let Some(result) = result else { return HookEnd::Interrupted.into() };
     let result = process.stop().await.and(result);
     let mut collector = process.collector.lock();
     collector.masker.add_setup_values(result.as_ref().unwrap_or(&values));
     let outcome = match result {
         Ok(values) => HookOutcome { values, ..HookEnd::Succeeded.into() },
-        Err(K6Error { exit_code, message }) => {
-            collector.fail(&K6Error { exit_code, message: String::new() });
+        Err(RuntimeError { exit_code, message }) => {
+            collector.fail(&RuntimeError { exit_code, message: String::new() });
             HookEnd::Failed(collector.masker.mask_values(&message).into()).into()
         }
     };

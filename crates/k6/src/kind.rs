@@ -13,7 +13,7 @@ use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_scenario::model::Scenario;
 use akrida_state::requirements::Support;
 use akrida_state::view::RunView;
-use anyhow::{bail, ensure};
+use anyhow::{Context, bail, ensure};
 use serde_json::Value;
 
 use crate::outline::Outline;
@@ -53,7 +53,7 @@ impl TestKind for K6Kind {
 
     fn apply_request(&self, bundle: Arc<Bundle>, start: &StartRun, _: bool) -> anyhow::Result<Arc<Bundle>> {
         let (Outline { flags: (vus, duration), vus_max, .. }, params) = (Outline::from_bundle(&bundle)?, &start.params);
-        let is_unchanged = [1, vus, vus_max].contains(&params.users)
+        let is_unchanged = (params.users == vus_max || !start.basis.sets_users && [1, vus].contains(&params.users))
             && [None, duration].contains(&params.run_time)
             && start.options.is_empty();
         ensure!(
@@ -76,10 +76,6 @@ impl FileKind for K6Kind {
         let mut scenario = script.outline.to_scenario(&file.display().to_string())?;
         Arc::make_mut(&mut scenario).remarks = script.find_cluster_caveats();
         Ok(Checked { scenario, loaded_by: Some(format!("k6 {}", script.program.version)) })
-    }
-
-    fn write_reports(&self, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
-        crate::summary::handle(view, options)
     }
 }
 
@@ -137,6 +133,14 @@ impl Test for ScriptFile {
             );
         }
         Ok(packed)
+    }
+
+    fn write_reports(&self, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+        // A master may have run other tests than its own.
+        if view.script.is_none() || *view.run.scenario != options.scenario.display().to_string() {
+            return Ok(());
+        }
+        crate::summary::handle(self.open(options)?, view, options).context("handleSummary did not run")
     }
 }
 

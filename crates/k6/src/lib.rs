@@ -17,4 +17,3 @@ mod segment;
 mod summary;
 
 pub use self::kind::{K6Kind, WithK6, is_script};
-pub use self::log::K6Error;

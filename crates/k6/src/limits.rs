@@ -28,3 +28,6 @@ pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How much longer than its plan a script may take before k6 counts as hung.
 pub(crate) const OVERRUN_MAX: Duration = Duration::from_secs(60);
+
+/// The samples and log lines of a setup that wait for its result, which may hold secrets that they show.
+pub(crate) const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;

@@ -2,7 +2,7 @@
 
 use std::process::ExitStatus;
 
-use akrida_model::stats::script::SEGMENT_FAILED;
+use akrida_kind::runtime::RuntimeError;
 use serde::Deserialize;
 
 pub(crate) const SETUP_TIMED_OUT: u8 = 100;
@@ -13,27 +13,11 @@ pub(crate) const EXCEPTION: u8 = 107;
 pub(crate) const ABORTED: u8 = 108;
 pub(crate) const MARKED_AS_FAILED: u8 = 110;
 
-/// A failure that k6 reports.
-#[derive(Debug, thiserror::Error)]
-#[error("{message}")]
-pub struct K6Error {
-    /// k6's exit code, or 1 if it crashed.
-    pub exit_code: u8,
-    /// k6's words, with its file and line.
-    pub message: String,
-}
-
-impl K6Error {
-    pub(crate) fn from_exit(status: ExitStatus, last_error: Option<String>) -> Self {
-        match status.code().and_then(|code| u8::try_from(code).ok()).filter(|code| *code != 0).zip(last_error) {
-            Some((exit_code, message)) => Self { exit_code, message },
-            None => Self::from_cause(format_args!("k6 ended unexpectedly ({status})")),
-        }
-    }
-
-    /// A failure that is not the script's.
-    pub(crate) fn from_cause(cause: impl std::fmt::Display) -> Self {
-        Self { exit_code: SEGMENT_FAILED, message: cause.to_string() }
+/// Why k6 has exited: its code and its last error, unless it has crashed.
+pub(crate) fn explain_exit(status: ExitStatus, last_error: Option<String>) -> RuntimeError {
+    match status.code().and_then(|code| u8::try_from(code).ok()).filter(|code| *code != 0).zip(last_error) {
+        Some((exit_code, message)) => RuntimeError { exit_code, message },
+        None => RuntimeError::from_cause(format_args!("k6 ended unexpectedly ({status})")),
     }
 }
 

@@ -7,15 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use akrida_kind::runtime::RuntimeError;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
-use crate::collector::Collector;
+use crate::collector::{Collector, Stream};
 use crate::control::Control;
 use crate::limits::{LINE_BYTES_MAX, POLL_EVERY, STOP_TIMEOUT};
-use crate::log::{K6Error, SIGNALLED};
+use crate::log::{SIGNALLED, explain_exit};
 
 /// Kills its process group when its input closes, which the kernel does even if the worker is killed.
 const WATCHDOG: &str = "read line; kill -s KILL 0";
@@ -45,9 +46,10 @@ struct Watchdog(Child);
 
 impl Process {
     /// Starts k6, and waits until it has initialised its VUs.
-    pub(crate) async fn start(command: io::Result<Command>, collector: Collector) -> Result<Self, K6Error> {
+    pub(crate) async fn start(command: io::Result<Command>, collector: Collector) -> Result<Self, RuntimeError> {
         let spawned = command.and_then(|command| Self::spawn(command, collector));
-        let mut process = spawned.map_err(|error| K6Error::from_cause(format_args!("cannot start k6: {error}")))?;
+        let mut process =
+            spawned.map_err(|error| RuntimeError::from_cause(format_args!("cannot start k6: {error}")))?;
         let control = process.control.clone();
         let ready = async {
             while !control.is_ready().await {
@@ -56,17 +58,17 @@ impl Process {
         };
         tokio::select! {
             () = ready => Ok(process),
-            end = process.wait() => Err(end.err().unwrap_or_else(|| K6Error::from_cause("k6 exited before the start"))),
+            end = process.wait() => Err(end.err().unwrap_or_else(|| RuntimeError::from_cause("k6 exited before the start"))),
         }
     }
 
     fn spawn(mut command: Command, collector: Collector) -> io::Result<Self> {
         let (control, collector) = (Control::reserve()?, SharedCollector(Arc::new(collector.into())));
         let (reading, readers) = mpsc::channel(1);
-        let open = |add: fn(&mut Collector, &[u8])| {
+        let open = |stream: Stream| {
             let ((reader, writer), collector, reading) = (io::pipe()?, collector.clone(), reading.clone());
             thread::Builder::new().name("k6-output".to_owned()).spawn(move || {
-                read_lines(reader, &collector, add);
+                read_lines(reader, &collector, stream);
                 drop(reading);
             })?;
             io::Result::Ok(writer)
@@ -81,7 +83,7 @@ impl Process {
         );
         // With `json=-`, k6 would hold back the last 4 KiB.
         command.args(["--paused", "--out=json=/dev/stdout", &format!("--address={}", control.address)]);
-        command.stdout(open(Collector::add_output)?).stderr(open(Collector::add_log)?);
+        command.stdout(open(Stream::Output)?).stderr(open(Stream::Log)?);
         let child = command.process_group(watchdog.0.id() as i32).spawn()?;
         Ok(Self { control, collector, child, watchdog, readers })
     }
@@ -91,18 +93,14 @@ impl Process {
     }
 
     /// Waits until k6 has exited and its output is read.
-    pub(crate) async fn wait(&mut self) -> Result<(), K6Error> {
-        let status = self.wait_for_exit().await.map_err(K6Error::from_cause)?;
+    pub(crate) async fn wait(&mut self) -> Result<(), RuntimeError> {
+        let status = self.wait_for_exit().await.map_err(RuntimeError::from_cause)?;
         self.watchdog.0.stdin = None;
         self.readers.recv().await;
         if self.collector.0.is_poisoned() {
-            return Err(K6Error::from_cause("samples of k6 were lost to a panic"));
+            return Err(RuntimeError::from_cause("samples of k6 were lost to a panic"));
         }
-        if status.success() {
-            Ok(())
-        } else {
-            Err(K6Error::from_exit(status, self.collector.lock().last_error.clone()))
-        }
+        if status.success() { Ok(()) } else { Err(explain_exit(status, self.collector.lock().last_error.clone())) }
     }
 
     async fn wait_for_exit(&mut self) -> io::Result<ExitStatus> {
@@ -115,12 +113,14 @@ impl Process {
     }
 
     /// Interrupts the iterations, and reads the last samples.
-    pub(crate) async fn stop(&mut self) -> Result<(), K6Error> {
+    pub(crate) async fn stop(&mut self) -> Result<(), RuntimeError> {
         let is_signalled = matches!(self.child.try_wait(), Ok(None)) && kill(self.id(), Signal::SIGTERM).is_ok();
         match timeout(STOP_TIMEOUT, self.wait()).await {
             Ok(Err(error)) if is_signalled && error.exit_code == SIGNALLED => Ok(()),
             Ok(end) => end,
-            Err(_) => Err(K6Error::from_cause(format_args!("k6 did not stop within {STOP_TIMEOUT:?}, and was killed"))),
+            Err(_) => {
+                Err(RuntimeError::from_cause(format_args!("k6 did not stop within {STOP_TIMEOUT:?}, and was killed")))
+            }
         }
     }
 }
@@ -138,12 +138,12 @@ impl Drop for Watchdog {
     }
 }
 
-fn read_lines(pipe: PipeReader, collector: &SharedCollector, add: fn(&mut Collector, &[u8])) {
+fn read_lines(pipe: PipeReader, collector: &SharedCollector, stream: Stream) {
     #[cfg(target_os = "linux")]
     let _ = nix::fcntl::fcntl(&pipe, nix::fcntl::F_SETPIPE_SZ(PIPE_BYTES as i32));
     let (mut reader, mut line) = (BufReader::with_capacity(PIPE_BYTES, pipe), Vec::new());
     while let Ok(1..) = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) {
-        add(&mut collector.lock(), &line);
+        collector.lock().add_line(stream, &line);
         line.clear();
         // k6 2 writes each line by itself, and waking for each would cost more than parsing it.
         if reader.buffer().is_empty() {

@@ -4,11 +4,12 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use akrida_kind::runtime::{RuntimeError, remove_own_variables};
 use anyhow::{Context, ensure};
 use serde_json::Value;
 
 use crate::archive::Archive;
-use crate::log::{K6Error, LogLine};
+use crate::log::{LogLine, explain_exit};
 
 /// These take effect when the script is packed. On a worker they would change its segment alone.
 pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS"];
@@ -50,8 +51,8 @@ impl Program {
     pub(crate) fn command(&self, subcommand: &str) -> Command {
         let mut command = Command::new(&self.path);
         command.args([subcommand, "--quiet", "--log-format=json", "--log-output=stderr", "--include-system-env-vars"]);
-        let ours = env::vars_os().map(|(name, _)| name).filter(|name| name.as_encoded_bytes().starts_with(b"AKRIDA_"));
-        ours.chain(OUTPUT_VARIABLES.map(Into::into)).for_each(|name| _ = command.env_remove(name));
+        remove_own_variables(&mut command);
+        OUTPUT_VARIABLES.into_iter().for_each(|name| _ = command.env_remove(name));
         command.envs(
             DOWNLOAD_VARIABLES.into_iter().filter(|name| env::var_os(name).is_none()).map(|name| (name, "false")),
         );
@@ -71,11 +72,12 @@ impl Program {
 }
 
 /// Runs k6 to its end, and returns its output and its log.
-pub(crate) fn complete(command: &mut Command) -> Result<(Vec<u8>, Vec<LogLine>), K6Error> {
-    let output = command.output().map_err(|error| K6Error::from_cause(format_args!("cannot start k6: {error}")))?;
+pub(crate) fn complete(command: &mut Command) -> Result<(Vec<u8>, Vec<LogLine>), RuntimeError> {
+    let output =
+        command.output().map_err(|error| RuntimeError::from_cause(format_args!("cannot start k6: {error}")))?;
     let log: Vec<_> = output.stderr.split_inclusive(|byte| *byte == b'\n').map(LogLine::parse).collect();
     if output.status.success() {
         return Ok((output.stdout, log));
     }
-    Err(K6Error::from_exit(output.status, log.iter().rfind(|line| line.is_own_error()).map(LogLine::to_text)))
+    Err(explain_exit(output.status, log.iter().rfind(|line| line.is_own_error()).map(LogLine::to_text)))
 }

@@ -6,6 +6,7 @@ use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
 use akrida_kind::options::{NetworkOptions, RunOptions};
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::{Hook, HookOutcome, HookValues};
 use akrida_scenario::model::Scenario;
 use akrida_users::shared::exhausted::ExhaustedNotice;
@@ -14,7 +15,6 @@ use anyhow::ensure;
 use futures_util::future::LocalBoxFuture;
 
 use crate::collector::{Collector, PROCESS_GAUGES};
-use crate::log::K6Error;
 use crate::outline::strip_tags;
 use crate::process::Process;
 use crate::script::Script;
@@ -57,7 +57,7 @@ impl Runner {
         &self,
         ProcessNumbers { first, total }: ProcessNumbers,
         max_names: Option<u32>,
-    ) -> Result<Process, K6Error> {
+    ) -> Result<Process, RuntimeError> {
         let mut metadata = self.script.metadata();
         let options = &mut metadata["options"];
         options["executionSegment"] = format!("{first}/{total}:{}/{total}", first + 1).into();
@@ -76,7 +76,7 @@ impl Runner {
         });
         let mut collector = Collector::new(&self.script.outline, self.script.create_masker(), max_names);
         collector.is_alone = total == 1;
-        Process::start(command.await.map_err(K6Error::from_cause)?, collector).await
+        Process::start(command.await.map_err(RuntimeError::from_cause)?, collector).await
     }
 }
 
@@ -92,7 +92,7 @@ impl ExternalRunner for Runner {
         links: &RunLinks,
         services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
-        let (runner, Assignment { run, processes, max_names, .. }) = (self.clone(), assignment.clone());
+        let (runner, &Assignment { run, processes, max_names, .. }) = (self.clone(), assignment);
         let of_run = [
             (assignment.stop_timeout_ms > 0).then_some("--stop-timeout"),
             links.capture.trace_sampled_ppm().map(|_| "--trace-context"),
@@ -116,7 +116,8 @@ impl ExternalRunner for Runner {
                 return Err("a threshold on vus or vus_max needs --workers 1: k6 counts them for each process".into());
             }
             let process = runner.start(numbers, max_names).await.map_err(|error| error.message)?;
-            Ok(Box::new(Segment::new(process, outline.duration_max, services.setup_values(), ended)) as _)
+            Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, services.setup_values(), ended))
+                as _)
         })
     }
 }

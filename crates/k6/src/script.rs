@@ -8,6 +8,7 @@ use std::time::Duration;
 use akrida_kind::WorkerRun;
 use akrida_kind::bundle_file::{Files, INLINE_FILES_BYTES_MAX, LargeFile, Packed, file_in};
 use akrida_kind::options::{K6Options, RunOptions};
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_os::file::read_up_to;
@@ -17,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::archive::Archive;
 use crate::limits::ARCHIVE_BYTES_MAX;
-use crate::log::{INVALID_CONFIGURATION, K6Error};
+use crate::log::INVALID_CONFIGURATION;
 use crate::outline::{Outline, strip_tags};
 use crate::program::{LOAD_VARIABLES, Program, complete};
 
@@ -57,7 +58,7 @@ impl Script {
                 .args(duration.map(|time| format!("--duration={}ms", time.as_millis())));
             let masker = Masker::from_environment(variables.clone());
             let (bytes, _) = complete(&mut command)
-                .map_err(|error| K6Error { message: masker.mask_values(&error.message), ..error })?;
+                .map_err(|error| RuntimeError { message: masker.mask_values(&error.message), ..error })?;
             ensure!(bytes.len() <= ARCHIVE_BYTES_MAX, "with its files it has more than {ARCHIVE_BYTES_MAX} bytes");
             let mut script = Self { program, archive: Archive::read(&bytes)?, outline: Outline::default(), variables };
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
@@ -80,10 +81,9 @@ impl Script {
 
     /// The variables travel beside the archive, as secrets.
     pub(crate) fn pack(&self, name: &str) -> anyhow::Result<Packed> {
-        let variables = self
-            .variables
-            .iter()
-            .map(|(name, value)| (format!("${{{name}}}").into(), FileContent(value.as_bytes().into())));
+        let variables = self.variables.iter().map(|(name, value)| {
+            (EnvironmentVariable { name, default: None }.key().into(), FileContent(value.as_bytes().into()))
+        });
         let (mut inline, mut large, mut bytes) = (BTreeMap::from_iter(variables), BTreeMap::new(), Vec::new());
         self.archive.write(&self.archive.metadata, &mut bytes)?;
         if bytes.len() <= INLINE_FILES_BYTES_MAX {
@@ -161,7 +161,7 @@ impl Script {
     }
 
     /// k6 tells a metric's type only with its first sample, but it allows `count` for counters alone.
-    fn is_counter(&self, metric: &str) -> Result<bool, K6Error> {
+    fn is_counter(&self, metric: &str) -> Result<bool, RuntimeError> {
         if ["checks", "http_req_failed"].contains(&metric) {
             return Ok(false);
         }
@@ -173,13 +173,14 @@ impl Script {
         }
     }
 
-    fn inspect(&self, mut metadata: Value) -> Result<Vec<u8>, K6Error> {
+    fn inspect(&self, mut metadata: Value) -> Result<Vec<u8>, RuntimeError> {
         // `k6 run` has this default, and `k6 inspect` lacks it.
         let options = &mut metadata["options"];
         if options["vus"].is_null() && options["scenarios"].is_null() {
             options["vus"] = 1.into();
         }
-        let mut command = self.program.command_on("inspect", &self.archive, &metadata).map_err(K6Error::from_cause)?;
+        let mut command =
+            self.program.command_on("inspect", &self.archive, &metadata).map_err(RuntimeError::from_cause)?;
         Ok(complete(command.args(["--execution-requirements", "--no-thresholds=false"]))?.0)
     }
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use akrida_actors::engine::user_pool::{Taken, UserPool};
 use akrida_cluster::worker::Sealed;
+use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::HookValues;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
@@ -22,7 +23,7 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep_until, timeout};
 
 use crate::limits::{FLUSH_EVERY, OVERRUN_MAX};
-use crate::log::{ABORTED, EXCEPTION, K6Error, MARKED_AS_FAILED};
+use crate::log::{ABORTED, EXCEPTION, MARKED_AS_FAILED};
 use crate::process::{Process, SharedCollector};
 
 enum Order {
@@ -44,6 +45,7 @@ pub(crate) struct Segment {
 impl Segment {
     pub(crate) fn new(
         mut process: Process,
+        number: usize,
         duration_max: Duration,
         values: Arc<OnceLock<HookValues>>,
         ended: ExhaustedNotice,
@@ -67,7 +69,7 @@ impl Segment {
                 Ok(()) => supervise(&mut process, duration_max, &mut orders).await,
                 failed => failed,
             };
-            ended.tell(conclude(end, &process.collector));
+            ended.tell(conclude(end, number, &process.collector));
         });
         segment
     }
@@ -90,10 +92,11 @@ async fn supervise(
     process: &mut Process,
     duration_max: Duration,
     orders: &mut mpsc::Receiver<Order>,
-) -> Result<(), K6Error> {
+) -> Result<(), RuntimeError> {
     process.control.resume().await?;
-    let hung =
-        |_| K6Error::from_cause(format_args!("k6 still ran {OVERRUN_MAX:?} after the end of its plan, and was killed"));
+    let hung = |_| {
+        RuntimeError::from_cause(format_args!("k6 still ran {OVERRUN_MAX:?} after the end of its plan, and was killed"))
+    };
     let order = tokio::select! {
         end = timeout(duration_max.saturating_add(OVERRUN_MAX), process.wait()) => return end.map_err(hung)?,
         order = orders.recv() => order,
@@ -101,19 +104,22 @@ async fn supervise(
     process.stop().await?;
     match order {
         Some(Order::LeaseExpired) => {
-            Err(K6Error::from_cause("a worker lost contact with the masters, and stopped its segment"))
+            Err(RuntimeError::from_cause("a worker lost contact with the masters, and stopped its segment"))
         }
         _ => Ok(()),
     }
 }
 
 /// Records how the process ended, and returns whether the other segments go on.
-fn conclude(end: Result<(), K6Error>, collector: &SharedCollector) -> StopReason {
+fn conclude(end: Result<(), RuntimeError>, number: usize, collector: &SharedCollector) -> StopReason {
     let mut collector = collector.lock();
     collector.vus = 0;
+    if end.as_ref().err().is_none_or(|error| error.exit_code == MARKED_AS_FAILED) {
+        collector.end_segment(number);
+    }
     let Err(error) = end else { return StopReason::Iterations };
     let is_of_script = [ABORTED, EXCEPTION, MARKED_AS_FAILED].contains(&error.exit_code);
-    let error = if is_of_script { error } else { K6Error::from_cause(error) };
+    let error = if is_of_script { error } else { RuntimeError::from_cause(error) };
     collector.fail(&error);
     if error.exit_code == MARKED_AS_FAILED { StopReason::Iterations } else { StopReason::Quit }
 }

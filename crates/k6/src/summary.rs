@@ -10,7 +10,6 @@ use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::script::CHECK_PREFIX;
 use akrida_os::stdio::print_to_stderr;
 use akrida_state::view::RunView;
-use anyhow::Context;
 use md5::{Digest, Md5};
 use serde_json::{Map, Value, json};
 
@@ -19,15 +18,13 @@ use crate::outline::{Outline, ScriptThreshold, strip_tags};
 use crate::program::complete;
 use crate::script::Script;
 
-pub(crate) fn handle(view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
-    const NOT_RUN: &str = "handleSummary did not run";
-    let is_own = view.script.is_some() && *view.run.scenario == options.scenario.display().to_string();
-    if !is_own || !may_export(&std::fs::read(&options.scenario).context(NOT_RUN)?, "handleSummary") {
+pub(crate) fn handle(script: &Script, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+    if !may_export(&script.archive.main, "handleSummary") {
         return Ok(());
     }
-    let mut script = Script::from_options(options).context(NOT_RUN)?;
     let data = describe_run(view, &script.outline, &script.archive.metadata["options"]);
-    script.archive.wrap(|url| {
+    let mut archive = script.archive.clone();
+    archive.wrap(|url| {
         format!(
             "import * as script from {url};
             export default function () {{}}
@@ -37,11 +34,11 @@ pub(crate) fn handle(view: &RunView, options: &RunOptions) -> anyhow::Result<()>
         )
     });
     let mut metadata = script.metadata();
-    metadata["options"] = json!({});
-    let mut command = script.program.command_on("run", &script.archive, &metadata)?;
+    (metadata["options"], metadata["filename"]) = (json!({}), archive.metadata["filename"].take());
+    let mut command = script.program.command_on("run", &archive, &metadata)?;
     command.args(["--vus=1", "--iterations=1", "--paused=false", "--address="]);
     command.stdout(if options.outputs.json_stdout { io::stderr().into() } else { Stdio::inherit() });
-    let (masker, (_, log)) = (script.create_masker(), complete(&mut command).context(NOT_RUN)?);
+    let (masker, (_, log)) = (script.create_masker(), complete(&mut command)?);
     log.iter().for_each(|line| print_to_stderr(&(masker.mask_values(&line.to_text()) + "\n")));
     Ok(())
 }

@@ -16,6 +16,7 @@ pub mod logging;
 pub mod option_problem;
 pub mod options;
 pub mod requirements;
+pub mod runtime;
 mod test;
 mod test_kind;
 

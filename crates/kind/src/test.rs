@@ -26,14 +26,6 @@ pub trait FileKind {
 
     /// What `akrida check` says of a file. `runtime` is the interpreter that was named.
     fn check(&self, file: &Path, runtime: Option<&Path>) -> anyhow::Result<Checked>;
-
-    /// Lets the file write reports of its own about a run that has ended.
-    ///
-    /// # Errors
-    /// If its code fails.
-    fn write_reports(&self, _: &RunView, _: &RunOptions) -> anyhow::Result<()> {
-        Ok(())
-    }
 }
 
 /// A file without errors.
@@ -86,6 +78,14 @@ pub trait Test: UserSource {
 
     /// What is sent to a cluster.
     fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed>;
+
+    /// Lets the test write reports of its own about a run that has ended.
+    ///
+    /// # Errors
+    /// If its code fails.
+    fn write_reports(&self, _: &RunView, _: &RunOptions) -> anyhow::Result<()> {
+        Ok(())
+    }
 }
 
 /// A test that is ready for its [`Purpose`].

@@ -44,7 +44,7 @@ pub fn run(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Exit> {
     without_tasks.iter().for_each(|class| tracing::warn!("{}", describe_idle_class(class)));
     actix_rt::System::new().block_on(async {
         let host = process.map(|process| process.start(&options, (HostKind::Client, "this machine"), None));
-        let exit = run_scenario(&**test, &scenario.into(), host.as_deref(), &options).await?;
+        let exit = run_scenario(test, &scenario.into(), host.as_deref(), &options).await?;
         Ok(exit.unwrap_or_else(|| {
             print_to_stderr("akrida: interrupted before the run ended: there is no result\n");
             Exit::Failed { code: 1 }
@@ -55,13 +55,13 @@ pub fn run(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Exit> {
 /// Runs a scenario to its end, prints, writes and judges the result; `None` if the operator left at once. Needs a running
 /// actix system.
 async fn run_scenario(
-    test: &dyn Test,
+    test: &Arc<dyn Test>,
     scenario: &Arc<Scenario>,
     host: Option<&dyn Host>,
     options: &RunOptions,
 ) -> anyhow::Result<Option<Exit>> {
     let features = test.features(options)?;
-    let mut outputs = Outputs::open(options)?;
+    let mut outputs = Outputs::open(test, options)?;
     let mut spec = run_spec::create(scenario, &features, &options.params)?;
     ensure!(
         options.params.baseline.as_deref() != Some(RunParams::PINNED),
@@ -122,9 +122,6 @@ pub fn conclude(
         tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
     }
     outputs::print_summary(view);
-    if let Err(error) = crate::kinds::for_file(&options.scenario).write_reports(view, options) {
-        print_to_stderr(&format!("akrida: {error:#}\n"));
-    }
     outputs.finish(view, scenario, options)?;
     Ok(outcome::announce(&view.verdict))
 }

@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use akrida_kind::Test;
 use akrida_kind::options::RunOptions;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_push::otlp::Exporter;
@@ -19,8 +20,9 @@ use akrida_state::view::{RunInfo, RunView};
 use crate::run_group::RunGroup;
 
 /// Writes what the options ask for.
-#[derive(Debug)]
 pub struct Outputs {
+    /// It may write reports of its own.
+    test: Arc<dyn Test>,
     csv: Option<CsvWriter>,
     /// Dropping it waits for the final export.
     otlp: Option<Exporter>,
@@ -30,7 +32,7 @@ pub struct Outputs {
 
 impl Outputs {
     /// Creates the files that grow with the run, and makes sure that the others can be written at its end.
-    pub fn open(options: &RunOptions) -> anyhow::Result<Self> {
+    pub fn open(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Self> {
         let wanted = &options.outputs;
         let otlp = Exporter::start(&wanted.otlp)?;
         // A folder that bears figures of the run has no name yet.
@@ -45,7 +47,7 @@ impl Outputs {
         at_the_end.into_iter().flatten().try_for_each(|file| check_writable(file))?;
         let csv = wanted.csv_prefix.as_deref();
         let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history)).transpose()?;
-        Ok(Self { csv, otlp, otlp_warnings: wanted.otlp.warnings() })
+        Ok(Self { test: Arc::clone(test), csv, otlp, otlp_warnings: wanted.otlp.warnings() })
     }
 
     /// Whether anything is written or exported while the run is active.
@@ -72,6 +74,10 @@ impl Outputs {
     /// Writes everything of a finished run. What fails does not keep the rest from being written; the error names all
     /// of it.
     pub fn finish(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+        // As in k6, a failure of these changes no exit code.
+        if let Err(error) = self.test.write_reports(view, options) {
+            print_to_stderr(&format!("akrida: {error:#}\n"));
+        }
         let wanted = &options.outputs;
         let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
         let html = wanted.html.as_deref().map(|name| report_name(name, &view.run));
@@ -88,6 +94,12 @@ impl Outputs {
         let failed = failed.collect::<Vec<_>>().join("\n");
         anyhow::ensure!(failed.is_empty(), failed);
         Ok(())
+    }
+}
+
+impl std::fmt::Debug for Outputs {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Outputs").finish_non_exhaustive()
     }
 }
 

@@ -121,7 +121,12 @@ impl Repeat {
             workers: policy.workers,
             on_loss: Some(policy.on_loss.into()),
             strategy: Some(policy.strategy.into()),
-            basis: StartBasis { source: origin, scenario: Some(spec.scenario), needs_host: recipe.needs_host },
+            basis: StartBasis {
+                source: origin,
+                scenario: Some(spec.scenario),
+                needs_host: recipe.needs_host,
+                sets_users: false,
+            },
             ..StartRun::default()
         })
     }

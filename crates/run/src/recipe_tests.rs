@@ -61,7 +61,8 @@ fn build(start: &StartRun) -> Result<RunSpec, String> {
 }
 
 fn named(bundle: &Arc<Bundle>) -> StartRun {
-    let basis = StartBasis { source: Source::Named("shop".into()), scenario: Some("shop".into()), needs_host: false };
+    let basis =
+        StartBasis { source: Source::Named("shop".into()), scenario: Some("shop".into()), ..StartBasis::default() };
     StartRun { bundle: Some(Arc::clone(bundle)), basis, ..StartRun::default() }
 }
 

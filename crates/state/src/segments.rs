@@ -1,5 +1,6 @@
 //! Runs of k6 scripts: each worker has one segment, which no other can take over after the launch.
 
+use akrida_model::ids::WorkerId;
 use akrida_model::settings::SEGMENTED;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::SEGMENT_FAILED;
@@ -27,6 +28,16 @@ impl Run {
         self.spec.is_segmented() && self.participants.iter().all(|other| other.replaces != Some(position))
     }
 
+    /// Segments are numbered in the order of the first participants, and a spare inherits its number.
+    fn has_ended_segment(&self, worker: &WorkerId) -> bool {
+        let position = self.participants.iter().rposition(|one| one.worker == *worker);
+        let first = std::iter::successors(position, |at| self.participants[*at].replaces).last();
+        first.is_some_and(|at| {
+            let number = self.participants[..at].iter().filter(|one| one.replaces.is_none()).count();
+            u16::try_from(number).is_ok_and(|number| self.stats.total.script.ended_segments.contains(&number))
+        })
+    }
+
     /// The script's load that was not generated.
     pub(super) fn find_segment_shortfalls(&self) -> Vec<(Verdict, String)> {
         if !self.spec.is_segmented() {
@@ -34,16 +45,9 @@ impl Run {
         }
         let (total, limits) = (&self.stats.total, self.spec.validity);
         let segments = self.participants.iter().filter(|one| one.replaces.is_none()).count();
-        let weight = if limits.accepted.worker_losses { Verdict::Valid } else { Verdict::Invalid };
-        let lost = self.losses.iter().map(|loss| {
-            let from_s = loss.reported_until_us / 1_000_000;
-            (
-                weight,
-                format!(
-                    "1 of {segments} segments of the load is missing from {from_s} s on: that of worker {}",
-                    loss.worker
-                ),
-            )
+        let lost = self.losses.iter().filter(|loss| !self.has_ended_segment(&loss.worker)).map(|loss| {
+            let (from_s, worker) = (loss.reported_until_us / 1_000_000, &loss.worker);
+            format!("1 of {segments} segments of the load is missing from {from_s} s on: that of worker {worker}")
         });
         let failed = total.script.exits.get(&SEGMENT_FAILED).filter(|reason| !reason.is_empty());
         let [dropped, done] = ["dropped_iterations", "iterations"]
@@ -56,6 +60,6 @@ impl Run {
         };
         let dropped =
             (dropped > 0).then(|| (weight, format!("k6 dropped {dropped} of {due} iterations: it lacked VUs or time")));
-        lost.chain(failed.map(|reason| (Verdict::Invalid, reason.to_string()))).chain(dropped).collect()
+        lost.chain(failed.map(ToString::to_string)).map(|reason| (Verdict::Invalid, reason)).chain(dropped).collect()
     }
 }

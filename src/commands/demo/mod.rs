@@ -67,7 +67,8 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
         let failover = actix_rt::spawn(Failover::watch(Rc::clone(&cluster), target.counter()));
         let request = run::start_run(&options, bundle);
-        let ended = run::run_scenario(client, &request, &[], (&scenario, None), &options).await;
+        let test = kinds::for_file(&options.scenario).create_test();
+        let ended = run::run_scenario(client, &request, &[], (&test, &scenario, None), &options).await;
         failover.abort();
         let failover = failover.await.ok().transpose()?;
         let counted = target.stop().await.received;

@@ -72,7 +72,7 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     }
     let ended = actix_rt::System::new().block_on(async {
         let host = process.map(|process| process.start(options, (HostKind::Client, "akrida run"), None));
-        run_scenario(client(), &start, &large, (&scenario, host.as_deref()), options).await
+        run_scenario(client(), &start, &large, (test, &scenario, host.as_deref()), options).await
     })?;
     Ok(ended.exit)
 }
@@ -146,10 +146,10 @@ pub(super) async fn run_scenario(
     client: Rc<ClusterClient>,
     start: &StartRun,
     files: &[LargeFile],
-    (scenario, host): (&Scenario, Option<&dyn Host>),
+    (test, scenario, host): (&Arc<dyn Test>, &Scenario, Option<&dyn Host>),
     options: &RunOptions,
 ) -> anyhow::Result<Ended> {
-    let mut outputs = Outputs::open(options)?;
+    let mut outputs = Outputs::open(test, options)?;
     let mut signals = Signals::listen()?;
     if let Some(exit) = without_workers(&client, start, options, &mut signals).await {
         return Ok(Ended::without_result(exit));

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command as Program;
 
+use akrida_kind::runtime::RuntimeError;
 use bytes::BytesMut;
 use serde_json::json;
 use tokio::sync::oneshot;
@@ -45,16 +46,6 @@ pub struct LoadRequest {
     pub inits_at_once: bool,
     /// What the outline depends on.
     pub outline: OutlineRequest,
-}
-
-/// Why `init` did not complete.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the run was not started: {reason}")]
-pub struct InitError {
-    /// What happened.
-    pub reason: String,
-    /// The code with which Locust would exit.
-    pub exit_code: u8,
 }
 
 /// A process that has loaded a locustfile. It is killed when this is dropped.
@@ -110,7 +101,7 @@ impl Controller {
     ///
     /// # Errors
     /// If a listener raises an exception or exits.
-    pub fn init(&mut self, settings: &Settings) -> Result<(), InitError> {
+    pub fn init(&mut self, settings: &Settings) -> Result<(), RuntimeError> {
         let mut command = BytesMut::new();
         frames::put_control(&mut command, &Command::Init(settings.clone()));
         // This fails only if the process has exited, which the answer tells.
@@ -123,11 +114,11 @@ impl Controller {
             Ok(Event::Exit(code)) => ("a listener of init called sys.exit".to_owned(), code.unwrap_or(1)),
             Ok(Event::Error(reason)) => (reason, 1),
             Ok(other) => (format!("unexpected answer: {other:?}"), 1),
-            Err(reason) => return Err(InitError { reason, exit_code: 1 }),
+            Err(reason) => return Err(not_started(&reason, 1)),
         };
         // Its traceback is logged by then.
         self.wait_for_exit();
-        Err(InitError { reason, exit_code })
+        Err(not_started(&reason, exit_code))
     }
 
     /// The next event that answers a request, or how the process has ended without one.
@@ -172,4 +163,8 @@ fn configuration(request: &LoadRequest) -> serde_json::Value {
         "inits_at_once": request.inits_at_once,
         "request": request.outline,
     })
+}
+
+fn not_started(reason: &str, exit_code: u8) -> RuntimeError {
+    RuntimeError { exit_code, message: format!("the run was not started: {reason}") }
 }

@@ -9,6 +9,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
+use akrida_kind::runtime::remove_own_variables;
 use akrida_samples::mask::Masker;
 use bytes::BytesMut;
 use serde_json::{Value, json};
@@ -52,9 +53,6 @@ const SETTINGS: [&str; 22] = [
     "LOCUST_USER_CLASSES",
     "LOCUST_WEB_AUTH",
 ];
-
-/// What our own variables begin with. The secret of a cluster may be among them, which is no matter of locustfiles.
-const OURS: &[u8] = b"AKRIDA_";
 
 /// What a process prints and logs, and where.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,8 +137,7 @@ impl Process {
 /// Takes away what would tell Locust to be something else, and what is for us alone.
 fn without_settings(command: &mut Command) -> &mut Command {
     SETTINGS.iter().for_each(|name| _ = command.env_remove(name));
-    let names = std::env::vars_os().map(|(name, _)| name);
-    names.filter(|name| name.as_encoded_bytes().starts_with(OURS)).for_each(|name| _ = command.env_remove(name));
+    remove_own_variables(command);
     // Lines come when they are written.
     command.env("PYTHONUNBUFFERED", "1")
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::limits::METRICS_MAX;
 
@@ -14,17 +14,27 @@ pub const CHECK_PREFIX: &str = "check ";
 pub const SEGMENT_FAILED: u8 = 1;
 
 /// Merged over all processes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct ScriptReport {
     /// Exit codes other than 0, with one reason each. That of a failed hook is empty: the hook's record has it.
     pub exits: BTreeMap<u8, Arc<str>>,
     /// The metrics whose values are milliseconds.
     pub times: BTreeSet<Arc<str>>,
+    /// Failed requests that at least one threshold on `http_req_failed` counts.
+    #[serde(default)]
+    pub covered_failures: u64,
+    /// The numbers of the segments that have run to their end, and whose samples are all here.
+    #[serde(default)]
+    pub ended_segments: BTreeSet<u16>,
 }
+
+crate::layout!(ScriptReport { exits, times } since 6 { covered_failures, ended_segments });
 
 impl ScriptReport {
     /// Adds another report. The order makes no difference to the exits.
     pub fn merge(&mut self, other: &Self) {
+        self.covered_failures = self.covered_failures.saturating_add(other.covered_failures);
+        self.ended_segments.extend(&other.ended_segments);
         for (code, reason) in &other.exits {
             let known = self.exits.entry(*code).or_default();
             *known = Arc::clone(reason.max(known));

@@ -2,7 +2,6 @@
 
 use akrida_criteria::threshold::k6::NO_SAMPLES;
 use akrida_model::limits::METRICS_MAX;
-use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::SEGMENT_FAILED;
 
 use super::{flaws, list};
@@ -74,11 +73,6 @@ pub(super) fn find_uncovered(run: &Run) -> Option<String> {
     if !spec.is_segmented() || spec.thresholds.iter().any(|one| one.metric.is_of_failures()) {
         return None;
     }
-    let is_checked = |name: &str| {
-        name.starts_with("http_req_failed") && spec.thresholds.iter().any(|one| one.target.as_deref() == Some(name))
-    };
-    let checked: i128 = total.metrics.0.iter().filter(|(name, _)| is_checked(name)).map(|(_, rate)| rate.sum().0).sum();
-    let of_http = total.metrics.0.get("http_req_failed").map_or(0, |rate| rate.sum().0);
-    let rest = i128::from(total.total().failures()) - checked.min(of_http) / Fixed::SCALE;
+    let rest = total.total().failures().saturating_sub(total.script.covered_failures);
     (rest > 0).then(|| format!("no threshold on http_req_failed covers {rest} of the failed requests"))
 }

@@ -81,11 +81,13 @@ impl RunMode {
             StartMode::WebUi => None,
             StartMode::Headless | StartMode::Autostart { .. } => {
                 let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
-                Some(AutostartRun::new(&role.config, &options, packed, process.is_some())?)
+                Some(AutostartRun::new(&role.config, test, &options, packed, process.is_some())?)
             }
         };
         let of_others = match &packed {
-            Some(packed) if role.runs_users && own.is_none() => Some(BrowserRuns::new(&packed.scenario, &options)?),
+            Some(packed) if role.runs_users && own.is_none() => {
+                Some(BrowserRuns::new(test, &packed.scenario, &options)?)
+            }
             _ => None,
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
@@ -269,7 +271,13 @@ fn autoquit(mode: StartMode) -> Option<Duration> {
 }
 
 impl AutostartRun {
-    fn new(config: &MasterConfig, options: &RunOptions, packed: &Packed, is_hosted: bool) -> anyhow::Result<Self> {
+    fn new(
+        config: &MasterConfig,
+        test: &Arc<dyn Test>,
+        options: &RunOptions,
+        packed: &Packed,
+        is_hosted: bool,
+    ) -> anyhow::Result<Self> {
         let scenario = Arc::clone(&packed.scenario);
         let bundle = Arc::clone(&packed.bundle);
         let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
@@ -283,7 +291,7 @@ impl AutostartRun {
             max_wait: config.workers.expect_wait,
         };
         let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;
-        Ok(Self { scenario, wish, outputs: Outputs::open(options)?, warnings })
+        Ok(Self { scenario, wish, outputs: Outputs::open(test, options)?, warnings })
     }
 
     /// Follows the run to its end, and says whether it was stopped from here; `None` if this master left before. The only

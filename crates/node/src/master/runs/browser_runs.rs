@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
+use akrida_kind::Test;
 use akrida_kind::host::Host;
 use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
@@ -32,8 +33,8 @@ pub(crate) struct BrowserRuns {
 
 impl BrowserRuns {
     /// Creates the files that grow with the runs, which are of this scenario unless somebody edits it.
-    pub(crate) fn new(scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
-        Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(options)? })
+    pub(crate) fn new(test: &Arc<dyn Test>, scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
+        Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(test, options)? })
     }
 
     /// Follows all but the earlier one until the process is told to end. A run that goes on is stopped then; told once more,
