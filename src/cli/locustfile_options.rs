@@ -16,6 +16,9 @@ use super::layers::{self, IsLeft, Reading, Setting, SettingValue};
 use super::scenario_source::{DEFAULT_LOCUSTFILE, find_default};
 use super::{CliError, Environment, abbreviations, option_table};
 
+/// Beside a locustfile it is never ours, so it may be short for the file's `--environment`.
+const ONLY_FOR_K6: &str = "--env";
+
 /// How alike, from 0 to 1, an option of a worker must be to one of ours to look like a typo.
 const TYPO_LIKENESS_MIN: f64 = 0.93;
 
@@ -51,8 +54,7 @@ pub(super) fn read(
 ) -> Result<(Reading, Option<OfLocustfile>), CliError> {
     let is_left = |name: &str| match claims {
         Claims::Unknown => !option_table::is_from_first_release(name),
-        // Ours is only for k6, and it may be short for a locustfile's `--environment`.
-        Claims::Known(claimed) => name == "--env" || claimed.iter().any(|claimed| claimed == name),
+        Claims::Known(claimed) => name == ONLY_FOR_K6 || claimed.iter().any(|claimed| claimed == name),
     };
     let (ours, typed) = set_aside(arguments.clone(), &is_left);
     let (named, is_complete) = (named_by(&ours), ours == arguments);
@@ -126,7 +128,7 @@ fn set_aside(arguments: Vec<OsString>, is_left: IsLeft) -> (Vec<OsString>, OfLoc
                 if !(text.starts_with("--") && text.contains('=')) {
                     option.extend(words(&mut rest).map(text_of));
                 }
-                if option_table::is_known(name) || expanded.is_some() {
+                if name != ONLY_FOR_K6 && (option_table::is_known(name) || expanded.is_some()) {
                     aside.contested.push(option)
                 } else {
                     aside.arguments.extend(option)

@@ -111,6 +111,14 @@ def test_a_unique_prefix_names_an_option_unless_the_file_defines_it(project, pro
     assert project.start(program, "--headless -t 1 --stop 1").wait(WAIT_S) == 2
 
 
+@pytest.mark.parametrize("program", ["akrida", STOCK])
+@pytest.mark.parametrize("option", ["--env", "--environment"])
+def test_env_is_the_option_of_the_file(project, program, option):
+    (project.directory / "locustfile.py").write_text(LOCUSTFILE.replace('"--region"', f'"{option}", dest="region"'))
+    assert project.start(program, "--headless -t 1 --env staging").wait(WAIT_S) == 0
+    assert project.notes("user") == ["staging None"]
+
+
 def test_no_task_starts_after_the_run_time(project):
     assert project.start("akrida", "--headless -u 10 -r 100 -t 2").wait(WAIT_S) == 0
     assert 10 <= len(project.notes("task")) <= 20
