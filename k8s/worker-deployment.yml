@@ -26,7 +26,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A worker that ends hands its users over and waits up to 60 s until its last samples are safe.
+      # A worker that ends hands its users over and waits up to 30 s for its last samples (60 s if it hangs).
       terminationGracePeriodSeconds: 75
       securityContext:
         runAsNonRoot: true

@@ -55,7 +55,7 @@ spec:
       # A worker finishes its run before it exits.
       terminationGracePeriodSeconds: {{ int $onDemand.drainSeconds }}
       {{- else }}
-      # A worker that ends hands its users over and waits up to 60 s until its last samples are safe.
+      # A worker that ends hands its users over and waits up to 30 s for its last samples (60 s if it hangs).
       terminationGracePeriodSeconds: 75
       {{- end }}
       securityContext:
