@@ -29,6 +29,7 @@ pub mod roles;
 mod scenario_args;
 pub mod scenario_source;
 mod schedule_args;
+mod short_help;
 mod start_mode;
 mod subcommand;
 mod target_args;
@@ -213,6 +214,9 @@ pub fn parse_with_claims(
 }
 
 fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
+    if let Some(help) = short_help::asked_for(&arguments, environment.is_named_locust) {
+        return Err(CliError::of_answer(help.to_owned()));
+    }
     if cluster_run::is_named_by(&arguments) {
         return cluster_run::parse(arguments, environment, &Source::FileForCluster, claims);
     }

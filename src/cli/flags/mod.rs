@@ -208,7 +208,7 @@ pub fn command() -> clap::Command {
     CommandLine::command().disable_help_flag(true).arg(help_option().global(true)).args(removed::arguments())
 }
 
-/// One help for -h and --help: there is nothing longer to say.
+/// The complete help, one line for each option. `short_help` answers `-h` first where that would fill several screens.
 pub(super) fn help_option() -> Arg {
     let help = Arg::new("help").short('h').long("help").action(ArgAction::HelpShort).help("Print help");
     help.help_heading(Resettable::Reset)

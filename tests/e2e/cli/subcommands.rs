@@ -135,7 +135,12 @@ fn a_program_with_users_of_its_own_has_one_command_and_says_so() {
 #[test]
 fn help_and_version_are_no_errors() {
     let empty = Surroundings::empty();
-    for arguments in [&["-h"][..], &["--help"], &["help"], &["-u", "ten", "--help"]] {
+    for (arguments, pointer) in [(&["-h"][..], "'akrida --help'"), (&["run", "-h"], "'akrida run --help'")] {
+        let help = empty.parse(arguments).expect_err("help");
+        assert_eq!(help.exit(), Exit::Passed, "{arguments:?}");
+        assert!(help.text().lines().count() < 24 && help.text().contains(pointer), "{help}");
+    }
+    for arguments in [&["--help"][..], &["help"], &["-u", "ten", "--help"]] {
         let help = empty.parse(arguments).expect_err("help");
         assert_eq!(help.exit(), Exit::Passed, "{arguments:?}");
         assert!(help.text().contains("--spawn-rate <RATE>"), "{help}");
