@@ -4,6 +4,7 @@ use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};
 use akrida_cluster::exit::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_report::fit::Layout;
 
 use super::{ask, backup, restore, status_text};
 use crate::cli::ClusterCommand;
@@ -23,8 +24,11 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
     match command {
         ClusterCommand::Status { json } => {
             let status = client.status().await?;
-            let text =
-                if json { format!("{:#}\n", serde_json::to_value(&status)?) } else { status_text::status(&status) };
+            let text = if json {
+                format!("{:#}\n", serde_json::to_value(&status)?)
+            } else {
+                status_text::status(&status, Layout::of_stdout())
+            };
             print_all(text)?;
         }
         ClusterCommand::Transfer { to } => {

@@ -8,6 +8,7 @@ use akrida_analysis::figure_change::Outcome;
 use akrida_client::ClusterClient;
 use akrida_cluster::exit::Exit;
 use akrida_os::stdio::print_all;
+use akrida_report::fit::Layout;
 use akrida_report::{compare, html, junit, markdown};
 use akrida_run::outputs::write;
 use akrida_state::verdict::INVALID;
@@ -50,7 +51,7 @@ pub(super) fn report(
         print_all(if options.json {
             serde_json::to_string_pretty(&comparison)? + "\n"
         } else {
-            compare::to_text(&comparison)
+            compare::to_text(&comparison, Layout::of_stdout())
         }),
         write(options.markdown.as_deref(), || Ok(markdown::of_comparison(&comparison))),
         write(options.junit.as_deref(), || Ok(junit::of_comparison(&comparison, code != 0))),

@@ -9,7 +9,7 @@ use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
 use akrida_run::follow::watch;
 use akrida_run::outcome::announce;
-use akrida_run::outputs::summary_text;
+use akrida_run::outputs::print_summary;
 use akrida_state::verdict::{Gate, evaluate};
 use akrida_state::view::RunView;
 
@@ -40,7 +40,7 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
     if view.gate.as_ref() != Some(&gate) {
         view.verdict = evaluate(&view, &gate, view.locustfile_code());
     }
-    print_to_stderr(&summary_text(&view));
+    print_summary(&view);
     Ok(announce(&view.verdict))
 }
 

@@ -9,9 +9,10 @@ use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::csv::CsvWriter;
+use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
-use akrida_report::{json, junit, markdown, summary};
-use akrida_run::outputs::{self, write};
+use akrida_report::{console, json, junit, markdown, summary};
+use akrida_run::outputs::write;
 use akrida_state::view::{RunView, Status};
 use anyhow::{Context, bail, ensure};
 
@@ -26,16 +27,17 @@ pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &RunsCommand) -> anyho
 }
 
 async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Result<Exit> {
+    let layout = Layout::of_stdout();
     match command {
         RunsCommand::List { json: true } => print_all(format!("{:#}\n", serde_json::to_value(client.runs().await?)?))?,
         RunsCommand::List { json: false } => {
             let (runs, queue) = (client.runs().await?, client.queue().await?);
-            print_all(runs_text::list(&runs) + &runs_text::queue_section(&queue))?;
+            print_all(runs_text::list(&runs, layout) + &runs_text::queue_section(&queue, layout))?;
         }
         RunsCommand::Queue { json: true } => {
             print_all(format!("{:#}\n", serde_json::to_value(client.queue().await?)?))?
         }
-        RunsCommand::Queue { json: false } => print_all(runs_text::queue(&client.queue().await?))?,
+        RunsCommand::Queue { json: false } => print_all(runs_text::queue(&client.queue().await?, layout))?,
         RunsCommand::Cancel { run } => {
             let id =
                 run_id(run).with_context(|| format!("invalid run {run:?}: expected an id from 'akrida runs queue'"))?;
@@ -44,7 +46,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Follow(arguments) => return follow(client, named(client, &arguments.run).await?, arguments).await,
         RunsCommand::Show { run, json: true } => print_all(summary::to_text(&view(client, run).await?))?,
         RunsCommand::Show { run, json: false } => {
-            print_all(outputs::summary_text(&view(client, run).await?))?;
+            print_all(console::summary(&view(client, run).await?, layout))?;
         }
         RunsCommand::Compare { base, new, options } => {
             let new = view(client, new).await?;
@@ -68,7 +70,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
             print_all(if *json {
                 format!("{:#}\n", serde_json::to_value(&trend)?)
             } else {
-                trend_text::table(&trend)
+                trend_text::table(&trend, layout)
             })?;
         }
         RunsCommand::Again { run, turn } => {

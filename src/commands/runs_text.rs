@@ -1,20 +1,46 @@
 //! Formats the runs of a cluster for people.
 
 use akrida_api::{QueueEntry, RunListed};
-use akrida_report::table::render_with_headers;
+use akrida_report::fit::{Fit, Layout};
 use jiff::Timestamp;
 
-/// A table of runs.
-pub(super) fn list(runs: &[RunListed]) -> String {
+const LIST_FIT: Fit = Fit {
+    dropped: &["OWNER", "PROFILE", "MISSED", "LASTED", "FAILED", "REQUESTS", "VALIDITY", "STARTED"],
+    shortened: &["SCENARIO", "PROFILE", "OWNER"],
+    wrapped: &[],
+};
+
+const CURRENT_FIT: Fit =
+    Fit { dropped: &["OWNER", "PROFILE", "LASTED", "STARTED", "MISSED", "VALIDITY", "FAILED", "REQUESTS"], ..LIST_FIT };
+
+const QUEUE_FIT: Fit = Fit {
+    dropped: &["PROFILE", "CLIENT", "TAGS", "QUEUED", "OWNER", "WORKERS"],
+    shortened: &["SCENARIO", "TAGS", "PROFILE", "OWNER"],
+    wrapped: &["REASON"],
+};
+
+/// A table of runs to choose from: a narrow one keeps their start times.
+pub(super) fn list(runs: &[RunListed], layout: Layout) -> String {
+    table(runs, LIST_FIT, layout)
+}
+
+/// A table of the current runs: a narrow one keeps their counts.
+pub(super) fn current(runs: &[RunListed], layout: Layout) -> String {
+    table(runs, CURRENT_FIT, layout)
+}
+
+fn table(runs: &[RunListed], fit: Fit, layout: Layout) -> String {
     let heads = [
         "ID", "SCENARIO", "STATUS", "STARTED", "LASTED", "REQUESTS", "FAILED", "MISSED", "VALIDITY", "VERDICT",
         "PROFILE", "OWNER",
     ];
-    render_with_headers(&heads, &runs.iter().map(row).collect::<Vec<_>>())
+    fit.render_with_headers(&heads, &runs.iter().map(row).collect::<Vec<_>>(), layout)
 }
 
 fn row(run: &RunListed) -> Vec<String> {
     let lasted_ms = run.ended_unix_ms.map(|end| end.saturating_sub(run.started_unix_ms));
+    // Thresholds without data count as missed, which they are only if the run ends like that.
+    let is_evaluated = run.requests > 0 || run.ended_unix_ms.is_some();
     vec![
         run.id.clone(),
         run.scenario.clone(),
@@ -23,16 +49,21 @@ fn row(run: &RunListed) -> Vec<String> {
         lasted_ms.map_or_else(|| "-".to_owned(), |ms| format!("{:.1} s", ms as f64 / 1e3)),
         run.requests.to_string(),
         run.failures.to_string(),
-        run.thresholds_missed.to_string(),
+        if is_evaluated { run.thresholds_missed.to_string() } else { "-".to_owned() },
         run.validity.clone(),
-        run.verdict.as_ref().map_or("-", |verdict| if verdict.passed { "PASSED" } else { "FAILED" }).to_owned(),
+        verdict(run).to_owned(),
         run.profile.clone().unwrap_or_default(),
         run.owner.clone().unwrap_or_default(),
     ]
 }
 
+/// Whether a run has passed; a dash until that is final.
+pub(super) fn verdict(run: &RunListed) -> &'static str {
+    run.verdict.as_ref().map_or("-", |verdict| if verdict.passed { "PASSED" } else { "FAILED" })
+}
+
 /// A table of queued runs.
-pub(super) fn queue(entries: &[QueueEntry]) -> String {
+pub(super) fn queue(entries: &[QueueEntry], layout: Layout) -> String {
     let heads = ["POSITION", "ID", "SCENARIO", "WORKERS", "TAGS", "QUEUED", "CLIENT", "PROFILE", "OWNER", "REASON"];
     let row = |entry: &QueueEntry| {
         vec![
@@ -48,12 +79,12 @@ pub(super) fn queue(entries: &[QueueEntry]) -> String {
             entry.reason.clone().unwrap_or_default(),
         ]
     };
-    render_with_headers(&heads, &entries.iter().map(row).collect::<Vec<_>>())
+    QUEUE_FIT.render_with_headers(&heads, &entries.iter().map(row).collect::<Vec<_>>(), layout)
 }
 
 /// The same below other tables; nothing if the queue is empty.
-pub(super) fn queue_section(entries: &[QueueEntry]) -> String {
-    if entries.is_empty() { String::new() } else { format!("\nQueue\n{}", queue(entries)) }
+pub(super) fn queue_section(entries: &[QueueEntry], layout: Layout) -> String {
+    if entries.is_empty() { String::new() } else { format!("\nQueue\n{}", queue(entries, layout)) }
 }
 
 /// A point in time in whole seconds of UTC.
@@ -66,9 +97,33 @@ pub(super) fn utc(unix_ms: u64) -> String {
 mod tests {
     use super::*;
 
+    fn starting() -> RunListed {
+        let run = serde_json::json!({
+            "id": "00000000000000ff", "scenario": "a-scenario-with-quite-a-long-name.yml", "status": "spawning",
+            "started_unix_ms": 0, "thresholds_missed": 2, "validity": "VALID", "owner": "ann@127.0.0.1",
+        });
+        serde_json::from_value(run).expect("a run")
+    }
+
+    #[test]
+    fn thresholds_are_not_missed_before_the_first_request() {
+        let runs =
+            [starting(), RunListed { requests: 1, ..starting() }, RunListed { ended_unix_ms: Some(1), ..starting() }];
+        assert_eq!(runs.map(|run| row(&run).swap_remove(7)), ["-", "2", "2"]);
+    }
+
+    #[test]
+    fn runs_fit_80_columns_with_their_whole_ids() {
+        let layout = Layout::Terminal { columns: 80 };
+        for text in [list(&[starting()], layout), current(&[starting()], layout)] {
+            assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+            assert!(text.contains("VERDICT\n00000000000000ff  a-scenario"), "{text}");
+        }
+    }
+
     #[test]
     fn no_runs_are_a_table_without_lines() {
-        assert_eq!(list(&[]).lines().count(), 1);
+        assert_eq!(list(&[], Layout::Pipe).lines().count(), 1);
     }
 
     #[test]

@@ -9,7 +9,7 @@ use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_model::one_line::one_line;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_report::table::render_with_headers;
+use akrida_report::fit::{Fit, Layout};
 use akrida_state::provenance::short_version;
 use anyhow::bail;
 use serde_json::{Map, Value, json};
@@ -81,7 +81,8 @@ fn table(scenarios: &[ScenarioListed]) -> String {
         ]
     };
     let headers = ["NAME", "VERSION", "FILE", "OWNER", "SAVED", "BASELINE"];
-    render_with_headers(&headers, &scenarios.iter().map(row).collect::<Vec<_>>())
+    let fit = Fit { dropped: &["FILE", "BASELINE", "OWNER"], shortened: &["FILE", "OWNER"], wrapped: &[] };
+    fit.render_with_headers(&headers, &scenarios.iter().map(row).collect::<Vec<_>>(), Layout::of_stdout())
 }
 
 fn details(ScenarioDetails { listed, outline }: &ScenarioDetails) -> String {

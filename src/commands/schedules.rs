@@ -5,7 +5,7 @@ use akrida_api::{MasterUrl, paths};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_report::table::render_with_headers;
+use akrida_report::fit::{Fit, Layout};
 use serde_json::json;
 
 use super::runs_text::utc;
@@ -61,5 +61,10 @@ fn table(schedules: &[ScheduleListed]) -> String {
         ]
     };
     let headers = ["NAME", "SCENARIO", "CRON", "TIME ZONE", "OWNER", "NEXT", "MISSED", "LAST RUN", "LAST MISSED"];
-    render_with_headers(&headers, &schedules.iter().map(row).collect::<Vec<_>>())
+    let fit = Fit {
+        dropped: &["OWNER", "LAST RUN", "LAST MISSED", "TIME ZONE", "CRON"],
+        shortened: &["SCENARIO", "OWNER"],
+        wrapped: &["LAST RUN", "LAST MISSED"],
+    };
+    fit.render_with_headers(&headers, &schedules.iter().map(row).collect::<Vec<_>>(), Layout::of_stdout())
 }

@@ -3,12 +3,17 @@
 use std::fmt::Write;
 
 use akrida_api::{ClusterStatus, MasterRole, MemberStatus, WorkerStatus};
-use akrida_report::table::render_with_headers;
+use akrida_report::fit::{Fit, Layout};
 
 use super::runs_text;
 
+const MASTERS_FIT: Fit = Fit { dropped: &["ID", "PRIORITY", "WEB"], shortened: &["NAME", "ADDRESS"], wrapped: &[] };
+
+const WORKERS_FIT: Fit =
+    Fit { dropped: &["VERSION", "LOST", "MEMORY", "TAGS"], shortened: &["NAME", "TAGS"], wrapped: &[] };
+
 /// The state of a cluster: who leads, the masters, the workers, the run.
-pub(super) fn status(status: &ClusterStatus) -> String {
+pub(super) fn status(status: &ClusterStatus, layout: Layout) -> String {
     let mut text = String::new();
     let leader = status.leader.as_ref().map_or("no leader", |leader| leader.name.as_str());
     let ready = if status.ready { "ready" } else { "not ready" };
@@ -23,25 +28,29 @@ pub(super) fn status(status: &ClusterStatus) -> String {
     let _ =
         writeln!(text, "Log: applied {}, committed {} (as {} knows)", status.applied, status.committed, status.name);
     let _ = writeln!(text, "\nMasters");
-    text += &render_with_headers(
+    text += &MASTERS_FIT.render_with_headers(
         &["NAME", "ROLE", "ADDRESS", "WEB", "PRIORITY", "BEHIND", "ID"],
         &rows_of(&status.members),
+        layout,
     );
     let present = status.workers.iter().filter(|worker| worker.is_present()).count();
     let _ = writeln!(text, "\nWorkers: {present} connected, {} expected", status.expected_workers);
     if !status.workers.is_empty() {
         let rows: Vec<_> = status.workers.iter().map(worker_row).collect();
-        text += &render_with_headers(&["NAME", "STATE", "USERS", "CPU", "MEMORY", "LOST", "VERSION", "TAGS"], &rows);
+        let headers = ["NAME", "STATE", "USERS", "CPU", "MEMORY", "LOST", "VERSION", "TAGS"];
+        text += &WORKERS_FIT.render_with_headers(&headers, &rows, layout);
     }
     match &status.run {
         None => text += "\nNo run yet\n",
-        Some(_) if status.active_runs.len() > 1 => text += &format!("\nRuns\n{}", runs_text::list(&status.active_runs)),
+        Some(_) if status.active_runs.len() > 1 => {
+            text += &format!("\nRuns\n{}", runs_text::current(&status.active_runs, layout))
+        }
         Some(run) => {
             text += "\nRun\n";
-            text += &runs_text::list(std::slice::from_ref(run));
+            text += &runs_text::current(std::slice::from_ref(run), layout);
         }
     }
-    text += &runs_text::queue_section(&status.queue);
+    text += &runs_text::queue_section(&status.queue, layout);
     for warning in &status.warnings {
         // They may hold words of strangers, which could play tricks on a terminal.
         let _ = writeln!(text, "\nWarning: {}", warning.replace(char::is_control, "?"));
@@ -93,6 +102,10 @@ mod tests {
     use akrida_api::{LeaderAddress, RunListed};
 
     use super::*;
+
+    fn status(status: &ClusterStatus) -> String {
+        super::status(status, Layout::Pipe)
+    }
 
     fn member(name: &str, role: MasterRole, lag: Option<u64>, is_reachable: Option<bool>) -> MemberStatus {
         MemberStatus {

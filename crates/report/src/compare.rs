@@ -4,7 +4,8 @@ use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::{FigureChange, Outcome};
 
 use crate::console::printable;
-use crate::table::{self, Column};
+use crate::fit::{Fit, Layout};
+use crate::table::Column;
 
 pub(crate) const TITLES: [&str; 7] = ["Name", "Figure", "Baseline", "New", "Change", "Interval", "Result"];
 
@@ -13,9 +14,11 @@ const ROWS_MAX: usize = 60;
 
 const NAMES_MAX: usize = 20;
 
+const FIT: Fit = Fit { dropped: &["INTERVAL"], shortened: &["NAME", "NOT JUDGED"], wrapped: &[] };
+
 /// For the console: caveats first, and the result last.
 #[must_use]
-pub fn to_text(comparison: &Comparison) -> String {
+pub fn to_text(comparison: &Comparison, layout: Layout) -> String {
     let lines = |lines: Vec<String>| lines.iter().map(|line| printable(line) + "\n").collect::<String>();
     let caveats = comparison.caveats.iter().map(|caveat| format!("Caveat: {caveat}"));
     let metrics = comparison.metrics.iter().map(|metric| {
@@ -27,11 +30,11 @@ pub fn to_text(comparison: &Comparison) -> String {
     let findings = comparison.findings.iter().map(|finding| finding.text.clone());
     let parts = [
         lines(caveats.chain(comparison.runs.clone()).collect()),
-        render_table(comparison),
+        render_table(comparison, layout),
         if metrics.is_empty() {
             String::new()
         } else {
-            table::render_with_headers(&["NOT JUDGED", "FIGURE", "BASELINE", "NEW"], &metrics)
+            FIT.render_with_headers(&["NOT JUDGED", "FIGURE", "BASELINE", "NEW"], &metrics, layout)
         },
         lines(remarks(comparison)),
         lines([headline(comparison)].into_iter().chain(findings).collect()),
@@ -44,7 +47,7 @@ pub(crate) fn headline(comparison: &Comparison) -> String {
 }
 
 /// Empty without figures.
-pub(crate) fn render_table(comparison: &Comparison) -> String {
+pub(crate) fn render_table(comparison: &Comparison, layout: Layout) -> String {
     let shown: Vec<_> = match comparison.figures.len() {
         0 => return String::new(),
         1..=ROWS_MAX => comparison.figures.iter().collect(),
@@ -55,8 +58,8 @@ pub(crate) fn render_table(comparison: &Comparison) -> String {
         .map(|more| format!("and {more} more figures, which --html has\n"));
     let columns: [_; TITLES.len()] =
         std::array::from_fn(|at| if (2..6).contains(&at) { Column::right(0, 2) } else { Column::TEXT });
-    table::render(&columns, [TITLES.map(str::to_uppercase)].into_iter().chain(shown.into_iter().map(cells)))
-        + &more.unwrap_or_default()
+    let rows = [TITLES.map(str::to_uppercase)].into_iter().chain(shown.into_iter().map(cells));
+    FIT.render(&columns, &rows.map(Vec::from).collect::<Vec<_>>(), layout) + &more.unwrap_or_default()
 }
 
 pub(crate) fn cells(figure: &FigureChange) -> [String; TITLES.len()] {

@@ -3,11 +3,11 @@
 //! Everything that a run leaves behind: console tables, CSV, JSON, the summary and the HTML report.
 //!
 //! Each output is a pure function of a [`RunView`](akrida_state::view::RunView), so the same run gives the same text.
-//! Only [`csv::CsvWriter`] and [`mod@file`] touch the disk, and only [`live`] the terminal.
+//! Only [`csv::CsvWriter`] and [`mod@file`] touch the disk, and only [`live`] and [`fit::Layout`] the terminal.
 //!
 //! - [`console`]: the tables on standard error
 //! - [`live`]: the live view in a terminal
-//! - [`table`]: the layout of all other text tables
+//! - [`table`]: the layout of all other text tables; [`fit`] fits them to a terminal
 //! - [`compare`]: a run against its baselines
 //! - [`markdown`]: `--markdown`, for comments and job summaries
 //! - [`csv`]: the four files of `--csv`
@@ -32,6 +32,7 @@ pub mod drill_text;
 pub mod duration_text;
 pub mod exceptions;
 pub mod file;
+pub mod fit;
 mod hooks;
 pub mod html;
 

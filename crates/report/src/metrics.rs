@@ -1,16 +1,20 @@
-//! Custom and built-in metrics, as all outputs show them.
+//! Custom and built-in metrics, as the console and the CSV files show them.
 
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 use akrida_state::view::RunView;
 
-use crate::table::{self, Column};
+use crate::fit::{Fit, Layout};
+use crate::table::Column;
 
 /// The columns of [`rows`].
 pub(crate) const TITLES: [&str; 13] =
     ["Name", "Type", "Unit", "Count", "Value", "Sum", "Min", "Mean", "50%", "90%", "95%", "99%", "Max"];
 
 /// Columns of text, before those of numbers.
-pub(crate) const TEXT_COLUMNS: usize = 3;
+const TEXT_COLUMNS: usize = 3;
+
+const FIT: Fit =
+    Fit { dropped: &["Sum", "90%", "Type", "Min", "99%", "50%", "Max", "Count"], shortened: &["Name"], wrapped: &[] };
 
 /// The figures that a metric of its kind has.
 pub(crate) struct Figures {
@@ -57,14 +61,15 @@ pub(crate) fn rows(metrics: &Metrics) -> Vec<Vec<String>> {
 }
 
 /// The table on the console; nothing without metrics.
-pub(crate) fn console(view: &RunView) -> String {
+pub(crate) fn console(view: &RunView, layout: Layout) -> String {
     if view.metrics.is_empty() {
         return String::new();
     }
     let columns: [Column; TITLES.len()] =
         std::array::from_fn(|at| if at < TEXT_COLUMNS { Column::TEXT } else { Column::right(0, 2) });
     let titles = TITLES.map(str::to_owned).to_vec();
-    format!("Metrics\n{}\n", table::render(&columns, std::iter::once(titles).chain(rows(&view.metrics))))
+    let rows: Vec<_> = std::iter::once(titles).chain(rows(&view.metrics)).collect();
+    format!("Metrics\n{}\n", FIT.render(&columns, &rows, layout))
 }
 
 #[cfg(test)]
@@ -104,10 +109,13 @@ mod tests {
                         revenue,counter,,2,20,,,,,,,,\r\n\
                         unused,trend,,0,,0,,,,,,,\r\n";
         assert_eq!(csv::metrics(&view()), expected);
-        let printed = console::summary(&view(), console::Layout::Pipe);
+        let printed = console::summary(&view(), Layout::Pipe);
         assert!(printed.lines().any(|line| line.split_whitespace().eq(["revenue", "counter", "2", "20"])), "{printed}");
+        let narrow = Layout::Terminal { columns: 60 };
+        assert!(narrow.fits(&console::periodic(&view(), narrow)));
         let page = html::report(&view(), None, html::Theme::default()).expect("renders");
         assert!(page.contains("<h2>Metrics</h2>") && page.contains("first_event &lt;b&gt;,x"), "{page}");
+        assert!([">375 ms<", ">75.0 %<", ">-0.25<"].iter().all(|cell| page.contains(cell)), "{page}");
     }
 
     #[test]

@@ -3,13 +3,20 @@
 use akrida_criteria::search::step::{Step, StepVerdict};
 use akrida_state::view::search::{SearchView, cause};
 
+use crate::fit::{Fit, Layout};
 use crate::milliseconds;
 use crate::numbers::grouped;
-use crate::table::{self, Column};
+use crate::table::Column;
 
 /// The titles of the cells of a [`row`].
 pub(crate) const TITLES: [&str; 10] =
     ["Step", "Planned/s", "Achieved/s", "p50 (ms)", "p95 (ms)", "p99 (ms)", "Requests", "Failures", "Verdict", "Cause"];
+
+const FIT: Fit = Fit {
+    dropped: &["Requests", "p50 (ms)", "p99 (ms)", "Failures", "Step", "Achieved/s"],
+    shortened: &[],
+    wrapped: &["Cause"],
+};
 
 /// Tasks that finished per second.
 pub(crate) fn achieved_per_s(step: &Step) -> f64 {
@@ -50,10 +57,11 @@ pub(crate) fn parameters(search: &SearchView) -> String {
 }
 
 /// The steps as a table for the console.
-pub(crate) fn to_text(search: &SearchView) -> String {
+pub(crate) fn to_text(search: &SearchView, layout: Layout) -> String {
     let columns = [[Column::right(0, 2); 8].as_slice(), &[Column::TEXT; 2]].concat();
     let rows = std::iter::once(TITLES.map(String::from)).chain(search.steps.iter().enumerate().map(row));
-    format!("Capacity search {}\n{}\n", parameters(search), table::render(&columns, rows))
+    let rows: Vec<_> = rows.map(Vec::from).collect();
+    format!("Capacity search {}\n{}\n", parameters(search), FIT.render(&columns, &rows, layout))
 }
 
 /// The steps of the curve of latency over throughput, by planned rate: of several attempts the last that counts.
@@ -75,7 +83,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::console::{self, Layout};
+    use crate::console;
     use crate::html::{self, Theme};
     use crate::{sample_view, summary};
 

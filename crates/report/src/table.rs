@@ -7,9 +7,11 @@ use comfy_table::{CellAlignment, ColumnConstraint, Table, Width, presets};
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
     alignment: CellAlignment,
-    width_min: u16,
+    pub(crate) width_min: u16,
+    /// Whether it is exactly `width_min` wide, and longer cells wrap.
+    is_fixed: bool,
     /// Blanks between it and the next column.
-    gap: u16,
+    pub(crate) gap: u16,
 }
 
 impl Column {
@@ -19,13 +21,18 @@ impl Column {
     /// Aligned to the left.
     #[must_use]
     pub const fn left(width_min: u16, gap: u16) -> Self {
-        Self { alignment: CellAlignment::Left, width_min, gap }
+        Self { alignment: CellAlignment::Left, width_min, is_fixed: false, gap }
     }
 
     /// Aligned to the right.
     #[must_use]
     pub const fn right(width_min: u16, gap: u16) -> Self {
-        Self { alignment: CellAlignment::Right, width_min, gap }
+        Self { alignment: CellAlignment::Right, width_min, is_fixed: false, gap }
+    }
+
+    /// The same with exactly this width.
+    pub(crate) fn with_width(self, width: usize) -> Self {
+        Self { width_min: u16::try_from(width).unwrap_or(u16::MAX), is_fixed: true, ..self }
     }
 }
 
@@ -35,22 +42,20 @@ pub fn render<Row: IntoIterator<Item: AsRef<str>>>(columns: &[Column], rows: imp
     let mut table = Table::new();
     table.load_style(presets::NOTHING);
     for row in rows {
-        table.add_row(row.into_iter().map(|cell| cell.as_ref().replace(char::is_control, "?")).collect::<Vec<_>>());
+        table.add_row(row.into_iter().map(|cell| without_controls(cell.as_ref())).collect::<Vec<_>>());
     }
     for (column, layout) in table.column_iter_mut().zip(columns) {
         // The library counts the padding as a part of the width.
-        let width_min = Width::Fixed(layout.width_min + layout.gap);
-        column.set_padding((0, layout.gap)).set_constraint(ColumnConstraint::LowerBoundary(width_min));
+        let width = Width::Fixed(layout.width_min.saturating_add(layout.gap));
+        let constraint = if layout.is_fixed { ColumnConstraint::Absolute } else { ColumnConstraint::LowerBoundary };
+        column.set_padding((0, layout.gap)).set_constraint(constraint(width));
         column.set_cell_alignment(layout.alignment);
     }
     table.lines().flat_map(|line| [line.trim_end().to_owned(), "\n".to_owned()]).collect()
 }
 
-/// Columns of text below their headers.
-#[must_use]
-pub fn render_with_headers(headers: &[&str], rows: &[Vec<String>]) -> String {
-    let rows = rows.iter().map(|row| row.iter().map(String::as_str).collect());
-    render(&vec![Column::TEXT; headers.len()], std::iter::once(headers.to_vec()).chain(rows))
+pub(crate) fn without_controls(text: &str) -> String {
+    text.replace(char::is_control, "?")
 }
 
 #[cfg(test)]
@@ -66,6 +71,6 @@ mod tests {
 
     #[test]
     fn control_characters_do_not_reach_the_terminal() {
-        assert_eq!(render_with_headers(&["A"], &[vec!["x\u{1b}[2J\n".to_owned()]]), "A\nx?[2J?\n");
+        assert_eq!(render(&[Column::TEXT], [["A"], ["x\u{1b}[2J\n"]]), "A\nx?[2J?\n");
     }
 }

@@ -1,6 +1,5 @@
 //! The files of a run, and what is printed at its end.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -8,9 +7,10 @@ use akrida_kind::Test;
 use akrida_kind::options::RunOptions;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_push::otlp::Exporter;
-use akrida_report::console::{self, Layout};
+use akrida_report::console;
 use akrida_report::csv::CsvWriter;
 use akrida_report::file::{check_writable, replace};
+use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
 use akrida_report::{json, junit, markdown, summary};
 use akrida_scenario::model::Scenario;
@@ -148,24 +148,12 @@ pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
 
 /// The table that is printed while a run lasts.
 pub(crate) fn print_progress(view: &RunView) {
-    print_to_stderr(&console::periodic(view, layout()));
+    print_to_stderr(&console::periodic(view, Layout::of_stderr()));
 }
 
 /// The tables that are printed at the end.
-pub(crate) fn print_summary(view: &RunView) {
-    print_to_stderr(&summary_text(view));
-}
-
-/// The tables of a run that has ended.
-pub fn summary_text(view: &RunView) -> String {
-    console::summary(view, layout())
-}
-
-fn layout() -> Layout {
-    match crossterm::terminal::size() {
-        Ok((columns, _)) if std::io::stderr().is_terminal() => Layout::Terminal { columns: usize::from(columns) },
-        Ok(_) | Err(_) => Layout::Pipe,
-    }
+pub fn print_summary(view: &RunView) {
+    print_to_stderr(&console::summary(view, Layout::of_stderr()));
 }
 
 #[cfg(test)]

@@ -8,7 +8,8 @@ use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_state::view::{ArrivalsView, RunView};
 
-use super::{Layout, Rates, printable, tables};
+use super::{Rates, printable, tables};
+use crate::fit::Layout;
 use crate::{client_paths, compare, drill_text, load_text, loads, validity_text};
 
 /// The width of the labels.
@@ -27,15 +28,15 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
         text += &tables::requests(&view.groups, None, Rates::WholeRun, layout);
         text += "\n";
     }
-    text += &crate::metrics::console(view);
+    text += &crate::metrics::console(view, layout);
     if !view.exceptions.is_empty() {
         let rows = view.exceptions.iter().map(|exception| (exception.count, exception.message.to_string()));
         text += &tables::occurrences("Exceptions", "Message", rows, layout);
         text += "\n";
     }
-    text.extend(view.search.as_ref().map(crate::search::to_text));
+    text.extend(view.search.as_ref().map(|search| crate::search::to_text(search, layout)));
     text += &thresholds(view);
-    text.extend(view.comparison().map(comparison));
+    text.extend(view.comparison().map(|result| comparison(result, layout)));
     text += &capacity(view);
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
     text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
@@ -73,12 +74,12 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     text
 }
 
-fn comparison(comparison: &Comparison) -> String {
+fn comparison(comparison: &Comparison, layout: Layout) -> String {
     let remarks: String = compare::remarks(comparison).iter().map(|remark| printable(remark) + "\n").collect();
     format!(
         "Comparison with the baseline\n{}\n{}{remarks}\n",
         printable(&compare::headline(comparison)),
-        compare::render_table(comparison)
+        compare::render_table(comparison, layout)
     )
 }
 

@@ -4,6 +4,8 @@
 //! the full histogram, times below 10 ms have decimals, columns widen for what would not fit, and a closing block says
 //! what the run's figures are worth. In an open model, where latency counts from when a request was due, a second table
 //! of percentiles counts from when it was sent.
+//!
+//! A terminal that is too narrow for Locust's layout gets compact tables, with fewer columns and shortened names.
 
 mod closing;
 mod tables;
@@ -12,32 +14,8 @@ mod tests;
 
 use akrida_state::view::RunView;
 
+use crate::fit::Layout;
 use crate::load_text::{LATENCY_FROM_DUE, SERVICE_TIME};
-
-/// What the tables are written to; it decides how wide names may be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Layout {
-    /// A pipe or file: columns as wide as Locust's, wider if a name needs it.
-    Pipe,
-    /// A terminal with this many columns: the name column gives way, long names are shortened in the middle.
-    Terminal {
-        /// Its width in characters.
-        columns: usize,
-    },
-}
-
-/// The name column never gets narrower than this; on a very narrow terminal lines wrap.
-const NAME_WIDTH_MIN: usize = 20;
-
-impl Layout {
-    /// The width of a name column, beside which a line needs `others` characters and which Locust makes `usual` wide.
-    fn name_width(self, others: usize, usual: usize, longest_name: usize) -> usize {
-        match self {
-            Self::Pipe => usual.max(longest_name),
-            Self::Terminal { columns } => columns.saturating_sub(others).min(usual).max(NAME_WIDTH_MIN),
-        }
-    }
-}
 
 /// Which rates a table shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +30,7 @@ pub fn periodic(view: &RunView, layout: Layout) -> String {
     tables::requests(&view.endpoints, Some(&view.total), Rates::Current, layout)
         + &closing::capacity(view)
         + "\n"
-        + &crate::metrics::console(view)
+        + &crate::metrics::console(view, layout)
 }
 
 /// Everything that is printed at the end of a run.
@@ -84,16 +62,4 @@ fn percentiles(view: &RunView, layout: Layout) -> String {
 pub(crate) fn printable(text: &str) -> String {
     let visible = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.to_string() };
     text.chars().map(visible).collect()
-}
-
-/// The text in at most `width` characters, the middle of a longer one replaced by "…".
-fn shortened(text: &str, width: usize) -> String {
-    let length = text.chars().count();
-    if length <= width {
-        return text.to_owned();
-    }
-    let kept = width.saturating_sub(1);
-    let head: String = text.chars().take(kept.div_ceil(2)).collect();
-    let tail: String = text.chars().skip(length - kept / 2).collect();
-    format!("{head}…{tail}")
 }

@@ -3,10 +3,12 @@
 use akrida_model::stats::histogram::Histogram;
 use akrida_state::view::{EndpointView, ErrorView};
 
-use super::{Layout, Rates, printable, shortened};
+use super::{Rates, printable};
+use crate::fit::{Fit, Layout};
 use crate::milliseconds;
 use crate::numbers::finite;
 use crate::percentiles::{REPORTED, or_zero_us};
+use crate::table::Column;
 
 /// Locust's width of the type column.
 const TYPE_WIDTH: usize = 8;
@@ -17,6 +19,12 @@ const PERCENTILES_NAME_WIDTH: usize = 80;
 /// The longest line of the error report in Locust's layout without a terminal.
 const ERRORS_LINE_WIDTH: usize = 160;
 
+const REQUESTS_FIT: Fit =
+    Fit { dropped: &["failures/s", "Min", "Avg", "Max", "Type"], shortened: &["Type", "Name"], wrapped: &[] };
+
+const PERCENTILES_FIT: Fit =
+    Fit { dropped: &["66%", "80%", "98%", "99.99%", "75%", "# reqs", "99.9%", "90%", "100%", "Type"], ..REQUESTS_FIT };
+
 /// Requests, failures, times and rates of each line, and of all together if there is a total.
 pub(super) fn requests(lines: &[EndpointView], total: Option<&EndpointView>, rates: Rates, layout: Layout) -> String {
     const TITLES: [&str; 8] = ["# reqs", "# fails", "Avg", "Min", "Max", "Med", "req/s", "failures/s"];
@@ -25,15 +33,16 @@ pub(super) fn requests(lines: &[EndpointView], total: Option<&EndpointView>, rat
     let table = Table::from_lines(lines.iter(), total, &TITLES, &WIDTHS, cells);
     let [kind, reqs, fails, avg, min, max, med, rps, failed] = table.widths();
     let others = kind + reqs + fails + avg + min + max + med + rps + failed + 11;
-    let name = layout.name_width(others, REQUESTS_NAME_WIDTH, table.longest_name());
+    let name = table.name_width(others, REQUESTS_NAME_WIDTH, layout);
     let separator = [kind, name, reqs, fails + 1, avg, min, max, med, rps + 1, failed].map(|width| "-".repeat(width));
-    table.to_text(name, &separator.join("|"), |label, cells| {
+    let text = table.to_text(name, &separator.join("|"), |label, cells| {
         let [c_reqs, c_fails, c_avg, c_min, c_max, c_med, c_rps, c_failed] = cells;
         format!(
             "{label} {c_reqs:>reqs$} {c_fails:>fails$} |{c_avg:>avg$} {c_min:>min$} {c_max:>max$}{c_med:>med$} | \
              {c_rps:>rps$} {c_failed:>failed$}"
         )
-    })
+    });
+    if layout.fits(&text) { text } else { table.to_compact_text(REQUESTS_FIT, layout) }
 }
 
 /// Percentiles of a latency of each line that has samples of it, and of all together if there is a total.
@@ -54,13 +63,14 @@ pub(super) fn percentiles(
     let table = Table::from_lines(lines.iter().filter(sampled), total.filter(sampled), &titles, &widths, cells);
     let all: [usize; COLUMNS + 1] = table.widths();
     let others = all.iter().map(|width| width + 1).sum::<usize>();
-    let name = layout.name_width(others, PERCENTILES_NAME_WIDTH, table.longest_name());
+    let name = table.name_width(others, PERCENTILES_NAME_WIDTH, layout);
     let (kind, figures) = (all[0], &all[1..]);
     let separator: Vec<_> = [kind, name].iter().chain(figures).map(|width| "-".repeat(*width)).collect();
     let body = table.to_text(name, &separator.join("|"), |label, cells| {
         let cells = cells.iter().zip(figures).map(|(cell, width)| format!(" {cell:>width$}"));
         label.to_owned() + &cells.collect::<String>()
     });
+    let body = if layout.fits(&body) { body } else { table.to_compact_text(PERCENTILES_FIT, layout) };
     format!("{title}\n{body}")
 }
 
@@ -159,8 +169,31 @@ impl<const N: usize> Table<N> {
         self.rows.iter().chain(&self.total)
     }
 
-    fn longest_name(&self) -> usize {
-        self.all_rows().map(|row| row.name.chars().count()).max().unwrap_or(0)
+    /// The width of the name column, beside which a line needs `others` characters and which Locust makes `usual` wide.
+    fn name_width(&self, others: usize, usual: usize, layout: Layout) -> usize {
+        let least = match layout {
+            Layout::Pipe => usual,
+            Layout::Terminal { columns } => columns.saturating_sub(others).clamp("Name".len(), usual),
+        };
+        self.all_rows().map(|row| row.name.chars().count()).fold(least, usize::max)
+    }
+
+    /// The same parts as [`Self::to_text`], in columns that are no wider than they need be.
+    fn to_compact_text(&self, fit: Fit, layout: Layout) -> String {
+        let cells = |kind: &str, name: &str, cells: &[String; N]| -> Vec<String> {
+            [kind.to_owned(), name.to_owned()].into_iter().chain(cells.iter().cloned()).collect()
+        };
+        let rows = self.all_rows().map(|row| cells(&row.kind, &row.name, &row.cells));
+        let rows: Vec<_> = std::iter::once(cells("Type", "Name", &self.titles)).chain(rows).collect();
+        let columns = [[Column::TEXT; 2].as_slice(), &[Column::right(0, 2); N]].concat();
+        let text = fit.render(&columns, &rows, layout);
+        let mut lines: Vec<_> = text.lines().collect();
+        let separator = "-".repeat(lines[0].len());
+        if self.total.is_some() {
+            lines.insert(lines.len() - 1, &separator);
+        }
+        lines.insert(1, &separator);
+        lines.join("\n") + "\n"
     }
 
     /// The width of the type column and of each figure: Locust's, or what the longest cell needs.
@@ -178,7 +211,6 @@ impl<const N: usize> Table<N> {
     fn to_text(&self, name_width: usize, separator: &str, figures: impl Fn(&str, &[String; N]) -> String) -> String {
         let kind_width = self.widths::<1>()[0];
         let line = |kind: &str, name: &str, cells: &[String; N]| {
-            let name = shortened(name, name_width);
             figures(&format!("{kind:<kind_width$} {name:<name_width$}"), cells) + "\n"
         };
         let mut text = line("Type", "Name", &self.titles);

@@ -58,15 +58,31 @@ fn an_empty_run_has_zeros_as_in_locust() {
 }
 
 #[test]
-fn lines_fit_a_terminal_that_is_wide_enough() {
+fn tables_fit_the_terminal() {
     let mut view = sample_view::busy();
-    view.endpoints[1].name = "/x".repeat(200).into();
-    for columns in [120, 140, 200] {
-        let text = summary(&view, Layout::Terminal { columns });
-        let longest = text.lines().filter(|line| line.contains('|')).map(|line| line.chars().count()).max();
-        assert!(longest.unwrap() <= columns, "{columns} columns: {longest:?}\n{text}");
-        assert!(text.contains('…'));
+    view.endpoints[1].name = "/注文".repeat(200).into();
+    view.endpoints[0].requests = 123_456_789;
+    for columns in [60, 80, 100, 120, 140, 200] {
+        let layout = Layout::Terminal { columns };
+        let summary = summary(&view, layout);
+        let tables = summary.split("Error report").next().unwrap();
+        for text in [tables, &periodic(&view, layout)] {
+            assert!(layout.fits(text) && text.contains('…') && text.contains(" 123456789 "), "{columns}:\n{text}");
+        }
     }
+}
+
+#[test]
+fn a_terminal_has_locusts_layout_if_it_fits_and_else_a_compact_one() {
+    let table = |columns| periodic(&sample_view::small(), Layout::Terminal { columns });
+    assert_eq!(table(160), periodic(&sample_view::small(), Layout::Pipe));
+    let compact = "\
+Type  Name            # reqs    # fails  Avg   Min  Max   Med  req/s  failures/s
+--------------------------------------------------------------------------------
+GET   /                    5  1(20.00%)   15  0.42   49  9.99   1.56        0.31
+";
+    assert!(table(80).starts_with(compact), "{}", table(80));
+    assert!(table(79).starts_with("Type  Name            # reqs    # fails  Avg   Min  Max   Med  req/s\n"));
 }
 
 #[test]
@@ -150,13 +166,6 @@ fn control_characters_do_not_reach_the_terminal() {
     let text = summary(&sample_view::hostile(), Layout::Pipe);
     assert!(text.chars().all(|c| c == '\n' || !c.is_control()));
     assert!(!text.contains("NaN") && !text.contains("inf"), "{text}");
-}
-
-#[test]
-fn long_names_keep_their_head_and_tail() {
-    assert_eq!(shortened("/api/v1/products", 9), "/api…ucts");
-    assert_eq!(shortened("/api/v1/products", 16), "/api/v1/products");
-    assert_eq!(shortened("abc", 0), "…");
 }
 
 #[test]
