@@ -61,7 +61,7 @@ def assert_reports(verdict, directory):
     junit = ElementTree.parse(directory / "junit.xml")
     assert (junit.find(".//testcase").find("failure") is None) == verdict["passed"]
     page = html.unescape((directory / "report.html").read_text().partition("<body")[2])
-    assert re.search("PASSED|FAILED|VALID|DEGRADED", page)[0] == ("PASSED" if verdict["passed"] else "FAILED")
+    assert re.search("Passed|Failed|VALID|DEGRADED", page)[0] == ("Passed" if verdict["passed"] else "Failed")
     for text in verdict["reasons"] + verdict["warnings"]:
         assert text in page and text in "".join(junit.getroot().itertext())
 

@@ -19,16 +19,16 @@ pub const REPORTED: [(f64, &str); 11] = [
 
 /// The columns of the HTML report: Locust's, and the tail that it leaves out.
 pub const IN_HTML: [(f64, &str); 10] = [
-    (0.5, "50%"),
-    (0.6, "60%"),
-    (0.7, "70%"),
-    (0.8, "80%"),
-    (0.9, "90%"),
-    (0.95, "95%"),
-    (0.99, "99%"),
-    (0.999, "99.9%"),
-    (0.9999, "99.99%"),
-    (1.0, "100%"),
+    (0.5, "Median"),
+    (0.6, "p60"),
+    (0.7, "p70"),
+    (0.8, "p80"),
+    (0.9, "p90"),
+    (0.95, "p95"),
+    (0.99, "p99"),
+    (0.999, "p99.9"),
+    (0.9999, "p99.99"),
+    (1.0, "Max"),
 ];
 
 /// The percentile in microseconds; `None` for want of samples. The last one is the exact maximum, also where Locust has rounded

@@ -36,17 +36,18 @@ pub(super) fn comparison(comparison: &Comparison) -> Value {
         let class = match figure.result {
             Some(Outcome::Regressed) => "bad",
             Some(Outcome::Improved) => "good",
-            _ if figure.is_decisive => "warn",
+            _ if figure.is_decisive => "warning",
             _ => "",
         };
         json!([class, compare::cells(figure)])
     };
     json!({
-        "word": comparison.result.as_str().to_uppercase(),
+        "word": comparison.result.as_str(),
         "class": match comparison.result {
-            Outcome::Regressed => "invalid",
-            Outcome::Improved | Outcome::Unchanged => "valid",
-            Outcome::Inconclusive | Outcome::NoBaseline => "degraded",
+            Outcome::Regressed => "bad",
+            Outcome::Improved | Outcome::Unchanged => "good",
+            Outcome::Inconclusive => "warning",
+            Outcome::NoBaseline => "calm",
         },
         "message": comparison.message,
         "caveats": comparison.caveats,

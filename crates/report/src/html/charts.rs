@@ -5,6 +5,7 @@ use akrida_state::view::{EndpointView, HistoryPoint, RunView};
 
 use super::axis::{self, Tick};
 use super::even_widths::with_even_widths;
+use super::format::{ms, rate};
 use super::svg_chart::{Chart, Line, Tooltip, figure};
 use crate::numbers::{finite, grouped};
 use crate::{milliseconds, utc};
@@ -115,24 +116,20 @@ fn width_s(point: &HistoryPoint) -> f64 {
 pub(super) fn rates(series: &Series) -> Chart<'static> {
     series.chart(
         ("Requests per second", "1/s"),
-        [("Requests", "requests"), ("Failures", "failures")],
+        [("RPS", "requests"), ("Failures/s", "failures")],
         |point| [Some(finite(point.rps)), Some(finite(point.failures_per_s))],
-        |point| {
-            let (rps, failures_per_s) = (finite(point.rps), finite(point.failures_per_s));
-            format!("Requests {rps:.1}/s\nFailures {failures_per_s:.1}/s")
-        },
+        |point| format!("RPS {}\nFailures/s {}", rate(point.rps), rate(point.failures_per_s)),
     )
 }
 
 pub(super) fn percentiles(series: &Series) -> Chart<'static> {
     series.chart(
         ("Response times", "ms"),
-        [("50th percentile", "p50"), ("95th percentile", "p95"), ("99th percentile", "p99")],
+        [("Median", "p50"), ("p95", "p95"), ("p99", "p99")],
         |point| [point.p50_us, point.p95_us, point.p99_us].map(|us| us.map(milliseconds::exact)),
         |point| {
-            let figures = [("p50", point.p50_us), ("p95", point.p95_us), ("p99", point.p99_us)];
-            let lines =
-                figures.iter().filter_map(|(name, us)| Some(format!("{name} {} ms", milliseconds::for_table((*us)?))));
+            let figures = [("Median", point.p50_us), ("p95", point.p95_us), ("p99", point.p99_us)];
+            let lines = figures.iter().filter_map(|(name, us)| Some(format!("{name} {} ms", ms((*us)?))));
             let lines: Vec<_> = lines.collect();
             if lines.is_empty() { "no requests".to_owned() } else { lines.join("\n") }
         },
@@ -168,7 +165,7 @@ fn spectrum(total: &EndpointView) -> Chart<'static> {
         None => vec![line("All requests", "all", all), line("Passed", "passed", passed)],
     };
     let (x_ticks, tooltips) = quantile_ticks(all, length);
-    Chart { title: "Percentile spectrum", unit: "ms", x_ticks, y_ticks, warm_up_until: 0.0, lines, tooltips }
+    Chart { title: "Latency by percentile", unit: "ms", x_ticks, y_ticks, warm_up_until: 0.0, lines, tooltips }
 }
 
 /// For each bucket, where the fraction of values up to it lies, as log10(1 / (1 − q)), and its latency.
@@ -187,27 +184,26 @@ fn cumulative(histogram: &Histogram) -> Vec<(f64, u64)> {
 
 fn quantile_ticks(histogram: &Histogram, length: f64) -> (Vec<Tick>, Vec<Tooltip>) {
     const QUANTILES: [(f64, &str); 9] = [
-        (2.0, "50%"),
-        (10.0, "90%"),
-        (100.0, "99%"),
-        (1e3, "99.9%"),
-        (1e4, "99.99%"),
-        (1e5, "99.999%"),
-        (1e6, "99.9999%"),
-        (1e7, "99.99999%"),
-        (1e8, "99.999999%"),
+        (2.0, "p50"),
+        (10.0, "p90"),
+        (100.0, "p99"),
+        (1e3, "p99.9"),
+        (1e4, "p99.99"),
+        (1e5, "p99.999"),
+        (1e6, "p99.9999"),
+        (1e7, "p99.99999"),
+        (1e8, "p99.999999"),
     ];
     let within = QUANTILES.into_iter().filter(|(inverse, _)| inverse.log10() <= length);
     let found = within.filter_map(|(inverse, label)| {
         let us = histogram.quantile_us(1.0 - 1.0 / inverse)?;
-        let text = format!("{label} of requests took at most {} ms", milliseconds::for_table(us));
+        let text = format!("{label} {} ms", ms(us));
         let at = inverse.log10() / length;
         Some((Tick { at, label: label.to_owned() }, Tooltip { at, text }))
     });
     let (ticks, mut tooltips): (Vec<_>, Vec<_>) = found.unzip();
     if let Some(us) = histogram.max_us() {
-        tooltips
-            .push(Tooltip { at: 1.0, text: format!("the slowest request took {} ms", milliseconds::for_table(us)) });
+        tooltips.push(Tooltip { at: 1.0, text: format!("the slowest request took {} ms", ms(us)) });
     }
     (ticks, tooltips)
 }

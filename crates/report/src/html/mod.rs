@@ -4,7 +4,10 @@ mod analysis;
 mod axis;
 mod charts;
 mod even_widths;
+mod format;
+mod metrics;
 mod observed;
+mod overview;
 mod page;
 mod phases;
 mod search;
@@ -57,13 +60,17 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
         ("report.html", include_str!("report.html")),
         ("samples.html", include_str!("samples.html")),
         ("head.html", include_str!("head.html")),
+        ("bar.html", include_str!("bar.html")),
+        ("overview.html", include_str!("overview.html")),
         ("series.html", include_str!("series.html")),
         ("comparison.html", include_str!("comparison.html")),
         ("comparison_page.html", include_str!("comparison_page.html")),
+        ("colours.css", include_str!("colours.css")),
         ("report.css", include_str!("report.css")),
     ] {
         templates.add_template(name, source).expect("the built-in templates are well-formed");
     }
+    templates.add_filter("ms", format::ms);
     templates.add_global("version", env!("CARGO_PKG_VERSION"));
     templates
 });
@@ -76,6 +83,7 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
 pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<String, RenderError> {
     let charts: Vec<_> = charts::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
     let (page, ratios) = (Serde(page::content(view)), Serde(ratios));
+    let overview = Serde(overview::content(view));
     let samples = Serde(crate::samples::to_json(view));
     let sampled_rows: Vec<usize> = crate::samples::failures(view).into_keys().collect();
     let template = TEMPLATES.get_template("report.html")?;
@@ -84,7 +92,7 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let (findings, comparison) =
         (Serde(analysis::findings(view, &sampled_rows)), Serde(view.comparison().map(analysis::comparison)));
     let observed: Vec<_> = observed::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
-    Ok(template.render(context! { findings, comparison, observed,
+    Ok(template.render(context! { overview, findings, comparison, observed,
     page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() })?)
 }
 

@@ -11,7 +11,7 @@ use super::charts::{self, Series};
 use super::svg_chart::{Chart, Line, Tooltip, figure};
 use crate::observed::{ObservedQuery, queries};
 
-const COLOURS: [&str; 5] = ["requests", "p50", "p95", "p99", "failures"];
+const COLOURS: [&str; 5] = ["requests", "users", "p95", "p99", "failures"];
 
 /// Empty without queries.
 pub(super) fn figures(view: &RunView) -> Vec<String> {

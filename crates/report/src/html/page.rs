@@ -1,33 +1,27 @@
 //! The texts that the template of the report shows, ready to print.
 
-use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
-use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{ArrivalsView, EndpointView, ErrorView, ExceptionView, RunView};
+use akrida_state::view::{EndpointView, ErrorView, ExceptionView, RunView};
 use serde::Serialize;
 
+use super::format::{mean_ms, optional_ms, percent, rate};
+use super::metrics;
 use super::phases::{self, Phases};
-use crate::numbers::{finite, grouped};
+use crate::numbers::grouped;
 use crate::percentiles::{IN_HTML, at_us};
-use crate::{client_paths, drill_text, duration_text, load_text, milliseconds, utc, validity_text};
+use crate::{client_paths, drill_text, duration_text, load_text, utc};
 
 #[derive(Serialize)]
 pub(super) struct Page {
     title: String,
     /// Label and value of what was run.
     facts: Vec<(&'static str, String)>,
-    /// Label, value and remark of the most important figures.
-    key_figures: Vec<(&'static str, String, String)>,
-    outcome: Outcome,
+    /// When it ran.
+    during: String,
     unanswered: Vec<String>,
-    verdict: &'static str,
-    verdict_class: &'static str,
-    verdict_meaning: &'static str,
-    reasons: Vec<Reason>,
-    thresholds: Vec<ThresholdRow>,
-    /// Label, value and remark of what became of the arrivals of an open model.
-    arrivals: Vec<(&'static str, String, &'static str)>,
+    /// k6 does not report the sizes of responses.
+    has_sizes: bool,
     requests: Vec<Row>,
     /// The percentiles from when requests were sent, where they differ from those of `requests`.
     served: Vec<Row>,
@@ -36,7 +30,6 @@ pub(super) struct Page {
     phases: Option<Phases>,
     groups: Vec<Row>,
     metric_titles: &'static [&'static str],
-    metric_text_columns: usize,
     metric_tables: [(&'static str, Vec<Vec<String>>); 2],
     percentile_titles: Vec<&'static str>,
     failures: Vec<FailureRow>,
@@ -46,31 +39,6 @@ pub(super) struct Page {
     client_paths: Vec<[String; 4]>,
     version: &'static str,
     run_id: String,
-}
-
-/// Whether the run has passed.
-#[derive(Serialize)]
-struct Outcome {
-    word: &'static str,
-    class: &'static str,
-    remark: String,
-    reasons: Vec<String>,
-    warnings: Vec<String>,
-}
-
-#[derive(Serialize)]
-struct Reason {
-    verdict: &'static str,
-    text: String,
-}
-
-#[derive(Serialize)]
-struct ThresholdRow {
-    text: String,
-    verdict: &'static str,
-    verdict_class: &'static str,
-    observed: String,
-    remark: String,
 }
 
 /// A line of the statistics and of the percentiles.
@@ -83,6 +51,9 @@ struct Row {
     requests: String,
     failures: String,
     fail_percent: String,
+    median: String,
+    p95: String,
+    p99: String,
     mean: String,
     min: String,
     max: String,
@@ -111,36 +82,21 @@ struct ExceptionRow {
 }
 
 pub(super) fn content(view: &RunView) -> Page {
-    let verdict = view.validity.verdict.as_str();
-    let reasons = view.validity.reasons.iter();
     Page {
-        title: view.run.scenario.to_string(),
+        title: title(view),
         facts: facts(view),
-        key_figures: key_figures(view),
-        outcome: outcome(view),
+        during: during(view),
         unanswered: crate::unanswered::rows(view).iter().map(|row| row.to_text()).collect(),
-        verdict,
-        verdict_class: match verdict {
-            "VALID" => "valid",
-            "DEGRADED" => "degraded",
-            _ => "invalid",
-        },
-        verdict_meaning: validity_text::meaning(view.validity.verdict),
-        reasons: reasons
-            .map(|(verdict, text)| Reason { verdict: validity_text::label(*verdict), text: text.clone() })
-            .collect(),
-        thresholds: view.thresholds.iter().map(threshold).collect(),
-        arrivals: view.arrivals.map(arrivals).unwrap_or_default(),
+        has_sizes: view.script.is_none(),
         requests: view.endpoints.iter().map(row).chain([Row { is_total: true, ..row(&view.total) }]).collect(),
         served: served(view),
         latency_note: view.arrivals.map(|_| load_text::LATENCY_FROM_DUE),
         served_title: load_text::SERVICE_TIME,
         phases: phases::table(view),
         groups: view.groups.iter().map(row).collect(),
-        metric_titles: &crate::metrics::TITLES,
-        metric_text_columns: crate::metrics::TEXT_COLUMNS,
+        metric_titles: &metrics::TITLES,
         metric_tables: [("Metrics", &view.metrics), ("Built-in metrics", &view.builtins)]
-            .map(|(title, metrics)| (title, crate::metrics::rows(metrics))),
+            .map(|(title, values)| (title, metrics::rows(values))),
         percentile_titles: IN_HTML.iter().map(|(_, title)| *title).collect(),
         failures: view.errors.iter().map(failure).collect(),
         exceptions: view.exceptions.iter().map(exception).collect(),
@@ -151,27 +107,21 @@ pub(super) fn content(view: &RunView) -> Page {
     }
 }
 
-fn outcome(RunView { verdict, .. }: &RunView) -> Outcome {
-    Outcome {
-        word: verdict.as_str(),
-        class: verdict.exit_code.map_or("degraded", |code| if code == 0 { "valid" } else { "invalid" }),
-        remark: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
-        reasons: verdict.reasons.clone(),
-        warnings: verdict.warnings.clone(),
-    }
+/// "shop.yml (nightly)".
+fn title(RunView { run, .. }: &RunView) -> String {
+    run.profile.as_ref().map_or_else(|| run.scenario.to_string(), |profile| format!("{} ({profile})", run.scenario))
 }
 
 fn facts(view: &RunView) -> Vec<(&'static str, String)> {
     let run = &view.run;
     let mut facts = Vec::new();
     facts.extend(run.profile.as_ref().map(|profile| ("Profile", profile.to_string())));
-    facts.push(("During", during(view)));
     if let Some(warm_up) = load_text::warm_up(view) {
         facts.push(("Warm-up", warm_up));
     } else if run.statistics_since_unix_ms != run.started_unix_ms {
         facts.push(("Statistics since", format!("{} UTC (reset)", utc::for_people(run.statistics_since_unix_ms))));
     }
-    facts.push(("Target host", run.host.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string)));
+    facts.push(("Host", run.host.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string)));
     facts.push(("Scenario", run.scenario.to_string()));
     facts.extend(crate::origin::facts(&run.origin));
     facts.push(("Model", load_text::model_in_words(view)));
@@ -186,6 +136,8 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
         facts.push(("User classes", classes.collect::<Vec<_>>().join(", ")));
     }
     facts.extend(view.schedule_lag.as_ref().and_then(load_text::schedule_lag).map(|lag| ("Schedule lag", lag)));
+    facts.push(("HTTP exchanges", format!("{}, redirects included", grouped(view.http_exchanges))));
+    facts.push(("Interrupted", format!("{} cut off at the end", grouped(view.interrupted))));
     facts.extend(view.seed.map(|seed| ("Seed", seed.to_string())));
     facts.extend(crate::hooks::lines(&view.hooks));
     facts.extend(view.incidents.drills.iter().map(|drill| ("Drill", drill_text::cost(drill))));
@@ -206,54 +158,6 @@ fn during(view: &RunView) -> String {
     format!("{start} – {end} UTC ({duration}{unfinished})")
 }
 
-fn key_figures(view: &RunView) -> Vec<(&'static str, String, String)> {
-    let total = &view.total;
-    let percentile = |quantile| match total.latency.quantile_us(quantile) {
-        Some(us) => format!("{} ms", milliseconds::for_table(us)),
-        None => "N/A".to_owned(),
-    };
-    let plain = String::new;
-    vec![
-        ("Requests", grouped(total.requests), format!("{:.1} per second", finite(total.total_rps))),
-        ("Failures", grouped(total.failures), format!("{:.2} %", total.fail_ratio() * 100.0)),
-        ("Median", percentile(0.5), plain()),
-        ("95th percentile", percentile(0.95), plain()),
-        ("99th percentile", percentile(0.99), plain()),
-        ("HTTP exchanges", grouped(view.http_exchanges), "redirects included".to_owned()),
-        ("Interrupted", grouped(view.interrupted), "cut off at the end".to_owned()),
-    ]
-}
-
-fn arrivals(arrivals: ArrivalsView) -> Vec<(&'static str, String, &'static str)> {
-    let expected = match arrivals.distribution {
-        Distribution::Uniform => "",
-        Distribution::Poisson => "expected",
-    };
-    vec![
-        ("Due", grouped(arrivals.due), expected),
-        ("Started", grouped(arrivals.started), "taken up by a user"),
-        ("Late", grouped(arrivals.late), "no user was free"),
-        ("Dropped", grouped(arrivals.dropped), "given up"),
-        ("Missed", grouped(arrivals.missed), "neither started nor dropped"),
-    ]
-}
-
-fn threshold(result: &ThresholdResult) -> ThresholdRow {
-    let violation = result.violation.map(|span| format!("violated from {} s to {} s", span.since_s, span.failed_at_s));
-    let remarks = violation.into_iter().chain(result.reason.as_ref().map(ToString::to_string));
-    ThresholdRow {
-        text: result.text.to_string(),
-        verdict: result.verdict.as_str(),
-        verdict_class: match result.verdict {
-            Verdict::Passed => "good",
-            Verdict::Failed | Verdict::Aborted => "bad",
-            Verdict::NoData => "warn",
-        },
-        observed: result.observed.map_or_else(|| "–".to_owned(), |observed| observed.to_string()),
-        remark: remarks.collect::<Vec<_>>().join(", "),
-    }
-}
-
 /// The rows of requests with the percentiles from when they were sent; none in a closed model.
 fn served(view: &RunView) -> Vec<Row> {
     let served =
@@ -263,7 +167,7 @@ fn served(view: &RunView) -> Vec<Row> {
 }
 
 fn row(line: &EndpointView) -> Row {
-    let time = |us: Option<u64>| us.map_or_else(|| "N/A".to_owned(), milliseconds::for_table);
+    let [median, p95, p99] = [0.5, 0.95, 0.99].map(|quantile| optional_ms(line.latency.quantile_us(quantile)));
     Row {
         method: line.method.to_string(),
         name: line.name.to_string(),
@@ -271,20 +175,22 @@ fn row(line: &EndpointView) -> Row {
         has_failures: line.failures > 0,
         requests: grouped(line.requests),
         failures: grouped(line.failures),
-        fail_percent: format!("{:.2}", line.fail_ratio() * 100.0),
-        mean: time(line.latency.mean_us().map(|us| us.round() as u64)),
-        min: time(line.latency.min_us()),
-        max: time(line.latency.max_us()),
+        fail_percent: percent(line.fail_ratio()),
+        median,
+        p95,
+        p99,
+        mean: mean_ms(line.latency.mean_us()),
+        min: optional_ms(line.latency.min_us()),
+        max: optional_ms(line.latency.max_us()),
         mean_bytes: grouped(line.mean_content_bytes().round() as u64),
-        rps: format!("{:.2}", finite(line.total_rps)),
-        failures_per_s: format!("{:.2}", finite(line.total_failures_per_s)),
+        rps: rate(line.total_rps),
+        failures_per_s: rate(line.total_failures_per_s),
         percentiles: percentiles(&line.latency),
     }
 }
 
 fn percentiles(latency: &Histogram) -> Vec<String> {
-    let text = |quantile| at_us(latency, quantile).map_or_else(|| "N/A".to_owned(), milliseconds::for_table);
-    IN_HTML.iter().map(|(quantile, _)| text(*quantile)).collect()
+    IN_HTML.iter().map(|(quantile, _)| optional_ms(at_us(latency, *quantile))).collect()
 }
 
 fn client_path_rows(paths: &ClientPaths) -> Vec<[String; 4]> {

@@ -4,7 +4,7 @@ use akrida_model::stats::histogram::Histogram;
 use akrida_state::view::{EndpointView, RunView};
 use serde::Serialize;
 
-use crate::milliseconds;
+use super::format::optional_ms;
 use crate::numbers::grouped;
 
 /// Phases as columns, endpoints as rows.
@@ -42,13 +42,12 @@ pub(super) fn table(view: &RunView) -> Option<Phases> {
     };
     (!occurred.is_empty()).then(|| Phases {
         titles: occurred.iter().map(|(title, _)| *title).collect(),
-        columns: ["#", "50%", "95%", "99%", "Max"],
+        columns: ["#", "Median", "p95", "p99", "Max"],
         rows: view.endpoints.iter().map(|line| row(line, false)).chain([row(&view.total, true)]).collect(),
     })
 }
 
 fn cells(phase: &Histogram) -> [String; 5] {
-    let time = |us: Option<u64>| us.map_or_else(|| "–".to_owned(), milliseconds::for_table);
-    let [p50, p95, p99] = [0.5, 0.95, 0.99].map(|quantile| time(phase.quantile_us(quantile)));
-    [grouped(phase.count()), p50, p95, p99, time(phase.max_us())]
+    let [p50, p95, p99] = [0.5, 0.95, 0.99].map(|quantile| optional_ms(phase.quantile_us(quantile)));
+    [grouped(phase.count()), p50, p95, p99, optional_ms(phase.max_us())]
 }

@@ -14,7 +14,7 @@ pub(super) fn section(view: &SearchView) -> Value {
     let class = |step: &Step| match step.verdict {
         StepVerdict::Passed => "good",
         StepVerdict::Failed(_) => "bad",
-        StepVerdict::Limited(_) | StepVerdict::Disturbed(_) => "warn",
+        StepVerdict::Limited(_) | StepVerdict::Disturbed(_) => "warning",
     };
     let rows: Vec<_> = view.steps.iter().enumerate().map(|row| (class(row.1), search::row(row))).collect();
     let steps = search::curve(view);
@@ -34,7 +34,7 @@ fn latency(steps: &[&Step]) -> Chart<'static> {
         at: (f64::from(decade) - low) / (high - low),
         label: (10_f64.powi(decade as i32) / 1e3).to_string(),
     });
-    let names = [("50th percentile", "p50"), ("95th percentile", "p95"), ("99th percentile", "p99")];
+    let names = [("Median", "p50"), ("p95", "p95"), ("p99", "p99")];
     let lines = names.into_iter().enumerate().map(|(index, (name, class))| {
         let point = |step: &&Step| (achieved_per_s(step) / right, Some((decades(step)[index] - low) / (high - low)));
         Line { name, class, points: steps.iter().map(point).collect() }

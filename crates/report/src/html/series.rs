@@ -8,9 +8,9 @@ use akrida_state::view::{EndpointView, HistoryPoint, RunView};
 use minijinja::{Value, context};
 
 use super::charts::{self, Series};
+use super::format::{mean_ms, ms, optional_ms, percent, rate};
 use super::svg_chart::{Chart, figure};
-use crate::milliseconds;
-use crate::numbers::{finite, grouped};
+use crate::numbers::grouped;
 
 /// Endpoints that have charts.
 const ENDPOINTS_MAX: usize = 20;
@@ -54,7 +54,7 @@ fn endpoints(view: &RunView) -> Vec<Value> {
     let sections = chosen.iter().filter_map(|line| {
         let (_, points) = series.iter().find(|(key, _)| (&key.method, &key.name) == (&line.method, &line.name))?;
         let series = chart_series(view, points);
-        let p95 = p95_us(line).map(|us| format!(", p95 {} ms", milliseconds::for_table(us))).unwrap_or_default();
+        let p95 = p95_us(line).map(|us| format!(", p95 {} ms", ms(us))).unwrap_or_default();
         Some(context! {
             method => &*line.method,
             name => &*line.name,
@@ -101,21 +101,20 @@ fn take_in_turns<T: Copy, K: PartialEq>(rankings: &[Vec<T>], limit: usize, key: 
 }
 
 fn row(view: &RunView, name: &str, detail: &str, counts: &Counts) -> Value {
-    let time = |us: Option<u64>| us.map_or_else(|| "N/A".to_owned(), milliseconds::for_table);
     let figures = vec![
         grouped(counts.requests),
         grouped(counts.failures),
-        format!("{:.2}", counts.fail_ratio() * 100.0),
-        time(counts.mean_us().map(|us| us.round() as u64)),
-        time(counts.longest_us()),
-        format!("{:.2}", finite(view.rps_of(counts))),
+        percent(counts.fail_ratio()),
+        mean_ms(counts.mean_us()),
+        optional_ms(counts.longest_us()),
+        rate(view.rps_of(counts)),
     ];
     context! { name, detail, figures }
 }
 
 fn mean_latency(series: &Series, all_means_us: &BTreeMap<u64, f64>) -> Chart<'static> {
     let means_us = |point: &HistoryPoint| [point.mean_us, all_means_us.get(&point.unix_ms).copied()];
-    let text = |us: Option<f64>| us.map_or_else(|| "N/A".to_owned(), |us| milliseconds::for_table(us as u64) + " ms");
+    let text = |us: Option<f64>| mean_ms(us) + " ms";
     series.chart(
         ("Average response time", "ms"),
         [("This worker", "p95"), ("All workers", "all")],

@@ -40,34 +40,72 @@ fn a_run_has_all_sections_of_locusts_report_and_ours() {
     let html = page(&sample_view::busy());
     let expected = [
         "<dt>Profile</dt><dd>nightly</dd>",
-        "<dt>During</dt><dd>2026-11-24 21:57:56 – 21:58:56 UTC (1 minute)</dd>",
-        "<dt>Target host</dt><dd>http:&#x2f;&#x2f;127.0.0.1:8000</dd>",
+        ">2026-11-24 21:57:56 – 21:58:56 UTC (1 minute) · run",
+        "<dt>Host</dt><dd>http:&#x2f;&#x2f;127.0.0.1:8000</dd>",
         "<dt>Scenario</dt><dd>shop.yml</dd>",
         "<dd>closed: up to 100 users, spawned at 10 per second, for 1 minute</dd>",
         "<h2>Request statistics</h2>",
         "<h2>Response time percentiles",
         "<h2>Thresholds</h2>",
-        "<td class=\"good\">passed</td><td class=\"num\">261.7&#x2f;s</td>",
-        "<td class=\"bad\">failed</td><td class=\"num\">6.4ms</td><td class=\"text\">violated from 21 s to 51 s</td>",
-        "<td class=\"warn\">no data</td><td class=\"num\">–</td><td class=\"text\">no requests</td>",
+        "<code>rps &gt; 100</code> <span class=\"muted\">was 261.7&#x2f;s</span>",
+        "<span class=\"badge bad\">failed</span> <code>p95(&#x2f;) &lt; 5ms for 30s</code>",
+        "was 6.40 ms, violated from 21 s to 51 s",
+        "<span class=\"badge bad\">no data</span> <code>p99(&#x2f;a) &lt; 1s</code> <span class=\"muted\">no requests<",
         "<h2>Phases <small>ms</small></h2>",
         "<h2>Failures</h2>",
         "<h2>Exceptions</h2>",
         "<h2>Transactions</h2>",
         "<h2>Generator errors</h2>",
-        "<h2>Charts</h2>",
         "<h3>Requests per second</h3>",
         "<h3>Response times</h3>",
         "<h3>Number of users</h3>",
-        "<h3>Percentile spectrum</h3>",
+        "<h3>Latency by percentile</h3>",
         "<h2>Final ratio</h2>",
-        "<strong>DEGRADED</strong>",
+        "<span class=\"badge warning\">DEGRADED</span>",
         "schedule lag p99 19.9 ms",
         "<td class=\"num\">15,700</td>",
     ];
     for part in expected {
         assert!(html.contains(part), "{part} is missing");
     }
+}
+
+#[test]
+fn the_verdict_and_its_reasons_come_first_and_charts_before_tables() {
+    let mut view = sample_view::busy();
+    (view.verdict.exit_code, view.verdict.reasons) = (Some(1), vec!["3 exceptions".to_owned()]);
+    let html = page(&view);
+    let parts = ["<svg", "badge bad\">Failed<", "3 exceptions", "DEGRADED", "<dt>p95</dt>", "<figure", "<table"];
+    let positions = parts.map(|part| html.find(part).expect(part));
+    assert!(positions.is_sorted(), "{positions:?}");
+    assert!(!html.contains("th percentile"));
+    (view.verdict.exit_code, view.verdict.reasons) = (Some(0), Vec::new());
+    assert!(page(&view).contains("badge good\">Passed<"));
+}
+
+#[test]
+fn colours_and_logo_are_those_of_the_web_ui() {
+    let ui = |file| std::fs::read_to_string(format!("{}/../../ui/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let base = ui("src/style/base.css");
+    let ours = include_str!("colours.css").split_once("set dark").unwrap();
+    let theirs = base.split_once("data-theme=\"dark\"").unwrap();
+    for (ours, theirs) in [(ours.0, theirs.0), (ours.1, theirs.1)] {
+        for colour in ours.lines().filter(|line| line.starts_with("  --")) {
+            assert!(theirs.contains(colour), "{colour}");
+        }
+    }
+    let icon = ui("public/icon.svg");
+    assert!(page(&sample_view::small()).contains(icon.trim().split_once('>').unwrap().1));
+}
+
+#[test]
+fn a_k6_script_has_neither_response_sizes_nor_a_spawn_rate() {
+    let mut view = sample_view::small();
+    let sizes = |view: &RunView| ["Average size", ">123<"].map(|part| page(view).contains(part));
+    assert_eq!(sizes(&view), [true; 2]);
+    view.script = Some(akrida_model::stats::script::ScriptReport::default());
+    assert_eq!(sizes(&view), [false; 2]);
+    assert_eq!(crate::summary::summary(&view)["run"]["spawn_rate_per_s"], json!(0.0));
 }
 
 #[test]
@@ -93,8 +131,8 @@ fn an_open_model_shows_arrivals_both_latencies_and_its_warm_up() {
     let expected = [
         "<dd>open: up to 100 arrivals per second (poisson), served by at most 1 user, for 1.5 s</dd>",
         "<dt>Warm-up</dt><dd>the first 10 s do not count; 10 of 20 requests in them failed</dd>",
-        "<dt>Due</dt><dd>14<small>expected</small></dd>",
-        "<dt>Dropped</dt><dd>2<small>given up</small></dd>",
+        "<dt>Due</dt><dd><strong>14</strong> </dd><dd class=\"detail\">expected</dd>",
+        "<dt>Dropped</dt><dd><strong>2</strong> </dd><dd class=\"detail\">given up</dd>",
         "<dt>Schedule lag</dt><dd>p50 1.00 ms, p99 1.98 ms, max 2.00 ms</dd>",
         "Latency counts from when a request was due.",
         "<h2>Service time (from when it was sent) <small>ms</small></h2>",
@@ -153,9 +191,9 @@ fn the_page_needs_nothing_from_outside_and_runs_nothing() {
 fn an_empty_run_has_a_page_without_charts() {
     let html = report(&sample_view::empty(), None, Theme::Dark).unwrap();
     assert!(html.contains("<html lang=\"en\" data-theme=\"dark\">"));
-    assert!(html.contains("<dt>Median</dt><dd>N&#x2f;A</dd>"), "{html}");
-    assert!(html.contains("<strong>VALID</strong> the results describe the target</p>"));
-    for absent in ["<svg", "<h2>Charts", "<h2>Exceptions", "<h2>Transactions", "<h2>Final ratio", "NaN"] {
+    assert!(html.contains("<dt>Median</dt><dd><strong>–</strong> ms</dd>"), "{html}");
+    assert!(html.contains("describe the target\">Validity <span class=\"badge good\">VALID</span>"));
+    for absent in ["<figure", "id=\"charts\"", "<h2>Exceptions", "<h2>Transactions", "<h2>Final ratio", "NaN"] {
         assert!(!html.contains(absent), "{absent}");
     }
 }

@@ -115,7 +115,7 @@ fn progress(view: &RunView, moment: Moment, columns: usize) -> Line {
 fn users(view: &RunView) -> Line {
     let mut line = label("users").and(Style::Strong, &count(view.user_count));
     line = line.and(Style::Plain, &format!(" of {}", count(view.run.target_users)));
-    if view.status == Status::Spawning {
+    if view.status == Status::Spawning && view.script.is_none() {
         line = line.and(Style::Dim, &format!(" at {}/s", rate(view.run.spawn_rate_per_s)));
     }
     let classes: Vec<_> =

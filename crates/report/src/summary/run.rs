@@ -66,6 +66,7 @@ pub(super) struct Run {
     stages: usize,
     /// Stages of the load that are still to begin: a change by hand cuts them off.
     stages_ahead: usize,
+    /// 0 for a k6 script, which starts its users itself.
     spawn_rate_per_s: f64,
     run_time_s: Option<f64>,
     /// Users that exist.
@@ -122,7 +123,7 @@ impl Run {
             users_max: run.users_max,
             stages: run.stages,
             stages_ahead: run.stages_ahead,
-            spawn_rate_per_s: finite(run.spawn_rate_per_s),
+            spawn_rate_per_s: if view.script.is_some() { 0.0 } else { finite(run.spawn_rate_per_s) },
             run_time_s: run.run_time_s.map(finite),
             users: view.user_count,
             classes: view.users_per_class.iter().cloned().map(|(name, users)| Class { name, users }).collect(),

@@ -1,0 +1,137 @@
+//! The top of the report, after the web UI's Overview: the verdict, the tiles and the thresholds.
+
+use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
+use akrida_model::plan::arrivals::Distribution;
+use akrida_state::view::{ArrivalsView, RunView, Status, validity};
+use serde::Serialize;
+
+use super::format::{self, mean_ms, optional_ms, percent, rate};
+use crate::numbers::grouped;
+use crate::validity_text;
+
+#[derive(Serialize)]
+pub(super) struct Overview {
+    verdict: Badge,
+    /// Why the run has failed, or is failing.
+    reasons: Vec<String>,
+    warnings: Vec<String>,
+    /// The exit code, or why there is none yet.
+    ending: String,
+    validity: Badge,
+    validity_meaning: &'static str,
+    /// Weight and text.
+    validity_reasons: Vec<(&'static str, String)>,
+    tiles: Vec<Tile>,
+    /// What became of the arrivals of an open model.
+    arrivals: Vec<Tile>,
+    thresholds: Vec<Threshold>,
+}
+
+#[derive(Serialize)]
+struct Badge {
+    word: &'static str,
+    /// A CSS class: good, warning, bad or calm.
+    tone: &'static str,
+}
+
+#[derive(Default, Serialize)]
+struct Tile {
+    name: &'static str,
+    value: String,
+    unit: &'static str,
+    detail: String,
+    is_bad: bool,
+}
+
+#[derive(Serialize)]
+struct Threshold {
+    verdict: Badge,
+    text: String,
+    remark: String,
+}
+
+pub(super) fn content(view: &RunView) -> Overview {
+    let RunView { verdict, validity, .. } = view;
+    let tone = match validity.verdict {
+        validity::Verdict::Valid => "good",
+        validity::Verdict::Degraded => "warning",
+        validity::Verdict::Invalid => "bad",
+    };
+    let reasons = validity.reasons.iter().map(|(weight, text)| (validity_text::label(*weight), text.clone()));
+    Overview {
+        verdict: verdict_badge(view),
+        reasons: verdict.reasons.clone(),
+        warnings: verdict.warnings.clone(),
+        ending: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
+        validity: Badge { word: validity.verdict.as_str(), tone },
+        validity_meaning: validity_text::meaning(validity.verdict),
+        validity_reasons: reasons.collect(),
+        tiles: tiles(view),
+        arrivals: view.arrivals.map(arrivals).unwrap_or_default(),
+        thresholds: view.thresholds.iter().map(|result| threshold(result, view.status == Status::Stopped)).collect(),
+    }
+}
+
+fn verdict_badge(RunView { verdict, .. }: &RunView) -> Badge {
+    let (word, tone) = match verdict.exit_code {
+        Some(0) => ("Passed", "good"),
+        Some(_) => ("Failed", "bad"),
+        None if verdict.reasons.is_empty() => ("Pending", "calm"),
+        None => ("Failing", "bad"),
+    };
+    Badge { word, tone }
+}
+
+fn tiles(RunView { total, .. }: &RunView) -> Vec<Tile> {
+    let latency = &total.latency;
+    let percentile = |name, quantile, detail| {
+        let value = optional_ms(latency.quantile_us(quantile));
+        Tile { name, value, unit: "ms", detail, is_bad: false }
+    };
+    vec![
+        percentile("Median", 0.5, format!("mean {} ms", mean_ms(latency.mean_us()))),
+        percentile("p95", 0.95, String::new()),
+        percentile("p99", 0.99, format!("max {} ms", optional_ms(latency.max_us()))),
+        Tile { name: "Throughput", value: rate(total.total_rps), unit: "/s", ..Tile::default() },
+        Tile { name: "Requests", value: grouped(total.requests), ..Tile::default() },
+        Tile {
+            name: "Failures",
+            value: percent(total.fail_ratio()),
+            unit: "",
+            detail: format!("{} failed", grouped(total.failures)),
+            is_bad: total.failures > 0,
+        },
+    ]
+}
+
+fn arrivals(arrivals: ArrivalsView) -> Vec<Tile> {
+    let expected = match arrivals.distribution {
+        Distribution::Uniform => "",
+        Distribution::Poisson => "expected",
+    };
+    let tile =
+        |name, count, detail: &str| Tile { name, value: grouped(count), detail: detail.into(), ..Tile::default() };
+    vec![
+        tile("Due", arrivals.due, expected),
+        tile("Started", arrivals.started, "taken up by a user"),
+        tile("Late", arrivals.late, "no user was free"),
+        tile("Dropped", arrivals.dropped, "given up"),
+        tile("Missed", arrivals.missed, "neither started nor dropped"),
+    ]
+}
+
+fn threshold(result: &ThresholdResult, is_over: bool) -> Threshold {
+    let (word, tone) = match result.verdict {
+        Verdict::Passed => (if is_over { "passed" } else { "passing" }, "good"),
+        Verdict::Failed if !is_over => ("failing", "bad"),
+        Verdict::NoData if !is_over => (result.verdict.as_str(), "calm"),
+        verdict => (verdict.as_str(), "bad"),
+    };
+    let remarks = [
+        result.observed.map(|value| format!("{} {}", if is_over { "was" } else { "is" }, format::quantity(value))),
+        result.violation.map(|span| format!("violated from {} s to {} s", span.since_s, span.failed_at_s)),
+        result.reason.as_ref().map(ToString::to_string),
+    ];
+    let remark = remarks.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    Threshold { verdict: Badge { word, tone }, text: result.text.to_string(), remark }
+}
