@@ -101,15 +101,25 @@ fn the_heat_map_tells_of_the_column_under_the_mouse() {
 fn charts_are_read_and_enlarged_with_the_keyboard() {
     let site = Site::start();
     let browser = browse_charts(&site);
-    let requests = |chart: usize| {
-        let value = format!("document.querySelectorAll('figure')[{chart}].querySelectorAll('.u-value')[1].innerText");
-        browser.value(&format!("Number({value})"))
+    let summary = site.summary(0);
+    let path = format!("/api/v1/runs/{}/latencies", summary["run"]["id"].as_str().expect("an id"));
+    let latencies = site.cluster.try_get(0, &path).expect("an answer").json();
+    // Both charts are read at the start of the first point. Its rate equals the count of the heat map's column only if it
+    // is a whole second, which it is not if the worker started late. That second may even have no requests.
+    let first = &summary["series"][0];
+    let shown = |chart: usize| {
+        format!("document.querySelectorAll('figure')[{chart}].querySelectorAll('.u-value')[1].innerText")
     };
+    let in_column = format!(
+        "{}.find(column => column.unix_ms <= {at} && {at} < column.unix_ms + 1000)\
+         ?.requests.reduce((sum, requests) => sum + requests).toLocaleString('en-US') ?? '–'",
+        latencies["heat"]["columns"],
+        at = first["unix_ms"],
+    );
     browser.run("document.querySelector('.plot').focus();");
     browser.type_keys(ARROW_RIGHT);
-    let first = requests(0).as_f64().expect("requests of the first second");
-    browser.await_that("document.querySelectorAll('figure')[3].querySelector('.u-value').innerText !== '–'");
-    assert_eq!(requests(3).as_f64(), Some(first), "the heat map counts those of the same second");
+    browser.await_that(&format!("{} === ({in_column})", shown(3)));
+    browser.await_that(&format!("Math.abs({}.replaceAll(',', '') - {}) < 0.051", shown(0), first["rps"]));
     browser.type_keys("+");
     browser.await_that(&format!("{ZOOMED} === 4"));
 }
