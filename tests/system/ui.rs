@@ -15,6 +15,7 @@ use crate::support::target::Target;
 
 mod extended;
 mod quorum;
+mod standalone;
 
 /// One request passes, the other has a script for a name, and fails with another in what is said of it.
 const SCENARIO: &str = r#"users:
@@ -231,7 +232,7 @@ pub(crate) fn a_page_outlives_its_master(
     let number: usize = own.trim_start_matches("master-").parse().expect("the number of a master");
     fault(&mut site.cluster, number - 1);
     browser.await_that(&format!(
-        "!{} && document.querySelector('[data-item=leader] dd').innerText !== 'none'",
+        "!{} && document.querySelector('[data-item=leader] dd')?.innerText !== 'none'",
         leads(&own)
     ));
     browser.await_that("document.querySelector('.connection').dataset.connected === 'true'");
@@ -239,14 +240,26 @@ pub(crate) fn a_page_outlives_its_master(
     edit_run(&browser, 7);
     browser.press("Stop");
     browser.await_that(&shows_status("STOPPED"));
-    let series = site.summary(site.cluster.leader_other_than(Some(number - 1)))["series"].clone();
-    let seconds: Vec<u64> =
-        series.as_array().into_iter().flatten().filter_map(|point| point["second"].as_u64()).collect();
-    assert!(seconds.windows(2).all(|pair| pair[1] == pair[0] + 1), "{seconds:?}");
-    browser.await_that(&format!("{POINTS} === {}", seconds.len()));
+    let summary = site.summary(site.cluster.leader_other_than(Some(number - 1)));
+    browser.await_that(&format!("{POINTS} === {}", gapless_series(&summary).len()));
     download_statistics(&browser);
     compare_with_another_run(&browser);
     assert_eq!(browser.value("window.isSamePage"), true, "it was never loaded again");
+}
+
+/// The series of a run, which must have no gap in time and all of its requests. A point may span several seconds: a worker
+/// that starts or seals late has a partial or a wide interval.
+fn gapless_series(summary: &Value) -> &[Value] {
+    let series = summary["series"].as_array().expect("a series");
+    let number = |point: &Value, key: &str| point[key].as_f64().expect("a number");
+    for pair in series.windows(2) {
+        let end_ms = number(&pair[0], "unix_ms") + number(&pair[0], "width_s") * 1e3;
+        // Start times are whole milliseconds.
+        assert!((number(&pair[1], "unix_ms") - end_ms).abs() < 2.0, "a gap or an overlap: {pair:?}");
+    }
+    let requests: u64 = series.iter().filter_map(|point| point["requests"].as_u64()).sum();
+    assert_eq!(summary["totals"]["requests"], requests);
+    series
 }
 
 fn sign_in(browser: &Browser, name: &str, password: &str) {
@@ -258,7 +271,7 @@ fn sign_in(browser: &Browser, name: &str, password: &str) {
 
 /// Whether the page shows that this master leads.
 fn leads(master: &str) -> String {
-    format!("document.querySelector('[data-item=leader] dd').innerText.startsWith('{master} ')")
+    format!("document.querySelector('[data-item=leader] dd')?.innerText.startsWith('{master} ')")
 }
 
 /// Hands the lead to the master that serves the page, and says which it is.
@@ -339,6 +352,16 @@ const PAGES: [&str; 16] = [
     "Queue",
     "Runs",
 ];
+
+/// Goes to a page by its tab, or through the menu.
+fn open_page(browser: &Browser, page: &str) {
+    browser.await_that("document.querySelector('nav .menu') !== null");
+    let menu = browser.value("[...document.querySelectorAll('nav .menu a')].map(link => link.textContent)");
+    if menu.as_array().expect("a list").contains(&page.into()) {
+        browser.click("nav .menu summary");
+    }
+    browser.press(page);
+}
 
 /// Whether a page shows what it is there for.
 const SHOWN: &str =

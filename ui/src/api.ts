@@ -9,7 +9,7 @@ const PATIENCE_MS = 30_000;
 /** Answers after which the same action is sent again, with the same key. */
 const MAY_PASS = new Set(["no_master", "no_leader", "not_leader", "timed_out", "busy", "draining", "body_timed_out"]);
 
-const NO_ANSWER = "no response from any master";
+const NO_ANSWER = "no response from the server";
 
 /** What balancers say while they find no master, and whoever has not got the whole request in time. */
 const OF_GATEWAYS = [408, 502, 503, 504];

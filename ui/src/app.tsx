@@ -7,7 +7,7 @@ import { StartForm } from "./forms/start_form";
 import { useAddressChanges, useFeed, useLook, useTheme } from "./hooks";
 import { type Identity, IdentityContext, signOut } from "./identity";
 import { useUnseen } from "./logs";
-import { currentPage, TITLES, tabOf } from "./page_names";
+import { currentPage, layoutOf, TITLES, tabOf } from "./page_names";
 import { About } from "./parts/about";
 import { Dialog } from "./parts/dialog";
 import { Navigation } from "./parts/navigation";
@@ -17,7 +17,7 @@ import { RunControls } from "./parts/run_controls";
 import { StatusBar } from "./parts/status_bar";
 import { quorumOf } from "./quorum";
 import { Page } from "./routes";
-import { ClusterContext, supportsSharing } from "./sharing";
+import { ClusterContext, takesConcurrentRuns } from "./sharing";
 import type { Cluster, Logs } from "./types";
 
 export function App({ feed }: { feed: Feed }) {
@@ -53,7 +53,9 @@ export function App({ feed }: { feed: Feed }) {
   const leave = () => signOut().catch((error: unknown) => setProblem(problemOf(error)));
   const selected = selectedRun();
   // Without a default run, the page itself is the form.
-  const offersStart = isActive ? supportsSharing(cluster.value) : run !== null || selected !== null;
+  const offersStart = isActive ? takesConcurrentRuns(cluster.value) : run !== null || selected !== null;
+  const layout = layoutOf(cluster.value);
+  const needsTitle = cluster.value !== null && !layout.tabGroups.flat().includes(tabOf(page));
   return (
     <IdentityContext.Provider value={identity}>
       <ClusterContext.Provider value={cluster.value}>
@@ -91,6 +93,7 @@ export function App({ feed }: { feed: Feed }) {
         </StatusBar>
         <Navigation
           page={page}
+          layout={layout}
           counts={{
             failures: state.run?.errors.length ?? 0,
             exceptions: state.run?.exceptions.length ?? 0,
@@ -99,7 +102,7 @@ export function App({ feed }: { feed: Feed }) {
           }}
         />
         <main id="main" tabIndex={-1}>
-          <h1 class="hidden">{TITLES[page]}</h1>
+          <h1 class={needsTitle ? "" : "hidden"}>{TITLES[page]}</h1>
           {/* The Cluster page has the masters' own warnings, which include this one. */}
           {cluster.value !== null && cluster.problem === null && page !== "cluster" && (
             <QuorumNotice cluster={cluster.value} />

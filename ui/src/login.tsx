@@ -68,7 +68,7 @@ async function signIn(user: string, password: string): Promise<string | null> {
     const { reason } = (await answer.json()) as { reason?: string };
     return reason ?? `unexpected HTTP status ${answer.status}`;
   } catch {
-    return "no response from any master: retry in a moment";
+    return "no response from the server: retry in a moment";
   }
 }
 

@@ -1,27 +1,10 @@
-// What lines of a log say of themselves, and which warnings nobody has looked at yet.
+// Which warnings and errors of the logs nobody has looked at yet.
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 
 import { keep, kept } from "./kept";
+import { entriesOf, isSerious } from "./log_entries";
 import type { Logs } from "./types";
-
-/** The words by which logs name levels: those of errors, those of warnings, and others. */
-const LEVEL = /\b(?:(error|critical)|(warn|warning)|info|debug|trace)\b/i;
-
-export type Level = "error" | "warning" | "other";
-
-/** The level that the beginning of a line names first: what a warning is about may be an error. */
-export function levelOf(line: string): Level {
-  const [, error, warning] = LEVEL.exec(line.slice(0, 80)) ?? [];
-  if (error !== undefined) {
-    return "error";
-  }
-  return warning === undefined ? "other" : "warning";
-}
-
-export function isSerious(line: string): boolean {
-  return levelOf(line) !== "other";
-}
 
 /** Up to which warning or error each log was seen: its time. What it says is not for this browser to remember. */
 type Seen = Record<string, string>;
@@ -44,11 +27,12 @@ export function useUnseen(logs: Logs | null, isShown: boolean): number {
     }
   }, [logs, isShown]);
   useEffect(() => keep(SEEN, JSON.stringify(seen)), [seen]);
-  if (isShown || logs === null) {
+  const serious = useMemo(() => (logs === null ? [] : seriousOf(logs)), [logs]);
+  if (isShown) {
     return 0;
   }
   // All of them if the line is gone that was seen last: then the log has gone on, or is another one.
-  const unseen = seriousOf(logs).map(([log, times]) => times.length - 1 - times.lastIndexOf(seen[log] ?? ""));
+  const unseen = serious.map(([log, times]) => times.length - 1 - times.lastIndexOf(seen[log] ?? ""));
   return unseen.reduce((sum, count) => sum + count, 0);
 }
 
@@ -71,7 +55,10 @@ function seenAfter(before: Seen, logs: Logs): Seen {
 function seriousOf({ leader, master, workers }: Logs): [log: string, times: string[]][] {
   const ofWorkers = Object.entries(workers).map(([worker, lines]) => ({ log: `worker ${worker}`, lines }));
   return [{ log: `master ${leader}`, lines: master }, ...ofWorkers].map(({ log, lines }) => {
-    const serious = lines.filter((line) => TIMED.test(line) && isSerious(line));
+    const serious = entriesOf(lines)
+      .filter(isSerious)
+      .map((entry) => entry.lines[0])
+      .filter((line) => TIMED.test(line));
     return [log, serious.map((line) => line.slice(0, 27))];
   });
 }

@@ -5,6 +5,7 @@ import { App } from "./app";
 import { Feed, feedUrl } from "./feed";
 import "./style/base.css";
 import "./style/bar.css";
+import "./style/navigation.css";
 import "./style/card.css";
 import "./style/pages.css";
 import "./style/tables.css";

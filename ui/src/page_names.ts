@@ -1,7 +1,8 @@
 // Which pages there are.
 
 import { currentAddress, linkTo } from "./address";
-import type { StartResponse } from "./sharing";
+import { isStandalone, type StartResponse } from "./sharing";
+import type { Cluster } from "./types";
 
 /** Pages that show one run. */
 const RUN_TABS = {
@@ -14,16 +15,17 @@ const RUN_TABS = {
   downloads: "Downloads",
 };
 
-const TEAM_TABS = { runs: "Runs", queue: "Queue", scenario: "Scenarios", schedules: "Schedules" };
-
-const CLUSTER_TABS = { workers: "Workers", cluster: "Cluster", logs: "Logs", access: "Access", api: "API" };
-
-export const TAB_GROUPS = [RUN_TABS, TEAM_TABS, CLUSTER_TABS];
-
 export const TITLES = {
   ...RUN_TABS,
-  ...TEAM_TABS,
-  ...CLUSTER_TABS,
+  runs: "Runs",
+  queue: "Queue",
+  scenario: "Scenarios",
+  schedules: "Schedules",
+  workers: "Workers",
+  cluster: "Cluster",
+  logs: "Logs",
+  access: "Access",
+  api: "API",
   endpoint: "Endpoint",
   samples: "Failure samples",
   comparison: "Comparison with the baseline",
@@ -32,6 +34,34 @@ export const TITLES = {
 };
 
 export type PageName = keyof typeof TITLES;
+
+/** The pages that the navigation offers. Links reach the others, too. */
+export interface Layout {
+  tabGroups: PageName[][];
+  menu: PageName[];
+}
+
+const RUN_GROUP = Object.keys(RUN_TABS) as PageName[];
+
+/** What both of the others begin with, so that no tab moves when the server responds. */
+const COMMON_LAYOUT: Layout = { tabGroups: [RUN_GROUP, ["runs"]], menu: [] };
+
+const STANDALONE_LAYOUT: Layout = {
+  tabGroups: [RUN_GROUP, ["runs", "logs"]],
+  menu: ["scenario", "schedules", "api"],
+};
+
+const CLUSTER_LAYOUT: Layout = {
+  tabGroups: [RUN_GROUP, ["runs", "queue", "scenario", "schedules"], ["workers", "cluster", "logs"]],
+  menu: ["access", "api"],
+};
+
+export function layoutOf(cluster: Cluster | null): Layout {
+  if (cluster === null) {
+    return COMMON_LAYOUT;
+  }
+  return isStandalone(cluster) ? STANDALONE_LAYOUT : CLUSTER_LAYOUT;
+}
 
 /** Pages without a tab of their own, and the tab that they belong to. */
 const PARENTS: Partial<Record<PageName, PageName>> = {

@@ -91,6 +91,8 @@ export type Run = Omit<Summary, "series" | "totals" | "endpoints" | "groups"> & 
   groups: Line[];
   /** Why the run failed, or is failing. Only in the live feed. */
   failure_reasons?: string[];
+  /** Only in the live feed, and only if true. */
+  is_k6_script?: boolean;
 };
 
 export type Summary = Api.RunSummary;

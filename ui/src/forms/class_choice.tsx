@@ -60,7 +60,7 @@ function ClassDetails({ known, place }: { known: UserClass; place: number }) {
       <summary>Host and tasks of {known.name}</summary>
       <input
         name={`host${place}`}
-        type="url"
+        inputMode="url"
         placeholder={known.host ?? "no host"}
         autocomplete="off"
         aria-label={`Host of ${known.name}`}

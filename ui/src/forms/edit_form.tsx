@@ -14,8 +14,7 @@ export function EditForm({ run, done }: { run: RunHead; done: () => void }) {
   if (run.loads !== undefined || run.model === "mixed") {
     return (
       <Notice kind="hint">
-        A run with iterations, start_after, per-class loads or a k6 script cannot be edited. Stop it and edit its
-        scenario.
+        A run with iterations, start_after or per-class loads cannot be edited. Stop it and edit its scenario.
       </Notice>
     );
   }

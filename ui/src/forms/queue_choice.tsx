@@ -1,11 +1,11 @@
 import { count, many } from "../format";
 import { isPresent } from "../presence";
-import { isInUse, QUEUE_KEYS, supportsScheduling, supportsSharing, useCluster } from "../sharing";
+import { isInUse, QUEUE_KEYS, supportsScheduling, takesConcurrentRuns, useCluster } from "../sharing";
 
 /** Offers the queue. Beside idle workers it is off by default, so that a run that fits none of them fails at once. */
 export function QueueChoice() {
   const cluster = useCluster();
-  const isOffered = supportsScheduling(cluster) || (supportsSharing(cluster) && isInUse(cluster));
+  const isOffered = takesConcurrentRuns(cluster) && (supportsScheduling(cluster) || isInUse(cluster));
   if (!isOffered) {
     return null;
   }

@@ -63,7 +63,7 @@ export function ScheduleForm({ done }: { done: () => void }) {
             step="any"
             {...AS_SAVED}
           />
-          <Field label="Host" name="host" type="url" {...AS_SAVED} />
+          <Field label="Host" name="host" inputMode="url" {...AS_SAVED} />
           <LabelField value="" />
         </div>
       </details>

@@ -9,10 +9,11 @@ import { Field, useAction } from "../parts/form";
 import { Notice } from "../parts/notice";
 import { isPresent } from "../presence";
 import {
+  isDistributed,
   isInUse,
   type StartResponse,
   scenarioPath,
-  supportsSharing,
+  takesConcurrentRuns,
   useCluster,
   useNamedScenarios,
   useScenario,
@@ -70,34 +71,39 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   const isWithoutDraft = ofMasters.value !== null && draft !== null && draft !== ofMasters.value.text;
   // The load of a run that somebody else starts meanwhile does not get into a form that is being filled in.
   const [before] = useState(last);
-  // A named scenario has its own load, and so has a k6 script.
-  const load = offered(name === null && scenario?.format !== "k6" ? before : null, scenario);
+  // A named scenario has its own load.
+  const load = offered(name === null ? before : null, scenario);
+  // A k6 script has its own load, duration and target, which no start can change.
+  const isScript = scenario?.format === "k6";
   const arrivalRate = load.arrival_rate_per_s;
-  const isTaken = last !== null && last.status !== "stopped" && !supportsSharing(cluster);
+  const isTaken = last !== null && last.status !== "stopped" && !takesConcurrentRuns(cluster);
   // Only what somebody typed: the host of the last run may have been that of its scenario, which has another one now.
   const ownHost = `host.${name ?? scenario?.name}`;
   const ownThresholds = `thresholds.${name ?? scenario?.name}`;
   const offeredThresholds = load.thresholds.join("\n");
   const [isBusy, problem, submit] = useAction(async (form) => {
     const text = (name: string) => String(form.get(name) ?? "").trim();
-    const started = await act(name === null ? "api/v1/runs" : "api/v1/scenarios/start", {
-      ...(name === null ? {} : { name }),
-      text: edited?.text ?? null,
+    const settings = () => ({
       ...(arrivalRate === undefined
         ? { users: Number(form.get("users")), spawn_rate_per_s: Number(form.get("rate")) }
         : { max_users: Number(form.get("users")), arrival_rate_per_s: Number(form.get("rate")) }),
       run_time_ms: text("time") === "" ? null : spanMs(text("time")),
       stop_timeout_ms: spanMs(text("grace")),
       reset_stats: form.has("reset"),
-      may_be_stopped: true,
       host: text("host") || null,
+      classes: chosenClasses(form, scenario?.users ?? []),
+      options: chosenOptions(form, scenario?.options ?? []),
+      shape: form.get("shape"),
+    });
+    const started = await act(name === null ? "api/v1/runs" : "api/v1/scenarios/start", {
+      ...(name === null ? {} : { name }),
+      text: edited?.text ?? null,
+      ...(isScript ? {} : settings()),
+      may_be_stopped: true,
       profile: text("label") || null,
       thresholds: linesOf(text("thresholds")),
       ...workerKeys(form),
       ...queueKeys(form),
-      classes: chosenClasses(form, scenario?.users ?? []),
-      options: chosenOptions(form, scenario?.options ?? []),
-      shape: form.get("shape"),
     });
     // An empty text is kept, too, where the masters offer another one.
     text("thresholds") === offeredThresholds ? forget(ownThresholds) : keep(ownThresholds, text("thresholds"));
@@ -108,6 +114,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   });
   const [isTooShort, setIsTooShort] = useState(false);
   const cannot = scenario?.problem ?? ofMasters.problem;
+  const labelField = <LabelField value={(name !== null && load.profile) || ""} />;
   const loadFields =
     arrivalRate === undefined ? (
       <LoadFields least={1} users={load.users} rate={load.spawn_rate_per_s} />
@@ -132,7 +139,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       {scenario !== null && (
         <p>
           Scenario <strong>{name ?? scenario.name}</strong>
-          {scenario.classes.length > 0 && <span class="muted"> with {scenario.classes.join(", ")}</span>}
+          {!isScript && scenario.classes.length > 0 && <span class="muted"> with {scenario.classes.join(", ")}</span>}
         </p>
       )}
       {cannot !== null && <Notice kind="problem">{cannot}</Notice>}
@@ -142,36 +149,47 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
         </Notice>
       )}
       {isTaken && !isBusy && <Notice kind="hint">Another run is active. Stop it, or wait until it ends.</Notice>}
-      {cluster?.workers.some(isPresent) === false && <Notice kind="hint">No workers are connected.</Notice>}
+      {isDistributed(cluster) && !cluster?.workers.some(isPresent) && (
+        <Notice kind="hint">No workers are connected.</Notice>
+      )}
       {scenario?.warnings.map((warning) => (
         <Notice key={warning} kind="hint">
           {warning}
         </Notice>
       ))}
-      {scenario?.says_load && arrivalRate === undefined ? (
-        <ShapeChoice key={`shapes of ${name} ${scenario.name}`} shapes={scenario.shapes}>
-          {loadFields}
-        </ShapeChoice>
+      {isScript ? (
+        <>
+          <Notice kind="hint">The k6 script defines the load, its duration and the target.</Notice>
+          {labelField}
+        </>
       ) : (
-        loadFields
+        <>
+          {scenario?.says_load && arrivalRate === undefined ? (
+            <ShapeChoice key={`shapes of ${name} ${scenario.name}`} shapes={scenario.shapes}>
+              {loadFields}
+            </ShapeChoice>
+          ) : (
+            loadFields
+          )}
+          <Field
+            label="Host"
+            name="host"
+            inputMode="url"
+            placeholder={scenario?.host ?? "from the scenario"}
+            value={kept(ownHost) ?? ""}
+          />
+          <div class="pair">
+            <Field
+              label="Run time (20s, 3m, 1h30m)"
+              name="time"
+              pattern={SPAN_PATTERN}
+              placeholder={scenario?.says_load ? "from the scenario" : "until stopped"}
+              value={load.run_time_ms === null ? "" : spanOf(load.run_time_ms)}
+            />
+            {labelField}
+          </div>
+        </>
       )}
-      <Field
-        label="Host"
-        name="host"
-        type="url"
-        placeholder={scenario?.host ?? "from the scenario"}
-        value={kept(ownHost) ?? ""}
-      />
-      <div class="pair">
-        <Field
-          label="Run time (20s, 3m, 1h30m)"
-          name="time"
-          pattern={SPAN_PATTERN}
-          placeholder={scenario?.says_load ? "from the scenario" : "until stopped"}
-          value={load.run_time_ms === null ? "" : spanOf(load.run_time_ms)}
-        />
-        <LabelField value={(name !== null && load.profile) || ""} />
-      </div>
       <label>
         Thresholds, one per line
         <textarea
@@ -182,23 +200,25 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
         />
       </label>
       <WorkerChoice />
-      {scenario !== null && scenario.users.length > 0 && (
+      {scenario !== null && !isScript && scenario.users.length > 0 && (
         <ClassChoice key={`${name} ${scenario.name}`} classes={scenario.users} />
       )}
-      <details>
-        <summary>Advanced</summary>
-        <Field
-          label="Stop timeout: time for running tasks to finish (10s, 1m)"
-          name="grace"
-          pattern={SPAN_PATTERN}
-          placeholder="0s: interrupt them"
-          value={spanOf(load.stop_timeout_ms)}
-        />
-        <label class="tick">
-          <input type="checkbox" name="reset" defaultChecked={load.reset_stats} />
-          Reset statistics after ramp-up
-        </label>
-      </details>
+      {!isScript && (
+        <details>
+          <summary>Advanced</summary>
+          <Field
+            label="Stop timeout: time for running tasks to finish (10s, 1m)"
+            name="grace"
+            pattern={SPAN_PATTERN}
+            placeholder="0s: interrupt them"
+            value={spanOf(load.stop_timeout_ms)}
+          />
+          <label class="tick">
+            <input type="checkbox" name="reset" defaultChecked={load.reset_stats} />
+            Reset statistics after ramp-up
+          </label>
+        </details>
+      )}
       {scenario !== null && <OptionFields key={`options of ${name} ${scenario.name}`} options={scenario.options} />}
       {isTooShort && !scenario?.says_load && arrivalRate === undefined && (
         <Notice kind="hint">

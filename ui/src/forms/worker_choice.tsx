@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 
 import { count } from "../format";
 import { isPresent } from "../presence";
-import { supportsScheduling, supportsSharing, useCluster } from "../sharing";
+import { isDistributed, supportsScheduling, supportsSharing, useCluster } from "../sharing";
 
 /** Selects the workers of a run by tags and by number; nothing where there is no choice. */
 export function WorkerChoice() {
@@ -14,7 +14,7 @@ export function WorkerChoice() {
   const tags = [...new Set([...workers.flatMap((worker) => worker.tags), ...chosen])].sort();
   const mayAwaitWorkers = supportsScheduling(cluster);
   const offersCount = mayAwaitWorkers || (supportsSharing(cluster) && workers.length > 1);
-  if (tags.length === 0 && !offersCount) {
+  if (!isDistributed(cluster) || (tags.length === 0 && !offersCount)) {
     return null;
   }
   const matching = workers.filter((worker) => [...chosen, ...typed].every((tag) => worker.tags.includes(tag)));

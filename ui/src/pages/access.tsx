@@ -8,21 +8,20 @@ import { Field, useAction } from "../parts/form";
 import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
-import { supportsSharing, useCluster } from "../sharing";
+import { isDistributed, supportsSharing, useCluster } from "../sharing";
 import type { Audited, Session, Token } from "../types";
 
 /** Who may come in, and what was done by whom. */
 export function Access() {
   const identity = useIdentity();
+  const remedy = isDistributed(useCluster()) ? "set master.web.auth_hash on every master" : "start with --web-auth";
   if (identity !== null && identity.role !== "operator") {
     return <Notice kind="hint">The audit log, API tokens and sessions require the operator role.</Notice>;
   }
   return (
     <>
       {identity?.may_sign_out === false && (
-        <Notice kind="hint">
-          Authentication is disabled. To require a login, set master.web.auth_hash on every master.
-        </Notice>
+        <Notice kind="hint">Authentication is disabled. To require a login, {remedy}.</Notice>
       )}
       <Audit />
       {identity?.may_sign_out === true && (

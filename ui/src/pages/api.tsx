@@ -2,6 +2,7 @@ import { useLook } from "../hooks";
 import type { ApiDocument, Operation, Schema } from "../openapi";
 import { Waiting } from "../parts/notice";
 import { Badge } from "../parts/verdict";
+import { isDistributed, useCluster } from "../sharing";
 
 /** Deeper than any body is. */
 const DEPTH_MAX = 4;
@@ -9,6 +10,7 @@ const DEPTH_MAX = 4;
 /** What programs can ask of the masters, from the document that these give of themselves. */
 export function ApiPage() {
   const looked = useLook<ApiDocument>("api/v1/openapi.json", "until answered");
+  const hasCluster = isDistributed(useCluster());
   const api = looked.value;
   if (api === null) {
     return <Waiting looked={looked} />;
@@ -20,7 +22,8 @@ export function ApiPage() {
   return (
     <div class="api">
       <p>
-        {api.info.description} Generate a client from the <a href="api/v1/openapi.json">OpenAPI document</a>.
+        {hasCluster && api.info.description} Generate a client from the{" "}
+        <a href="api/v1/openapi.json">OpenAPI document</a>.
       </p>
       {topics.map((topic) => (
         <section key={topic}>

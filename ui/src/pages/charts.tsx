@@ -47,7 +47,7 @@ export function Charts({ run, points, theme }: Props) {
         {...shared}
       />
       <Chart
-        title={latencyTitle(head)}
+        title={latencyTitle(run)}
         curves={LATENCIES}
         limits={limitsOf(thresholds, "us")}
         isLinked={linked === "latency"}

@@ -12,6 +12,7 @@ import { ASKING, Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
 import { quorumOf } from "../quorum";
+import { isStandalone } from "../sharing";
 import type { Cluster, Member } from "../types";
 
 interface Props {
@@ -29,6 +30,12 @@ export function ClusterPage({ cluster, feed, state }: Props) {
   // What was known stays on the screen while no master answers.
   const isLed = known?.ready === true && cluster.problem === null;
   const mayAct = useIsOperator();
+  if (known === null) {
+    return <Waiting looked={cluster} />;
+  }
+  if (isStandalone(known)) {
+    return <Notice kind="hint">There is no cluster: this process generates the load by itself.</Notice>;
+  }
   const transfer = async (to: string) => {
     setWanted(to);
     setProblem(null);
@@ -78,13 +85,13 @@ export function ClusterPage({ cluster, feed, state }: Props) {
           ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none"],
           ["Term", master === null ? NONE : String(master.term)],
           ["Connected to", master?.name ?? NONE],
-          ["Applied index", known === null ? NONE : count(known.applied)],
-          ["Commit index", known === null ? NONE : count(known.committed)],
+          ["Applied index", count(known.applied)],
+          ["Commit index", count(known.committed)],
         ]}
       />
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {cluster.problem !== null && <Waiting looked={cluster} />}
-      {known !== null && known.warnings.length > 0 && (
+      {known.warnings.length > 0 && (
         <Notice kind={quorumOf(known).isLost ? "problem" : "warning"}>
           {known.warnings.map((warning) => (
             <span class="warning-line" key={warning}>
@@ -93,13 +100,11 @@ export function ClusterPage({ cluster, feed, state }: Props) {
           ))}
         </Notice>
       )}
-      <Table label="Masters" columns={columns} rows={known?.members ?? []} rowKey={(row) => row.name} empty={ASKING} />
-      {known !== null && (
-        <section class="part">
-          <h2>Leader history</h2>
-          <Leaders cluster={known} isLed={isLed} />
-        </section>
-      )}
+      <Table label="Masters" columns={columns} rows={known.members} rowKey={(row) => row.name} empty={ASKING} />
+      <section class="part">
+        <h2>Leader history</h2>
+        <Leaders cluster={known} isLed={isLed} />
+      </section>
       <section class="part">
         <h2>Drills</h2>
         <Drills feed={feed} run={state.run} cluster={known} isLed={isLed} />

@@ -65,7 +65,8 @@ interface ChartProps {
   theme: string;
 }
 
-function SeriesCharts({ run: { run, incidents, thresholds }, line, theme }: ChartProps) {
+function SeriesCharts({ run: shown, line, theme }: ChartProps) {
+  const { run, incidents, thresholds } = shown;
   const looked = useRunResource<Series>(run, "series/endpoint", { method: line.method, name: line.name });
   const series = looked.value;
   const points = useMemo(() => settled(run, series?.points ?? []), [run.status, series]);
@@ -81,7 +82,7 @@ function SeriesCharts({ run: { run, incidents, thresholds }, line, theme }: Char
       {looked.problem !== null && <Waiting looked={looked} />}
       <div class="side-by-side">
         <Chart title="Requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s", line)} {...chart} />
-        <Chart title={latencyTitle(run)} curves={LATENCIES} limits={limitsOf(thresholds, "us", line)} {...chart} />
+        <Chart title={latencyTitle(shown)} curves={LATENCIES} limits={limitsOf(thresholds, "us", line)} {...chart} />
       </div>
     </>
   );

@@ -1,5 +1,6 @@
 import { count } from "../format";
 import { type Column, Table } from "../parts/table";
+import { isDistributed, useCluster } from "../sharing";
 import type { Exception, Run } from "../types";
 
 const COLUMNS: Column<Exception>[] = [
@@ -11,8 +12,14 @@ const COLUMNS: Column<Exception>[] = [
     isTight: true,
   },
   { key: "message", title: "Message", show: told, sort: (row) => row.message, isText: true, isWide: true },
-  { key: "nodes", title: "Workers", show: (row) => row.nodes.join(", "), isText: true },
 ];
+
+const WORKERS: Column<Exception> = {
+  key: "nodes",
+  title: "Workers",
+  show: (row) => row.nodes.join(", "),
+  isText: true,
+};
 
 function told(row: Exception) {
   return row.traceback === "" ? (
@@ -29,5 +36,6 @@ function told(row: Exception) {
 export function Exceptions({ run }: { run: Run }) {
   const keyOf = (row: Exception) => `${row.message} ${row.traceback}`;
   const empty = "No exceptions in the scenario's code. For failed requests, see Failures.";
-  return <Table label="Exceptions" columns={COLUMNS} rows={run.exceptions} rowKey={keyOf} empty={empty} />;
+  const columns = isDistributed(useCluster()) ? [...COLUMNS, WORKERS] : COLUMNS;
+  return <Table label="Exceptions" columns={columns} rows={run.exceptions} rowKey={keyOf} empty={empty} />;
 }

@@ -27,10 +27,10 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
       <Tiles run={head} stats={run.totals} />
       <div class="side-by-side">
         <Chart title="Requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...chart} />
-        <Chart title={latencyTitle(head)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...chart} />
+        <Chart title={latencyTitle(run)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...chart} />
       </div>
       <div class="panels">
-        <ThresholdPanel thresholds={thresholds} isOver={head.status === "stopped"} />
+        <ThresholdPanel run={run} />
         <Panel title="Slowest endpoints" link={linkTo("statistics")} more="Statistics">
           <Ranking
             lines={top(endpoints, (line) => line.latency_us.p95 ?? 0)}
@@ -123,13 +123,17 @@ function Panel({ title, link, more, children }: PanelProps) {
 
 const SEVERITY: Threshold["verdict"][] = ["aborted", "failed", "no_data", "passed"];
 
-function ThresholdPanel({ thresholds, isOver }: { thresholds: Threshold[]; isOver: boolean }) {
+function ThresholdPanel({ run: { run, thresholds, is_k6_script: isScript } }: { run: Run }) {
   const worstFirst = SEVERITY.flatMap((verdict) => thresholds.filter((threshold) => threshold.verdict === verdict));
   const more = thresholds.length > ROWS_MAX ? `All ${count(thresholds.length)}` : "";
   return (
     <Panel title="Thresholds" link={linkTo("statistics")} more={more}>
-      <Thresholds thresholds={worstFirst.slice(0, ROWS_MAX)} isOver={isOver} />
-      {thresholds.length === 0 && <p class="muted">None: any failed request fails the run.</p>}
+      <Thresholds thresholds={worstFirst.slice(0, ROWS_MAX)} isOver={run.status === "stopped"} />
+      {thresholds.length === 0 && (
+        <p class="muted">
+          None: {isScript ? "as in k6, failed requests do not fail the run" : "any failed request fails the run"}.
+        </p>
+      )}
     </Panel>
   );
 }

@@ -9,7 +9,14 @@ import { useOwnerGuard } from "../parts/confirmation";
 import { Notice, Waiting } from "../parts/notice";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
-import { type QueueEntry, type QueueStatus, supportsSharing, UPGRADE_NEEDED, useCluster } from "../sharing";
+import {
+  isDistributed,
+  type QueueEntry,
+  type QueueStatus,
+  supportsSharing,
+  UPGRADE_NEEDED,
+  useCluster,
+} from "../sharing";
 import type { Cluster, RunLabel, RunListed } from "../types";
 
 const overviewLink = (run: RunLabel) => linkTo("overview", { run: run.id });
@@ -71,7 +78,7 @@ export function QueuePage({ cluster: looked }: { cluster: Looked<Cluster> }) {
         columns={queued}
         rows={cluster.queue ?? []}
         rowKey={(entry) => entry.id}
-        empty="The queue is empty. A new run can join it to wait for workers."
+        empty={`The queue is empty.${isDistributed(cluster) ? " A new run can join it to wait for workers." : ""}`}
       />
     </>
   );

@@ -17,6 +17,7 @@ import {
   type ScenarioResponse,
   scenarioPath,
   supportsSharing,
+  takesConcurrentRuns,
   useCluster,
   useScenario,
 } from "../sharing";
@@ -120,7 +121,7 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   if (ofMasters.value === null && !mayAct) {
     return <p class="muted">No scenario is stored.</p>;
   }
-  const isBlocked = run !== null && run.run.status !== "stopped" && !supportsSharing(cluster);
+  const isBlocked = run !== null && run.run.status !== "stopped" && !takesConcurrentRuns(cluster);
   const isGood = checked !== null && checked.problem === null;
   const isDraft = mayAct && (draft !== null || original === null);
   return (

@@ -103,7 +103,7 @@ function ScheduleList() {
   return (
     <>
       <header class="tools">
-        <h2>Schedules</h2>
+        <h2>Recurring runs</h2>
         {mayAct && (
           <button type="button" onClick={() => setIsAdding(true)}>
             Add schedule…

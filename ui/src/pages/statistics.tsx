@@ -62,9 +62,9 @@ const MEAN_RATES: Column<Line>[] = [
 ];
 
 /** The columns of a run: service times stand beside the latencies. */
-function columnsOf({ run: { model, status } }: Run): Column<Row>[] {
+function columnsOf({ run: { status }, arrivals }: Run): Column<Row>[] {
   const end = COLUMNS.findIndex((column) => column.key === "average");
-  const service = model === "closed" ? [] : SERVICE;
+  const service = arrivals ? SERVICE : [];
   const rates = status === "stopped" ? MEAN_RATES : CURRENT_RATES;
   return [...COLUMNS.slice(0, end), ...service, ...COLUMNS.slice(end), ...rates];
 }

@@ -11,7 +11,7 @@ import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
 import { isPresent } from "../presence";
 import { useRunResource, type WorkerBreakdown, type WorkerTotals } from "../series";
-import { supportsSharing } from "../sharing";
+import { isDistributed, supportsSharing } from "../sharing";
 import type { Cluster, Run, RunListed, Worker } from "../types";
 import { WorkerCharts, type WorkerGroup } from "./worker_charts";
 import { statColumns } from "./worker_stats";
@@ -159,7 +159,7 @@ export function Workers({ cluster, run, theme }: Props) {
             columns={[NAME, ...state, ...RESOURCES]}
             rows={workers}
             rowKey={(row) => row.name}
-            empty={cluster.value === null ? ASKING : NO_WORKER}
+            empty={isDistributed(cluster.value) ? NO_WORKER : ASKING}
             sortedBy="name"
           />
         </>

@@ -43,10 +43,10 @@ export function ColumnChooser({ columns, hidden, toggle }: Props) {
   );
 }
 
-/** What lies above the table goes away as dialogs do. */
-function closeOnEscape({ key, currentTarget: chooser }: TargetedKeyboardEvent<HTMLDetailsElement>) {
+/** A dropdown closes as dialogs do. */
+export function closeOnEscape({ key, currentTarget: dropdown }: TargetedKeyboardEvent<HTMLDetailsElement>) {
   if (key === "Escape") {
-    chooser.open = false;
-    chooser.querySelector("summary")?.focus();
+    dropdown.open = false;
+    dropdown.querySelector("summary")?.focus();
   }
 }

@@ -1,7 +1,7 @@
 // The curves and threshold lines that several pages draw.
 
 import { count, rate, requestName } from "../format";
-import type { Interval, Line, RunHead, Threshold } from "../types";
+import type { Interval, Line, Run, Threshold } from "../types";
 import type { Curve, Limit } from "./chart";
 
 export const toMs = (us: number | null) => (us === null ? null : us / 1_000);
@@ -30,8 +30,9 @@ export const LATENCIES = [
   percentile("p99", "--curve-3", (point) => point.p99_us),
 ];
 
-export function latencyTitle({ model }: RunHead): string {
-  return model === "closed" ? "Response times (ms)" : "Response times from the scheduled start (ms)";
+/** Only arrivals have a scheduled start. The model does not tell: that of a k6 script is "mixed". */
+export function latencyTitle({ arrivals }: Run): string {
+  return arrivals ? "Response times from the scheduled start (ms)" : "Response times (ms)";
 }
 
 /** The thresholds on one endpoint, or without one those on all requests. */

@@ -6,7 +6,9 @@ import { problemOf } from "../api";
 interface FieldProps {
   label: string;
   name: string;
-  type?: "text" | "number" | "url";
+  type?: "text" | "number";
+  /** For hosts, which the server validates: a locustfile may take any text. */
+  inputMode?: "url";
   value?: string | number;
   required?: boolean;
   min?: number;

@@ -15,8 +15,11 @@ interface Props {
   report: (problem: string | null) => void;
 }
 
-/** Edit, Stop and Reset for an active run. Key it by the run's id, so that no open dialog carries over to another run. */
-export function RunControls({ run: { run, search }, report }: Props) {
+/**
+ * Edit, Stop and Reset for an active run; a k6 script can only be stopped. Key it by the run's id, so that no open dialog
+ * carries over to another run.
+ */
+export function RunControls({ run: { run, search, is_k6_script: isScript }, report }: Props) {
   const identity = useIdentity();
   const [guard, confirmation] = useOwnerGuard();
   const [isEditing, setIsEditing] = useState(false);
@@ -36,15 +39,19 @@ export function RunControls({ run: { run, search }, report }: Props) {
   const isFixed = isBusy || search !== undefined;
   return (
     <>
-      <button type="button" onClick={() => guard("Edit", run, () => setIsEditing(true))} disabled={isFixed}>
-        Edit
-      </button>
+      {!isScript && (
+        <button type="button" onClick={() => guard("Edit", run, () => setIsEditing(true))} disabled={isFixed}>
+          Edit
+        </button>
+      )}
       <button type="button" class="danger" onClick={() => guard("Stop", run, () => send("stop"))} disabled={isBusy}>
         {isStopping ? "Stopping…" : "Stop"}
       </button>
-      <button type="button" onClick={() => guard("Reset", run, () => send("reset"))} disabled={isFixed}>
-        {pending === "reset" ? "Resetting…" : "Reset"}
-      </button>
+      {!isScript && (
+        <button type="button" onClick={() => guard("Reset", run, () => send("reset"))} disabled={isFixed}>
+          {pending === "reset" ? "Resetting…" : "Reset"}
+        </button>
+      )}
       {confirmation}
       {isEditing && (
         <Dialog title={`Edit ${runTitle(run)}`} close={() => setIsEditing(false)}>

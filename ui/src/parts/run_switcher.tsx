@@ -1,14 +1,14 @@
 import { selectedRun } from "../address";
 import { runTitle } from "../format";
 import { switchRun } from "../page_names";
-import { useCluster } from "../sharing";
+import { isDistributed, useCluster } from "../sharing";
 import type { RunHead, RunLabel } from "../types";
-
-const describe = (run: RunLabel) => `${runTitle(run)}${run.owner ? ` by ${run.owner}` : ""}`;
 
 /** Names the run that the pages show, and offers the active and queued ones. */
 export function RunSwitcher({ shown }: { shown: RunHead | null }) {
   const cluster = useCluster();
+  const describe = (run: RunLabel) =>
+    `${runTitle(run)}${run.owner && isDistributed(cluster) ? ` by ${run.owner}` : ""}`;
   const listed = [
     ...(cluster?.active_runs ?? []).map((run) => ({ run, status: "active" })),
     ...(cluster?.queue ?? []).map((run) => ({ run, status: "queued" })),

@@ -5,7 +5,7 @@ import { endingOf } from "../endings";
 import type { FeedState } from "../feed";
 import { count, duration, NONE, percent, rate, wholeDuration } from "../format";
 import { isPresent } from "../presence";
-import { useCluster } from "../sharing";
+import { isDistributed, useCluster } from "../sharing";
 import type { RunHead } from "../types";
 import { RunSwitcher } from "./run_switcher";
 
@@ -19,10 +19,12 @@ interface Props {
 /** The run and the cluster at a glance, and what can be done. */
 export function StatusBar({ feed, isQuorumLost, children }: Props) {
   const { run, master } = feed;
-  const workers = useCluster()?.workers.filter(isPresent);
-  const own = workers?.filter((worker) => worker.run && worker.run === run?.run.id).length ?? 0;
+  const cluster = useCluster();
+  const hasCluster = isDistributed(cluster);
+  const workers = cluster?.workers.filter(isPresent) ?? [];
+  const own = workers.filter((worker) => worker.run && worker.run === run?.run.id).length;
   const leader = isQuorumLost ? null : master?.leader;
-  const trouble = troubleOf({ ...feed, isLed: feed.isLed && !isQuorumLost });
+  const trouble = troubleOf({ ...feed, isLed: !hasCluster || (feed.isLed && !isQuorumLost) });
   const isQueued = feed.queued.includes(selectedRun() ?? "");
   const status = run?.run.status ?? (feed.index === null ? NONE : isQueued ? "queued" : "ready");
   const failRatio = run?.totals.fail_ratio ?? 0;
@@ -39,24 +41,22 @@ export function StatusBar({ feed, isQuorumLost, children }: Props) {
         <Item name="Status" value={status.toUpperCase()} tone={status} />
         {run !== null && <Time run={run.run} />}
         <Item name="Users" value={count(isActive ? (run?.run.users ?? 0) : 0)} />
-        <Item
-          name="Workers"
-          value={
-            workers === undefined
-              ? NONE
-              : own > 0 && own < workers.length
-                ? `${count(own)} of ${count(workers.length)}`
-                : count(workers.length)
-          }
-        />
+        {hasCluster && (
+          <Item
+            name="Workers"
+            value={`${own > 0 && own < workers.length ? `${count(own)} of ` : ""}${count(workers.length)}`}
+          />
+        )}
         <Item name="RPS" value={rate(isActive ? (run?.totals.current_rps ?? 0) : (run?.totals.rps ?? 0))} />
         <Item name="Failures" value={percent(failRatio)} tone={failRatio > 0 ? "bad" : ""} />
-        <Item
-          name="Leader"
-          value={leader ?? "none"}
-          detail={master === null ? "" : `term ${master.term}`}
-          tone={leader === null ? "stopping" : ""}
-        />
+        {hasCluster && (
+          <Item
+            name="Leader"
+            value={leader ?? "none"}
+            detail={master === null ? "" : `term ${master.term}`}
+            tone={leader === null ? "stopping" : ""}
+          />
+        )}
       </dl>
       <div class="actions">{children}</div>
       <p class="connection" role="status" data-connected={trouble === ""}>
@@ -69,7 +69,7 @@ export function StatusBar({ feed, isQuorumLost, children }: Props) {
 /** Why the figures may be old; nothing if they are those of now. */
 function troubleOf({ isConnected, isLed }: FeedState): string {
   if (!isConnected) {
-    return "Connection to the masters lost; reconnecting…";
+    return "Connection lost; reconnecting…";
   }
   return isLed ? "" : "No leader: statistics are paused. See Cluster for details.";
 }

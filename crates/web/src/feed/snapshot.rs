@@ -88,7 +88,7 @@ impl FeedSnapshot {
             SeriesUpdate::Changed(points) => (false, points),
         };
         let sums = self.changes.sums();
-        let live_run = || self.view.as_deref().map_or(Value::Null, self.renderers.live_run);
+        let live_run = || self.view.as_deref().map_or(Value::Null, |view| render_run(&self.renderers, view));
         let run = self.run.get_or_insert_with(live_run).clone();
         let text = json!({
             "kind": "state",
@@ -130,6 +130,15 @@ fn leader<'a>(leadership: &'a Leadership, own: &'a str) -> Option<&'a str> {
         Role::Leading { is_ready } => is_ready.then_some(own),
         Role::Following { leader } => leader.as_ref().map(|leader| &*leader.name),
     }
+}
+
+/// The run in an event. That of a k6 script is marked, since it can be neither edited nor reset.
+fn render_run(renderers: &Renderers, view: &RunView) -> Value {
+    let mut run = (renderers.live_run)(view);
+    if view.script.is_some() {
+        run["is_k6_script"] = true.into();
+    }
+    run
 }
 
 #[cfg(test)]

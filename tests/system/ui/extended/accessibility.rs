@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::support::browser::{Browser, ENTER, ESCAPE, TAB};
 use crate::support::cluster::Options;
-use crate::system::ui::{PAGES, SHOWN, Site, TOTAL, await_growth, shows_status};
+use crate::system::ui::{PAGES, SHOWN, Site, TOTAL, await_growth, open_page, shows_status};
 
 /// A tool that finds what people with a screen reader, a keyboard or weak eyes cannot use.
 const AXE: &str = include_str!("../../../../ui/node_modules/axe-core/axe.min.js");
@@ -121,7 +121,7 @@ fn tab_to(browser: &Browser, selector: &str) {
 
 /// Shows a page, which must not be wider than the window.
 fn show(browser: &Browser, page: &str) {
-    browser.press(page);
+    open_page(browser, page);
     browser.await_that(SHOWN);
     let fits = browser.value("document.documentElement.scrollWidth <= innerWidth");
     assert_eq!(fits, true, "{page} is wider than the window");

@@ -59,7 +59,7 @@ fn what_was_typed_outlives_the_session() {
     let ended = send(&site.cluster.url(0), "POST", "/api/v1/sessions/end", &ann, br#"{"user": "ann"}"#);
     assert_eq!(ended.expect("an answer").status, 200);
     // The banner moves the button, and a click at that moment would miss it.
-    browser.await_that("document.body.innerText.includes('Connection to the masters lost')");
+    browser.await_that("document.body.innerText.includes('Connection lost')");
     browser.press("Start");
     browser.await_that("document.querySelector('.start')?.innerText.includes('you are signed out') === true");
     browser.run(ON_ANOTHER_TAB);

@@ -30,7 +30,7 @@ fn a_viewer_sees_every_page_and_is_offered_nothing_that_is_refused() {
          };",
     );
     for page in PAGES {
-        browser.press(page);
+        open_page(&browser, page);
         browser.await_that(SHOWN);
         if page == "Runs" {
             browser.click("tbody input");
@@ -54,24 +54,21 @@ fn a_page_of_a_follower_goes_on_when_the_leader_is_killed() {
     browser.await_that("document.querySelector('figure') !== null");
     await_growth(&browser, POINTS, 2);
     browser.value("window.isSamePage = true");
+    let old_one_leads = leads(&format!("master-{}", leader + 1));
+    browser.await_that(&old_one_leads);
     site.cluster.kill_master(leader);
     // An action while nobody leads is held, and repeated with its key.
     edit_run(&browser, 6);
-    browser.await_that(&format!(
-        "!document.querySelector('[data-item=leader] dd').innerText.startsWith('master-{} ')",
-        leader + 1
-    ));
-    browser.await_that("document.querySelector('[data-item=leader] dd').innerText.startsWith('master-')");
+    browser.await_that(&format!("!{old_one_leads}"));
+    browser.await_that("document.querySelector('[data-item=leader] dd')?.innerText.startsWith('master-')");
     await_growth(&browser, POINTS, 4);
     browser.await_that("document.querySelectorAll('.marks .election').length === 1");
 
     browser.press("Stop");
     browser.await_that(&shows_status("STOPPED"));
     let summary = site.summary(follower);
-    let series = summary["series"].as_array().expect("a series");
+    let series = gapless_series(&summary);
     browser.await_that(&format!("{POINTS} === {}", series.len()));
-    let seconds: Vec<u64> = series.iter().filter_map(|point| point["second"].as_u64()).collect();
-    assert!(seconds.windows(2).all(|pair| pair[1] == pair[0] + 1), "{seconds:?}");
     assert_eq!(browser.value("window.isSamePage"), true, "it was never loaded again");
     browser.reload();
     browser.await_that(&format!("document.querySelector('figure') !== null && {POINTS} === {}", series.len()));
@@ -100,5 +97,5 @@ fn whoever_signs_in_gets_to_the_page_that_was_asked_for() {
     let site = Site::start_as(&[], Options { login, ..Options::default() });
     let browser = Browser::open(&format!("{}/#workers", site.cluster.url(0)));
     sign_in(&browser, "ann", "of-ann");
-    browser.await_that("document.querySelector('nav [aria-current]').innerText === 'Workers'");
+    browser.await_that("document.querySelector('nav [aria-current]')?.innerText === 'Workers'");
 }

@@ -7,7 +7,7 @@ use crate::support::balancer::{Balancer, Kind};
 use crate::support::browser::Browser;
 use crate::support::cluster::Options;
 use crate::support::raw_http::send;
-use crate::system::ui::{PAGES, SHOWN, Site, shows_status, sign_in, write_scenario};
+use crate::system::ui::{PAGES, SHOWN, Site, open_page, shows_status, sign_in, write_scenario};
 
 /// The credentials of bob, a tester.
 pub(super) const BOB: [(&str, &str); 2] =
@@ -72,7 +72,7 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
 
     start_on_one_worker(&browser, "second");
     browser.await_that(&shows_run("second"));
-    browser.await_that("document.querySelector('[data-item=workers] dd').innerText === '1 of 2'");
+    browser.await_that("document.querySelector('[data-item=workers] dd')?.innerText === '1 of 2'");
     for (label, position) in [("third", 1), ("fourth", 2)] {
         start_on_one_worker(&browser, label);
         let text = format!("({label}) is number {position} in the queue");
@@ -116,7 +116,7 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
     browser.await_that("document.querySelector('.actions [title=\"bob, tester\"]') !== null");
     browser.await_that(&shows_run("fourth"));
     for page in PAGES {
-        browser.press(page);
+        open_page(&browser, page);
         browser.await_that(SHOWN);
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
              .filter(text => /^(edit|stop|reset|new run|transfer|create token|save$)/i.test(text))";

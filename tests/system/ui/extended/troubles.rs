@@ -7,7 +7,7 @@ const CUT_OFF: &str = "window.answered = window.fetch; window.fetch = () => Prom
 
 const CONNECT: &str = "window.fetch = window.answered;";
 
-const SAYS_SO: &str = "document.querySelector('main').innerText.includes('no response from any master; retrying')";
+const SAYS_SO: &str = "document.querySelector('main').innerText.includes('no response from the server; retrying')";
 
 /// What the page does next does not get to a master in time.
 const TOO_SLOW: &str = "

@@ -50,9 +50,9 @@ fn a_run_that_goes_on_does_so_among_all_runs() {
 fn a_worker_that_is_locked_out_does_not_count() {
     let site = Site::start();
     let browser = site.browse(0);
-    browser.await_that("document.querySelector('[data-item=workers] dd').innerText === '1'");
+    browser.await_that("document.querySelector('[data-item=workers] dd')?.innerText === '1'");
     browser.run(LOCKED_OUT);
-    browser.await_that("document.querySelector('[data-item=workers] dd').innerText === '0'");
+    browser.await_that("document.querySelector('[data-item=workers] dd')?.innerText === '0'");
 }
 
 #[test]
