@@ -3,6 +3,7 @@
 use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
 use akrida_api::{ClusterStatus, QueueEntry, QueueStatus, paths};
 use akrida_model::ids::RunId;
+use akrida_state::cluster_version::RELEASE_0_2;
 use awc::http::Method;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -17,12 +18,20 @@ impl ClusterClient {
     /// # Errors
     /// When no master answers.
     pub async fn can_be_shared(&self) -> Result<bool, ClientError> {
+        Ok(self.await_version(RELEASE_0_2).await?.can_be_shared())
+    }
+
+    /// The status once the cluster has this version, or after the moment that a new cluster takes to reach it.
+    ///
+    /// # Errors
+    /// When no master answers.
+    pub async fn await_version(&self, version: u32) -> Result<ClusterStatus, ClientError> {
         let mut deadline = None;
         loop {
             let status: ClusterStatus = parsed(&self.masters.send(&get(paths::CLUSTER)).await?)?;
             let deadline = *deadline.get_or_insert_with(|| Instant::now() + CLUSTER_VERSION_WAIT);
-            if status.can_be_shared() || Instant::now() >= deadline {
-                return Ok(status.can_be_shared());
+            if status.cluster_version >= version || Instant::now() >= deadline {
+                return Ok(status);
             }
             sleep(CLUSTER_VERSION_POLL).await;
         }

@@ -13,7 +13,7 @@ use ring::rand::{SystemRandom, generate};
 /// A backup allows guessing offline, and people choose secrets.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(50_000).expect("not zero");
 
-type Key = [u8; 32];
+pub(crate) type Key = [u8; 32];
 
 /// The key that encrypts, if there is one, and all that decrypt.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -91,7 +91,7 @@ fn derive_key(text: &str) -> Key {
     key
 }
 
-fn cipher(key: &Key) -> LessSafeKey {
+pub(crate) fn cipher(key: &Key) -> LessSafeKey {
     LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, key).expect("a key has 32 bytes"))
 }
 

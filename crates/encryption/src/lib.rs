@@ -3,6 +3,8 @@
 //! Secrets are encrypted where they stand in a record, so that everything around them opens without a key.
 
 mod bundles;
+mod file_key;
 mod keyring;
 
+pub use file_key::{FileKey, decrypt_file};
 pub use keyring::Keyring;

@@ -9,12 +9,16 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use akrida_encryption::{FileKey, decrypt_file};
 use akrida_model::bundle::{Bundle, FileContent};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::limits;
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
+
+/// Follows the name of a large file in the name of its key. No file has such a name, since the large one is no directory.
+const KEY_SUFFIX: &str = "/key";
 
 /// A scenario as it is sent to a cluster, and what it is here.
 #[derive(Clone, Debug)]
@@ -23,10 +27,27 @@ pub struct Packed {
     pub bundle: Arc<Bundle>,
     /// What it compiles to.
     pub scenario: Arc<Scenario>,
-    /// The data files whose chunks have to be sent before.
+    /// The data files whose chunks have to be sent before, in the order of [`Bundle::large_files`].
     pub large: Vec<LargeFile>,
     /// What is logged about what is sent.
     pub notes: Notes,
+}
+
+impl Packed {
+    /// The same with its large files encrypted. Their keys are small files of the bundle, which masters encrypt in turn.
+    ///
+    /// # Errors
+    /// When a file cannot be read, or is no longer what it was.
+    pub fn encrypt(&self) -> io::Result<Self> {
+        let (mut bundle, mut large) = (Bundle::clone(&self.bundle), Vec::new());
+        for ((name, chunked), plain) in bundle.large_files.iter_mut().zip(&self.large) {
+            let (file, key) = plain.encrypt()?;
+            bundle.files.insert(format!("{name}{KEY_SUFFIX}").into(), key);
+            chunked.clone_from(&file.chunked);
+            large.push(file);
+        }
+        Ok(Self { bundle: Arc::new(bundle), scenario: Arc::clone(&self.scenario), large, notes: self.notes.clone() })
+    }
 }
 
 /// A data file on this machine that goes in chunks.
@@ -41,6 +62,7 @@ pub struct LargeFile {
 enum Content {
     File(PathBuf),
     Memory(FileContent),
+    Encrypted(Box<LargeFile>, FileKey),
 }
 
 impl LargeFile {
@@ -61,6 +83,21 @@ impl LargeFile {
         Self { chunked: ChunkedFile::from_content(&bytes), content: Content::Memory(FileContent(bytes.into())) }
     }
 
+    /// The encrypted file, and its key. [`Self::read`] notices a change of the file, which would reuse a nonce.
+    fn encrypt(&self) -> io::Result<(Self, FileContent)> {
+        let read_all = || (0..self.chunked.chunks.len()).map(|at| self.read(at));
+        let key = FileKey::derive(read_all())?;
+        let (mut chunks, mut tags) = (Vec::new(), Vec::new());
+        for (at, chunk) in read_all().enumerate() {
+            let mut chunk = chunk?;
+            tags.extend(key.encrypt_chunk(at, &mut chunk));
+            chunks.push(ChunkHash::compute(&chunk));
+        }
+        let entry = FileContent(key.to_entry(&tags).into());
+        let content = Content::Encrypted(Box::new(self.clone()), key);
+        Ok((Self { content, chunked: ChunkedFile { bytes: self.chunked.bytes, chunks } }, entry))
+    }
+
     /// Reads one of its chunks again.
     ///
     /// # Errors
@@ -69,6 +106,11 @@ impl LargeFile {
         let file = match &self.content {
             Content::File(file) => file,
             Content::Memory(bytes) => return Ok(bytes.0.chunks(limits::CHUNK_BYTES).nth(at).unwrap_or(&[]).to_vec()),
+            Content::Encrypted(plain, key) => {
+                let mut chunk = plain.read(at)?;
+                key.encrypt_chunk(at, &mut chunk);
+                return Ok(chunk);
+            }
         };
         let before = at as u64 * limits::CHUNK_BYTES as u64;
         let rest = self.chunked.bytes.saturating_sub(before).min(limits::CHUNK_BYTES as u64);
@@ -141,11 +183,35 @@ pub fn no_large_files() -> ReadLarge {
 
 /// The content of a data file that came with a scenario.
 pub fn file_in(bundle: &Bundle, name: &str, read_large: &ReadLarge) -> io::Result<Vec<u8>> {
-    match (bundle.files.get(name), bundle.large_files.get(name)) {
-        (Some(content), _) => Ok(content.0.to_vec()),
-        (None, Some(file)) => read_large(file),
-        (None, None) => Err(io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario")),
+    match bundle.files.get(name).filter(|_| !is_key(bundle, name)) {
+        Some(content) => Ok(content.0.to_vec()),
+        None => large_file_in(bundle, name, read_large),
     }
+}
+
+/// The content of a file that came in chunks, decrypted if it has a key.
+pub fn large_file_in(bundle: &Bundle, name: &str, read_large: &ReadLarge) -> io::Result<Vec<u8>> {
+    let missing = || io::Error::new(io::ErrorKind::NotFound, "it was not sent with the scenario");
+    let content = read_large(bundle.large_files.get(name).ok_or_else(missing)?)?;
+    let Some(key) = bundle.files.get(&*format!("{name}{KEY_SUFFIX}")) else { return Ok(content) };
+    decrypt_file(&key.0, content).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it does not match its key"))
+}
+
+/// Whether an entry of [`Bundle::files`] is the key of a large file.
+#[must_use]
+pub fn is_key(bundle: &Bundle, name: &str) -> bool {
+    name.strip_suffix(KEY_SUFFIX).is_some_and(|file| bundle.large_files.contains_key(file))
+}
+
+/// Whether the large files of a bundle are encrypted: all are, or none.
+#[must_use]
+pub fn has_encrypted_files(bundle: &Bundle) -> bool {
+    bundle.files.keys().any(|name| is_key(bundle, name))
+}
+
+/// [`Bundle::files`] without the keys of large files.
+pub fn list_small_files(bundle: &Bundle) -> impl Iterator<Item = (&Arc<str>, &FileContent)> {
+    bundle.files.iter().filter(|(name, _)| !is_key(bundle, name))
 }
 
 /// What is logged about what is sent. Packing comes before the log is set up.
@@ -191,6 +257,19 @@ pub const INLINE_FILES_BYTES_MAX: usize = 1024 * 1024;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_that_has_changed_is_not_encrypted_with_the_key_of_its_earlier_content() {
+        let path = std::env::temp_dir().join(format!("akrida-changed-{}.csv", std::process::id()));
+        std::fs::write(&path, "one").unwrap();
+        let (file, key) = LargeFile::of_file(&path, 3).unwrap().encrypt().unwrap();
+        let before = file.read(0);
+        std::fs::write(&path, "two").unwrap();
+        let after = file.read(0);
+        std::fs::remove_file(path).unwrap();
+        assert_eq!(decrypt_file(&key.0, before.unwrap()).unwrap(), b"one");
+        assert!(after.unwrap_err().to_string().contains("has changed"));
+    }
 
     #[test]
     fn a_variable_of_the_environment_goes_with_the_scenario() {

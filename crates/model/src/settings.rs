@@ -22,8 +22,11 @@ pub const OBSERVE: Setting<ObserveSpec> = Setting::new("observe");
 /// Each worker runs one fixed segment of a k6 script, which drives its own load and ends by itself.
 pub const SEGMENTED: Setting<bool> = Setting::new("k6");
 
+/// The large files of the bundle are encrypted. Earlier workers would take the ciphertext for data.
+pub const ENCRYPTED_FILES: Setting<bool> = Setting::new("encrypted data files");
+
 /// What workers of this build can do.
-const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name];
+const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_api::StartRun;
+use akrida_kind::bundle_file::list_small_files;
 use akrida_model::bundle::Bundle;
 use akrida_state::master_side::HostKind;
 
@@ -27,8 +28,10 @@ impl OwnFile {
     #[must_use]
     pub fn can_host(&self, bundle: &Bundle) -> bool {
         // What is too large to travel is known by its name alone.
-        let is_same =
-            |own: &Arc<Bundle>| bundle.files == own.files && (!bundle.files.is_empty() || bundle.name == own.name);
+        let is_same = |own: &Arc<Bundle>| {
+            list_small_files(bundle).eq(list_small_files(own))
+                && (list_small_files(bundle).next().is_some() || bundle.name == own.name)
+        };
         self.bundle.as_ref().is_some_and(|own| own.kind == bundle.kind && (self.is_local || is_same(own)))
     }
 

@@ -8,7 +8,7 @@ use akrida_api::{RunParams, StartRun};
 use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::threshold::{Metric, Threshold};
 use akrida_kind::Features;
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, has_encrypted_files};
 use akrida_kind::options::{RunOptions, SPAN_MAX};
 use akrida_kind::requirements::describe_test;
 use akrida_model::bundle::Bundle;
@@ -16,7 +16,7 @@ use akrida_model::limits;
 use akrida_model::observe::ObserveSpec;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::settings::{OBSERVE, SEGMENTED};
+use akrida_model::settings::{ENCRYPTED_FILES, OBSERVE, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
 use akrida_model::url_credentials::without_login;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
@@ -147,7 +147,8 @@ pub fn for_cluster(
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
     let storage_warning = crate::secret_parts::find_unprotected(&bundle, scenario).map(Arc::from);
-    Ok(RunSpec { bundle: Some(bundle), storage_warning, distribution, provenance, ..spec })
+    let settings = spec.settings.with(ENCRYPTED_FILES, has_encrypted_files(&bundle).then_some(true));
+    Ok(RunSpec { bundle: Some(bundle), storage_warning, settings, distribution, provenance, ..spec })
 }
 
 /// What of the options has no effect on a run of this scenario, or not the one that may be expected.

@@ -1,6 +1,6 @@
 //! Which parts of a bundle hold secrets.
 
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, has_encrypted_files, is_key};
 use akrida_model::bundle::{Bundle, BundleKind, BundlePart};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::url_credentials::without_login;
@@ -29,6 +29,7 @@ pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
         }
         BundlePart::File(name) => {
             has_literal
+                || is_key(bundle, name)
                 || EnvironmentVariable::parse(name).is_some()
                 || scenario.iter().flat_map(|scenario| list_secret_files(scenario)).any(|file| *file == **name)
         }
@@ -37,11 +38,16 @@ pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
     bundle.parts().filter(is_secret).map(|(part, _)| part).collect()
 }
 
-/// The warning about a data file with secrets that no key protects.
-pub(crate) fn find_unprotected(bundle: &Bundle, scenario: &Scenario) -> Option<String> {
-    let file =
-        list_secret_files(scenario).find(|file| bundle.kind.has_outline() || bundle.large_files.contains_key(*file))?;
-    Some(format!("{file} has a secret column, and masters store large files and those of locustfiles in plain text"))
+/// The warning about a data file with secrets that travels in plain chunks. Its sender then encrypts all large files if
+/// the cluster can read them, because the project of a locustfile may hold a copy.
+#[must_use]
+pub fn find_unprotected(bundle: &Bundle, scenario: &Scenario) -> Option<String> {
+    let is_chunked = |file: &&str| bundle.kind.has_outline() || bundle.large_files.contains_key(*file);
+    let file = list_secret_files(scenario).find(is_chunked).filter(|_| !has_encrypted_files(bundle))?;
+    Some(format!(
+        "{file} has a secret column, and masters store it in plain text: send it again, with masters, workers and client \
+         of version 0.3.0 or later"
+    ))
 }
 
 fn list_secret_files(scenario: &Scenario) -> impl Iterator<Item = &str> {

@@ -39,11 +39,11 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     let purpose = if cluster.keeps_scenario || cluster.detaches { Purpose::Inspect } else { Purpose::Host };
     let Loaded { options, process } = test.load(options, purpose, &[])?;
     let options = &options;
-    let Packed { bundle, scenario, large, notes } = test.pack(options)?;
-    let mut warnings = run_spec::warnings_for_cluster(&bundle, &scenario, options)?;
+    let packed = test.pack(options)?;
+    let mut warnings = run_spec::warnings_for_cluster(&packed.bundle, &packed.scenario, options)?;
     logging::start(&options.log, LogLines)?;
-    notes.log();
-    warnings.extend(no_effect(options, kinds::features(&bundle).runtime.is_some()));
+    packed.notes.log();
+    warnings.extend(no_effect(options, kinds::features(&packed.bundle).runtime.is_some()));
     warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
     if options.params.baseline.is_some()
@@ -52,6 +52,14 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     {
         actix_rt::System::new().block_on(async { super::compare::require_analysis(&client()).await })?;
     }
+    let protected = actix_rt::System::new().block_on(async { upload::protect(&client(), packed).await });
+    let Packed { bundle, scenario, large, .. } = match protected {
+        Ok(packed) => packed,
+        Err(error) => {
+            print_to_stderr(&format!("akrida: {} was not sent: {error}\n", options.scenario.display()));
+            return Ok(exit_of(&error));
+        }
+    };
     if let Some(name) = &cluster.save_as {
         return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), cluster, options)));
     }

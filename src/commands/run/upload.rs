@@ -3,17 +3,35 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_api::StartRun;
+use akrida_api::{ClusterStatus, StartRun, WorkerStatus};
 use akrida_client::{ClientError, ClusterClient};
 use akrida_cluster::limits::CHUNKS_AT_ONCE;
-use akrida_kind::bundle_file::LargeFile;
+use akrida_kind::bundle_file::{LargeFile, Packed};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_run::secret_parts;
+use akrida_state::cluster_version::RELEASE_0_3;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
 
 /// How often files are sent again that the cluster has lost since.
 const ATTEMPTS_MAX: usize = 3;
+
+/// Encrypts the large files of a test that has secrets in them, or warns if the cluster could not read them then.
+pub(super) async fn protect(client: &ClusterClient, packed: Packed) -> Result<Packed, ClientError> {
+    let Some(warning) = secret_parts::find_unprotected(&packed.bundle, &packed.scenario) else { return Ok(packed) };
+    if reads_encrypted_files(&client.await_version(RELEASE_0_3).await?) {
+        return packed.encrypt().map_err(ClientError::File);
+    }
+    tracing::warn!("{warning}");
+    Ok(packed)
+}
+
+/// An earlier worker that connects later is excluded from the run.
+fn reads_encrypted_files(status: &ClusterStatus) -> bool {
+    let is_earlier = |worker: &WorkerStatus| worker.is_present() && worker.version.starts_with("0.2.");
+    status.cluster_version >= RELEASE_0_3 && !status.workers.iter().any(is_earlier)
+}
 
 /// Sends what the cluster lacks of the files, and starts the run.
 pub(super) async fn start(client: &ClusterClient, start: &StartRun, files: &[LargeFile]) -> Result<RunId, ClientError> {
@@ -60,4 +78,25 @@ async fn send(client: &ClusterClient, files: &[LargeFile]) -> Result<(), ClientE
         client.keep_chunk(chunk, content.into()).await
     });
     sent.buffer_unordered(CHUNKS_AT_ONCE).try_collect().await
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn files_stay_plain_for_earlier_masters_and_present_workers() {
+        let reads = |cluster_version: u32, version: &str, state: &str| {
+            let workers = json!([{"name": "w", "state": state, "version": version}]);
+            let status = json!({
+                "cluster_id": "c", "name": "m", "role": "leader", "term": 1,
+                "cluster_version": cluster_version, "workers": workers,
+            });
+            reads_encrypted_files(&serde_json::from_value(status).unwrap())
+        };
+        assert!(reads(6, "0.3.0", "ready") && reads(6, "0.2.0", "missing"));
+        assert!(!reads(5, "0.3.0", "ready") && !reads(6, "0.2.0", "ready"));
+    }
 }

@@ -10,7 +10,7 @@ use std::os::unix::fs::{OpenOptionsExt, symlink};
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_kind::bundle_file::{LargeFile, ReadLarge};
+use akrida_kind::bundle_file::{LargeFile, ReadLarge, large_file_in};
 use akrida_model::bundle::Bundle;
 use akrida_model::limits::{CHUNK_BYTES, DATA_BYTES_MAX};
 use anyhow::{Context, bail, ensure};
@@ -69,9 +69,9 @@ fn header(kind: EntryType, is_executable: bool, bytes: usize) -> Header {
 
 /// Unpacks the project of a bundle into an empty directory. Nothing in the bundle is trusted.
 pub(super) fn unpack(bundle: &Bundle, read_large: &ReadLarge, into: &Path) -> anyhow::Result<()> {
-    let archive = bundle.large_files.get(ARCHIVE).context("the project has no archive")?;
+    ensure!(bundle.large_files.contains_key(ARCHIVE), "the project has no archive");
     let too_large = || format!("the project exceeds the limit of {}", size(PROJECT_BYTES_MAX));
-    let archive = read_large(archive).context("cannot fetch the project")?;
+    let archive = large_file_in(bundle, ARCHIVE, read_large).context("cannot fetch the project")?;
     let (mut links, mut total_bytes) = (Vec::new(), 0_u64);
     for (count, entry) in Archive::new(&*archive).entries()?.enumerate() {
         ensure!(count < PROJECT_ENTRIES_MAX, "the project has more than {PROJECT_ENTRIES_MAX} files and directories");
@@ -88,13 +88,13 @@ pub(super) fn unpack(bundle: &Bundle, read_large: &ReadLarge, into: &Path) -> an
                 links.push((path.clone(), target));
             }
             EntryType::Regular => {
-                let large = own_entry(&path).and_then(|name| bundle.large_files.get(&*name));
-                total_bytes = total_bytes.saturating_add(large.map_or(entry.size(), |file| file.bytes));
+                let large = own_entry(&path).and_then(|name| bundle.large_files.get_key_value(&*name));
+                total_bytes = total_bytes.saturating_add(large.map_or(entry.size(), |(_, file)| file.bytes));
                 ensure!(total_bytes <= PROJECT_BYTES_MAX, too_large());
                 let mode = if entry.header().mode()? & 0o100 == 0 { 0o644 } else { 0o755 };
                 let file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&destination);
                 let written = file.and_then(|mut file| match large {
-                    Some(large) => file.write_all(&read_large(large)?),
+                    Some((name, _)) => file.write_all(&large_file_in(bundle, name, read_large)?),
                     None => io::copy(&mut entry, &mut file).map(drop),
                 });
                 written.with_context(unwritable)?;

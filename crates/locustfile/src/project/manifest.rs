@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, large_file_in};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use anyhow::{Context, ensure};
@@ -49,8 +49,10 @@ pub(super) fn digest(code: &[u8]) -> ChunkHash {
 impl Manifest {
     /// That of a bundle; `None` if the bundle has no project.
     pub(super) fn read(bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Option<Self>> {
-        let Some(file) = bundle.large_files.get(MANIFEST) else { return Ok(None) };
-        let bytes = read_large(file).context("cannot fetch the project")?;
+        if !bundle.large_files.contains_key(MANIFEST) {
+            return Ok(None);
+        }
+        let bytes = large_file_in(bundle, MANIFEST, read_large).context("cannot fetch the project")?;
         let manifest: Self = serde_json::from_slice(&bytes).context("invalid project manifest")?;
         let sources = manifest.locustfiles.iter().chain(&manifest.modules).map(|source| &source.path);
         let directories = manifest.project.iter().chain([&manifest.directory]).chain(&manifest.import_paths);

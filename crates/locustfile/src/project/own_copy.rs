@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, list_small_files};
 use akrida_model::bundle::Bundle;
 use anyhow::{Context, anyhow};
 
@@ -52,7 +52,7 @@ impl OwnCopy {
 
 fn differing_files(own: &[Source], bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Vec<String>> {
     let manifest = Manifest::read(bundle, read_large)?.unwrap_or_else(|| {
-        let files = bundle.files.iter();
+        let files = list_small_files(bundle);
         let sources = files.map(|(name, content)| Source { path: PathBuf::from(&**name), digest: digest(&content.0) });
         Manifest { locustfiles: sources.collect(), ..Manifest::default() }
     });

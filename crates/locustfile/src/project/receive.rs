@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, list_small_files};
 use akrida_kind::options::RunOptions;
 use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::worker::Launch;
@@ -109,9 +109,9 @@ impl Workspace {
 fn write_locustfiles(bundle: &Bundle, into: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let name = &bundle.name;
     let why = "was not sent, because it is too large, or two of its files have the same name";
-    ensure!(!bundle.files.is_empty(), "{name} {why}: start this worker with -f {name}");
+    ensure!(list_small_files(bundle).next().is_some(), "{name} {why}: start this worker with -f {name}");
     let mut names = Vec::new();
-    for (name, content) in &bundle.files {
+    for (name, content) in list_small_files(bundle) {
         let name = Path::new(&**name).file_name().context("a file without a name")?;
         fs::write(into.join(name), &content.0).with_context(|| format!("cannot write {name:?}"))?;
         names.push(name.into());

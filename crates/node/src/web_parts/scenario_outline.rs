@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_api::scenarios::format_name;
 use akrida_kind::Features;
-use akrida_kind::bundle_file::ReadLarge;
+use akrida_kind::bundle_file::{ReadLarge, list_small_files};
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::url_credentials::without_login;
 use akrida_run::kinds::scenario_file::ScenarioFileError;
@@ -39,11 +39,12 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
     let classes = scenario.map(|scenario| &scenario.classes[..]).unwrap_or_default();
     let thresholds = scenario.map(|scenario| &scenario.thresholds[..]).unwrap_or_default();
     let Features { shapes, options, .. } = kinds::features(bundle);
+    let files = list_small_files(bundle).map(|(name, _)| name).chain(bundle.large_files.keys());
     json!({
         "name": &*bundle.name,
         "format": format_name(bundle.kind),
         "text": matches!(bundle.kind, BundleKind::Scenario(_)).then_some(&*bundle.text),
-        "files": bundle.files.keys().chain(bundle.large_files.keys()).map(|name| &**name).collect::<Vec<_>>(),
+        "files": files.map(|name| &**name).collect::<Vec<_>>(),
         "host": scenario.and_then(run_spec::one_host).as_deref(),
         "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),

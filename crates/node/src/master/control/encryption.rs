@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_kind::bundle_file::Packed;
 use akrida_model::bundle::{Bundle, BundlePart};
 use akrida_run::secret_parts;
 use akrida_state::cluster_version::RELEASE_0_3;
@@ -44,6 +45,20 @@ impl Control {
         let (bundle, files) = (Arc::clone(bundle), Arc::clone(&self.files));
         let read_large: akrida_kind::bundle_file::ReadLarge = Arc::new(move |file| files.read(file));
         apart(move || secret_parts::find(&bundle, &read_large)).await
+    }
+
+    /// Whether this master's own test must go with its `plain` files, in place of the encrypted ones. Only then do they
+    /// reach this disk.
+    pub(in crate::master) async fn falls_back_to(&self, plain: &Packed) -> Result<bool, ControlError> {
+        if self.supports_encryption().await? {
+            return Ok(false);
+        }
+        // Only the leader raises the version, so another master cannot tell.
+        if self.published.leads.borrow().is_none() {
+            return Err(ControlError::Unavailable);
+        }
+        let taken = self.files.take_in(plain.large.clone()).await;
+        taken.map(|()| true).map_err(|error| ControlError::Impossible(format!("{error:#}")))
     }
 
     /// A master of version 0.2.0 would send ciphertexts to workers.

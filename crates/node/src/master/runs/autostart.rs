@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use akrida_cluster::autostart::{Observation, StartOutcome, StartStep, Starter, may_retry};
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_kind::bundle_file::Packed;
 use akrida_model::ids::RunId;
 use akrida_run::awaited_workers;
 use akrida_state::command::{Command, RunSpec};
@@ -19,6 +20,8 @@ const POLL_EVERY: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(crate) struct AutostartRequest {
     pub(crate) spec: RunSpec,
+    /// If its files are encrypted: the same with plain ones, for a cluster that cannot read those.
+    pub(crate) plain: Option<(RunSpec, Packed)>,
     /// A hash of it.
     pub(crate) command: u64,
     pub(crate) expect_workers: usize,
@@ -49,7 +52,7 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
                     cancel(run, awaited_workers::given_up(connected, expected, &[]) + hint, control).await;
                 }
             }
-            StartStep::Start(run) => start(run, &request.spec, control).await,
+            StartStep::Start(run) => start(run, request, control).await,
             StartStep::Finish(outcome) => return outcome,
         }
         if let Some(outcome) = starter.check_timeout(since.elapsed()) {
@@ -59,8 +62,15 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
     }
 }
 
-async fn start(run: RunId, spec: &RunSpec, control: &Control) {
-    match control.order(OperatorCommand::Start(run, Box::new(spec.clone())), None).await {
+async fn start(run: RunId, request: &AutostartRequest, control: &Control) {
+    let order = async {
+        let spec = match &request.plain {
+            Some((spec, plain)) if control.falls_back_to(plain).await? => spec,
+            _ => &request.spec,
+        };
+        control.order(OperatorCommand::Start(run, Box::new(spec.clone())), None).await
+    };
+    match order.await {
         Ok(_) => tracing::info!(%run, "the run starts"),
         Err(ControlError::Refused(refusal)) if may_retry(&refusal) => {}
         Err(error) if error.may_pass() => {}

@@ -22,7 +22,7 @@ use akrida_run::local_run::{conclude, display};
 use akrida_run::outputs::Outputs;
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
-use akrida_run::{hosting, kinds, run_spec};
+use akrida_run::{hosting, kinds, run_spec, secret_parts};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
@@ -56,6 +56,8 @@ pub(crate) struct RunMode {
     /// The runs that the code of that file asks for.
     start_requests: Option<mpsc::Receiver<Load>>,
     packed: Option<Packed>,
+    /// If the files of `packed` are encrypted: the same with plain ones.
+    plain: Option<Packed>,
     own: Option<AutostartRun>,
     /// On one machine, where it starts none.
     of_others: Option<BrowserRuns>,
@@ -74,14 +76,18 @@ impl RunMode {
     pub(crate) fn new(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
         let node_options = master_side::options_of(&role.config);
         let Loaded { options, process } = test.load(&role.options, purpose(role), &node_options)?;
-        let packed = (!options.scenario.as_os_str().is_empty()).then(|| test.pack(&options)).transpose()?;
+        let mut packed = (!options.scenario.as_os_str().is_empty()).then(|| test.pack(&options)).transpose()?;
+        let has_key = role.config.encryption_key.is_some() || role.config.secret.is_some();
+        let plain =
+            packed.take_if(|one| has_key && secret_parts::find_unprotected(&one.bundle, &one.scenario).is_some());
+        let packed = plain.as_ref().map(Packed::encrypt).transpose()?.or(packed);
         let own_file = process.as_ref().zip(packed.as_ref());
         let own_file = own_file.map(|(process, packed)| OwnFile::new(Arc::clone(&packed.bundle), process.is_local()));
         let own = match options.mode {
             StartMode::WebUi => None,
             StartMode::Headless | StartMode::Autostart { .. } => {
                 let packed = packed.as_ref().context("no scenario to run: -f/--locustfile names none")?;
-                Some(AutostartRun::new(&role.config, test, &options, packed, process.is_some())?)
+                Some(AutostartRun::new(&role.config, test, &options, (packed, plain.as_ref()), process.is_some())?)
             }
         };
         let of_others = match &packed {
@@ -92,7 +98,19 @@ impl RunMode {
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
         let (host, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
-        Ok(Self { options, is_alone, runs_users, process, host, own_file, start_requests, packed, own, of_others })
+        Ok(Self {
+            options,
+            is_alone,
+            runs_users,
+            process,
+            host,
+            own_file,
+            start_requests,
+            packed,
+            plain,
+            own,
+            of_others,
+        })
     }
 
     /// Starts the host of its test, if that needs one. Needs a running actix system.
@@ -155,7 +173,7 @@ impl RunMode {
             notes.log();
             let taken = control.files().take_in(large).await;
             taken.context(TransientError::new("the data files of the scenario cannot be kept"))?;
-            actix_rt::spawn(offer::offer(bundle, self.is_alone, Arc::clone(control)));
+            actix_rt::spawn(offer::offer(bundle, self.plain.take(), self.is_alone, Arc::clone(control)));
         }
         Ok(())
     }
@@ -275,17 +293,23 @@ impl AutostartRun {
         config: &MasterConfig,
         test: &Arc<dyn Test>,
         options: &RunOptions,
-        packed: &Packed,
+        (packed, plain): (&Packed, Option<&Packed>),
         is_hosted: bool,
     ) -> anyhow::Result<Self> {
         let scenario = Arc::clone(&packed.scenario);
-        let bundle = Arc::clone(&packed.bundle);
         let policy = WorkerPolicy { master_side: is_hosted.then_some(HostKind::Master), ..distribution(config) };
-        let mut spec = run_spec::for_cluster(&scenario, &options.params, bundle, policy)?;
-        spec.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Masters);
+        let create_spec = |packed: &Packed| -> anyhow::Result<RunSpec> {
+            let mut spec =
+                run_spec::for_cluster(&scenario, &options.params, Arc::clone(&packed.bundle), policy.clone())?;
+            spec.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Masters);
+            Ok(spec)
+        };
+        let (spec, plain) = (create_spec(packed)?, plain.map(create_spec).transpose()?.zip(plain.cloned()));
         let wish = AutostartRequest {
-            command: fingerprint(&spec),
+            // Masters of earlier versions know only the plain files.
+            command: fingerprint(plain.as_ref().map_or(&spec, |(spec, _)| spec)),
             spec,
+            plain,
             expect_workers: config.workers.expect_workers,
             counts_processes: options.locust.is_drop_in,
             max_wait: config.workers.expect_wait,
@@ -346,7 +370,12 @@ impl AutostartRun {
 /// The same for all masters that were told the same.
 fn fingerprint(spec: &RunSpec) -> u64 {
     // Masters of earlier versions must get the same.
-    let spec = RunSpec { provenance: None, gate: spec.gate.clone().filter(|gate| gate.is_strict), ..spec.clone() };
+    let spec = RunSpec {
+        provenance: None,
+        storage_warning: None,
+        gate: spec.gate.clone().filter(|gate| gate.is_strict),
+        ..spec.clone()
+    };
     let bytes = rmp_serde::to_vec(&spec).expect("writing to memory does not fail");
     let digest = Sha256::digest(bytes);
     u64::from_be_bytes(digest.first_chunk().copied().expect("a digest of 32 bytes"))
