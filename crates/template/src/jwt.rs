@@ -9,6 +9,8 @@ use ring::rand::SystemRandom;
 use ring::signature::{self, EcdsaKeyPair, EcdsaSigningAlgorithm, Ed25519KeyPair, RsaEncoding, RsaKeyPair};
 
 use crate::signature::{bytes_of, invalid};
+use crate::template_size::code_of;
+use crate::tokens::{Kind, Token, tokenize};
 use crate::value::json;
 
 #[derive(Clone, Copy)]
@@ -47,16 +49,54 @@ pub(crate) fn sign(claims: &Value, key: &Value, algorithm: Option<String>, field
         header[if name == "algorithm" { "alg" } else { name }] = fields.get::<String>(name)?.into();
     }
     let Some((name, algorithm)) = ALGORITHMS.iter().find(|(name, _)| header["alg"] == *name) else {
-        return Err(invalid(format!(
-            "jwt: unknown algorithm; allowed: {}",
-            ALGORITHMS.map(|(name, _)| name).join(", ")
-        )));
+        return Err(invalid(describe_unknown()));
     };
     let message = [header.to_string(), json::to_string(claims)].map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
     let signature = algorithm
         .sign(&bytes_of(key)?, message.as_bytes())
         .ok_or_else(|| invalid(format!("jwt: {name} needs {}", algorithm.describe_key())))?;
     Ok(format!("{message}.{}", URL_SAFE_NO_PAD.encode(signature)))
+}
+
+fn describe_unknown() -> String {
+    format!("jwt: unknown algorithm; allowed: {}", ALGORITHMS.map(|(name, _)| name).join(", "))
+}
+
+/// Rejects a valid template that spells out an unknown algorithm, before it is rendered.
+pub(crate) fn check_literals(template: &str) -> Result<(), String> {
+    for (range, _) in code_of(template) {
+        let tokens: Vec<_> = tokenize(&template[range]).collect();
+        let is_call = |at: &usize| tokens[*at..].iter().take(3).map(|token| token.text).eq(["|", "jwt", "("]);
+        let mut named = (0..tokens.len()).filter(is_call).filter_map(|at| find_literal(&tokens[at + 3..]));
+        if named.any(|literal| ALGORITHMS.iter().all(|(name, _)| *name != literal)) {
+            return Err(describe_unknown());
+        }
+    }
+    Ok(())
+}
+
+/// The algorithm among the arguments that these tokens begin with, if it is a string without escapes.
+fn find_literal<'s>(tokens: &[Token<'s>]) -> Option<&'s str> {
+    let (mut arguments, mut depth) = (vec![Vec::new()], 0_usize);
+    for token in tokens {
+        match token.kind {
+            Kind::Open => depth += 1,
+            Kind::Close if depth == 0 => break,
+            Kind::Close => depth -= 1,
+            _ => {}
+        }
+        if depth == 0 && token.text == "," {
+            arguments.push(Vec::new());
+        } else {
+            arguments.last_mut()?.push(token.text);
+        }
+    }
+    let by_name = arguments.iter().find_map(|argument| match &argument[..] {
+        ["algorithm" | "alg", "=", value @ ..] => Some(value),
+        _ => None,
+    });
+    let &[literal] = by_name.or(arguments.get(1).map(Vec::as_slice))? else { return None };
+    literal.strip_prefix(['\'', '"'])?.strip_suffix(['\'', '"']).filter(|name| !name.contains('\\'))
 }
 
 impl Algorithm {

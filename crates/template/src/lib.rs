@@ -377,6 +377,7 @@ impl Templates {
         let id: Arc<str> = format!("t{}", self.count).into();
         // As it is written first, so that errors are about the user's own code.
         self.environment.add_template_owned(id.to_string(), body.clone()).map_err(|error| failure(source, &error))?;
+        jwt::check_literals(&body).map_err(|reason| TemplateError { template: source.to_owned(), reason })?;
         let rewritten = self.hints.rewrite(&body);
         if rewritten != body {
             self.environment.add_template_owned(id.to_string(), rewritten).map_err(|error| failure(source, &error))?;

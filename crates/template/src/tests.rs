@@ -34,6 +34,17 @@ fn a_filter_that_does_not_exist_is_found_before_it_is_used() {
 }
 
 #[test]
+fn an_unknown_jwt_algorithm_is_found_before_it_is_used() {
+    for arguments in ["key, 'HS257'", "keys[f(1, 2)], \"none\", kid='a'", "key, kid='a', algorithm='rs256'"] {
+        let error = templates().text(&format!("Bearer {{{{ claims | jwt({arguments}) }}}}")).expect_err(arguments);
+        assert!(error.reason.contains("allowed: HS256, "), "{error}");
+    }
+    for arguments in ["'key'", "key, 'ES256'", "key, name", "key, 'RS' ~ bits", "key, kid='a'", "f(1, 'a')"] {
+        assert!(templates().text(&format!("{{{{ [claims | jwt({arguments}), 'a'] }}}}")).is_ok(), "{arguments}");
+    }
+}
+
+#[test]
 fn a_letter_that_no_name_may_have_is_told() {
     let mut templates = templates();
     let found = [
