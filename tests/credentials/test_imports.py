@@ -10,7 +10,8 @@ def test_openapi_resolves_the_token_url_against_its_server(akrida, serve, tmp_pa
     paths = {"/a": {"get": {"security": [{"login": ["read", "write"]}]}}}
     document = {"openapi": "3.0.3", "servers": [{"url": f"{serve(provider)}/v1"}], "paths": paths}
     (tmp_path / "api.json").write_text(json.dumps(document | {"components": {"securitySchemes": {"login": scheme}}}))
-    text = akrida("import", "api.json").stdout
+    assert "the credential `client_secret` is empty" in akrida("import", "api.json", "-o", "s.yml").stdout
+    text = (tmp_path / "s.yml").read_text()
     (tmp_path / "s.yml").write_text(
         text.replace('client_id: ""', "client_id: shop").replace('secret: ""', f'secret: "{SECRET}"')
     )

@@ -11,6 +11,7 @@ users:
   Visitor:
     wait_time: 1s..5s
     tasks:
+      # line 18: the credential `token` is empty: give it a value under `variables`
       listPets:
         tags:
           - pets
@@ -44,6 +45,7 @@ users:
             auth:
               bearer: "{{ token }}"
       # line 42: no example, so values are made up for: petId
+      # line 42: the credential `key` is empty: give it a value under `variables`
       removePet:
         steps:
           - delete: /pets/1

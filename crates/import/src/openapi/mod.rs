@@ -159,8 +159,14 @@ impl<'n> Operation<'n> {
         body.into_iter().for_each(|body| body::apply(&mut values, body, &mut request));
         document.effort.set(document.effort.get() + values.effort());
         values.report(self.entry.at);
+        let known = draft.variables.len();
         Security { document }.apply(self.node, draft, &mut request, notes);
         security::apply_parameter(&parameters, draft, &mut request);
+        // New variables are in front.
+        for variable in &draft.variables[..draft.variables.len() - known] {
+            let message = format!("the credential `{}` is empty: give it a value under `variables`", variable.name);
+            notes.add(self.entry.at, message);
+        }
         // With the parameters' names in it, so that all values of one count together.
         let name = address(&literal(&path)).0;
         request.name = (request.url != name).then_some(name);
