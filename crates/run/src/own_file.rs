@@ -51,6 +51,7 @@ mod tests {
 
     use akrida_locust::python::outline::Outline;
     use akrida_model::bundle::{BundleKind, BundleSelection, FileContent};
+    use akrida_model::chunks::ChunkedFile;
 
     use super::*;
 
@@ -64,6 +65,14 @@ mod tests {
             selection: BundleSelection::default(),
             large_files: BTreeMap::new(),
         })
+    }
+
+    #[test]
+    fn the_key_of_a_data_file_is_no_part_of_the_code() {
+        let mut sent = Bundle::clone(&bundle("a"));
+        sent.large_files.insert("data/ids.csv".into(), ChunkedFile::from_content(b"rows"));
+        sent.files.insert("data/ids.csv/key".into(), FileContent(b"key".as_slice().into()));
+        assert!(OwnFile::new(bundle("a"), false).can_host(&sent));
     }
 
     #[test]

@@ -67,7 +67,41 @@ fn has_credential_field(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use akrida_api::RunParams;
+    use akrida_kind::bundle_file::{Files, LargeFile};
+    use akrida_model::bundle::BundleSelection;
+    use akrida_model::settings::Capabilities;
+    use akrida_scenario::Format;
+    use akrida_state::command::WorkerPolicy;
+
     use super::*;
+    use crate::run_spec;
+
+    #[test]
+    fn a_run_warns_of_plain_files_and_excludes_earlier_workers_from_encrypted_ones() {
+        const ROWS: &[u8] = b"password\nhunter-22\n";
+        let bundle = Bundle {
+            name: "s.yml".into(),
+            kind: BundleKind::Scenario(Format::Yaml),
+            text: "host: http://a\ndata: { row: a.csv }\nusers: { A: { tasks: { t: GET / } } }".into(),
+            files: [].into(),
+            selection: BundleSelection::default(),
+            large_files: [].into(),
+        };
+        let large = LargeFile::of_bytes(ROWS.to_vec());
+        let readable = Bundle { large_files: [("a.csv".into(), large.chunked.clone())].into(), ..bundle.clone() };
+        let read_large: ReadLarge = std::sync::Arc::new(|_| Ok(ROWS.to_vec()));
+        let scenario = kinds::unpack(&readable, &read_large).unwrap();
+        let plain = Files::new([].into(), [("a.csv".into(), large)].into()).packed_with(bundle, scenario);
+        let [encrypted, plain] = [plain.encrypt().unwrap(), plain].map(|one| {
+            run_spec::for_cluster(&one.scenario, &RunParams::default(), one.bundle, WorkerPolicy::default()).unwrap()
+        });
+        let earlier = Capabilities::default();
+        assert!(plain.storage_warning.is_some() && plain.settings.find_unsupported(&earlier).is_empty());
+        assert!(encrypted.storage_warning.is_none());
+        assert_eq!(encrypted.settings.find_unsupported(&earlier), ["encrypted data files"]);
+        assert!(encrypted.settings.find_unsupported(&Capabilities::own()).is_empty());
+    }
 
     #[test]
     fn only_a_credential_that_is_spelled_out_counts() {
