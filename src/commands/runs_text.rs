@@ -39,8 +39,6 @@ fn table(runs: &[RunListed], fit: Fit, layout: Layout) -> String {
 
 fn row(run: &RunListed) -> Vec<String> {
     let lasted_ms = run.ended_unix_ms.map(|end| end.saturating_sub(run.started_unix_ms));
-    // Thresholds without data count as missed, which they are only if the run ends like that.
-    let is_evaluated = run.requests > 0 || run.ended_unix_ms.is_some();
     vec![
         run.id.clone(),
         run.scenario.clone(),
@@ -49,7 +47,7 @@ fn row(run: &RunListed) -> Vec<String> {
         lasted_ms.map_or_else(|| "-".to_owned(), |ms| format!("{:.1} s", ms as f64 / 1e3)),
         run.requests.to_string(),
         run.failures.to_string(),
-        if is_evaluated { run.thresholds_missed.to_string() } else { "-".to_owned() },
+        run.thresholds_missed.to_string(),
         run.validity.clone(),
         verdict(run).to_owned(),
         run.profile.clone().unwrap_or_default(),
@@ -103,13 +101,6 @@ mod tests {
             "started_unix_ms": 0, "thresholds_missed": 2, "validity": "VALID", "owner": "ann@127.0.0.1",
         });
         serde_json::from_value(run).expect("a run")
-    }
-
-    #[test]
-    fn thresholds_are_not_missed_before_the_first_request() {
-        let runs =
-            [starting(), RunListed { requests: 1, ..starting() }, RunListed { ended_unix_ms: Some(1), ..starting() }];
-        assert_eq!(runs.map(|run| row(&run).swap_remove(7)), ["-", "2", "2"]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The line of a run in a list.
 
-use akrida_criteria::threshold::result::ThresholdResult;
+use akrida_criteria::threshold::result::{self, ThresholdResult};
 
 use super::{RunInfo, RunView, Status, validity};
 use crate::run::Run;
@@ -43,13 +43,30 @@ impl From<&RunView> for RunLine {
             user_count: view.user_count,
             requests: view.total.requests,
             failures: view.total.failures,
-            thresholds_missed: missed(&view.thresholds),
+            thresholds_missed: count_missed(view),
             validity: view.validity.verdict,
             verdict: view.verdict.clone(),
         }
     }
 }
 
-fn missed(thresholds: &[ThresholdResult]) -> u64 {
-    thresholds.iter().filter(|result| !result.verdict.is_kept()).count() as u64
+/// A threshold without data is missed only if the run ends like that.
+fn count_missed(view: &RunView) -> u64 {
+    let is_pending = |one: &ThresholdResult| one.verdict == result::Verdict::NoData && view.status != Status::Stopped;
+    view.thresholds.iter().filter(|one| !one.verdict.is_kept() && !is_pending(one)).count() as u64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_threshold_without_data_is_missed_only_at_the_end() {
+        let result =
+            |verdict| ThresholdResult { text: "".into(), verdict, observed: None, violation: None, reason: None };
+        let thresholds = [result::Verdict::NoData, result::Verdict::Failed, result::Verdict::Passed].map(result);
+        let count =
+            |status| count_missed(&RunView { status, thresholds: thresholds.to_vec(), ..RunView::before_the_first() });
+        assert_eq!([Status::Spawning, Status::Stopped].map(count), [1, 2]);
+    }
 }
