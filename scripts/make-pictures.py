@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the pictures of the web pages in docs/pictures: three masters, a run that loses its leader, and Chromium.
+"""Makes the pictures of the web pages in docs/pictures: of a single process, and of a cluster that loses its leader.
 
 usage: scripts/make-pictures.py PROGRAM      such as target/release/akrida
 
@@ -7,8 +7,10 @@ Needs chromedriver. The ports of config/loopback.yml must be free.
 """
 
 import base64
+import functools
 import json
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -69,6 +71,7 @@ def wait_for(what, ready):
 class Browser:
     def __init__(self):
         arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--lang=en"]
+        arguments += ["--disable-background-networking", "--disable-component-update"]
         wanted = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": arguments}}}}
         session = wait_for("chromedriver", lambda: ask(f"{DRIVER}/session", wanted))["value"]["sessionId"]
         self.session = f"{DRIVER}/session/{session}"
@@ -81,7 +84,10 @@ class Browser:
         ask(f"{self.session}/window/rect", {"width": width, "height": height})
         size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         self.devtools("Emulation.setDeviceMetricsOverride", size)
+        # A new document each time: another server may have had this address.
+        ask(f"{self.session}/url", {"url": "about:blank"})
         ask(f"{self.session}/url", {"url": f"{WEB}/#{page}"})
+        wait_for("tabs", lambda: self.run("return document.querySelector('nav .menu') !== null"))
         wait_for(f"page {page}", lambda: self.run(before))
         time.sleep(1)  # Charts are drawn in the next frames.
         taken = self.devtools("Page.captureScreenshot", {"format": "webp", "quality": 80})
@@ -98,6 +104,57 @@ def run(label, users, seconds, meanwhile=lambda: None):
     wait_for("end of the run", lambda: ask(f"{WEB}/stats/requests")["state"] == "stopped")
 
 
+def start_target(akrida, mean_latency):
+    target = akrida("target", "--port", "28000", "--latency", f"exponential {mean_latency}", "--error-rate", "0.01")
+    wait_for("target", lambda: socket.create_connection(("127.0.0.1", 28000))).close()
+    return target
+
+
+def stop(process):
+    process.kill()
+    process.wait()
+
+
+def picture_single_process(akrida, browser):
+    """A run that passes, and its comparison with one against a slower target."""
+    target = start_target(akrida, "5ms")
+    process = akrida("-f", "scenario.yml", "--web-host", "127.0.0.1", "--web-port", "8099")
+    wait_for("web UI", lambda: ask(f"{WEB}/api/v1/cluster")["workers"])
+    run("release 7", 24, 20)
+    browser.picture("overview", "overview", 1400, 845, "return document.querySelectorAll('canvas').length == 2")
+    browser.picture("statistics", "statistics", 1300, 810, "return document.querySelectorAll('tr').length > 3")
+    browser.picture("scenario", "scenario", 1300, 700, "return document.querySelector('textarea') !== null")
+    stop(target)
+    target = start_target(akrida, "9ms")
+    run("release 8", 24, 20)
+    tick = "const boxes = document.querySelectorAll('input[type=checkbox]'); if (boxes.length < 2) return false;"
+    tick += "for (const box of [boxes[0], boxes[1]]) if (!box.checked) box.click();"
+    browser.picture("runs", "runs", 1420, 900, tick + "return document.body.innerText.includes('regressed')")
+    stop(process)
+    stop(target)
+
+
+def picture_cluster(akrida, browser):
+    """A run whose leader is killed."""
+    config = SOURCES / "config"
+    start_target(akrida, "5ms")
+    masters = [akrida("--config", config / "loopback.yml", "--node", f"master-{n}") for n in (1, 2, 3)]
+    for number in (1, 2):
+        akrida("--config", config / "loopback-worker.yml", "--node-id", f"worker-{number}")
+    wait_for("workers", lambda: len(ask(f"{WEB}/api/v1/cluster")["workers"]) == 2)
+    # It has the highest priority, but perhaps came last.
+    wait_for("lead of master-1", lambda: (ask(f"{WEB}/api/v1/cluster")["leader"] or {}).get("name") == "master-1")
+    ask(f"{WEB}/api/v1/scenario", {"text": SCENARIO})
+
+    def lose_the_leader():
+        time.sleep(10)
+        masters[0].kill()
+
+    run("release 7", 24, 25, lose_the_leader)
+    browser.picture("charts", "charts", 1560, 985, "return document.querySelectorAll('canvas').length >= 4")
+    browser.picture("cluster", "cluster", 1300, 760, "return document.body.innerText.includes('master-3')")
+
+
 def main():
     if len(sys.argv) != 2:
         sys.exit(__doc__)
@@ -106,41 +163,23 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
 
         def start(*command):
-            processes.append(subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
+            processes.append(
+                subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            )
             return processes[-1]
 
         try:
-            config = SOURCES / "config"
-            start(program, "target", "--port", "28000", "--latency", "exponential 5ms", "--error-rate", "0.01")
-            masters = [start(program, "--config", config / "loopback.yml", "--node", f"master-{n}") for n in (1, 2, 3)]
-            for number in (1, 2):
-                start(program, "--config", config / "loopback-worker.yml", "--node-id", f"worker-{number}")
+            pathlib.Path(folder, "scenario.yml").write_text(SCENARIO)
             start("chromedriver", "--port=9517")
-            wait_for("workers", lambda: len(ask(f"{WEB}/api/v1/cluster")["workers"]) == 2)
-            # It has the highest priority, but perhaps came last.
-            wait_for("lead of master-1", lambda: ask(f"{WEB}/api/v1/cluster")["leader"]["name"] == "master-1")
-            ask(f"{WEB}/api/v1/scenario", {"text": SCENARIO})
-
-            def lose_the_leader():
-                time.sleep(10)
-                masters[0].kill()
-
-            run("release 7", 24, 25, lose_the_leader)
-            browser = Browser()
-            browser.picture("charts", "charts", 1560, 912, "return document.querySelectorAll('canvas').length >= 4")
-            run("release 8", 36, 12)
-            browser.picture("overview", "overview", 1400, 860, "return document.querySelectorAll('canvas').length == 2")
-            browser.picture("statistics", "statistics", 1300, 640, "return document.querySelectorAll('tr').length > 3")
-            browser.picture("cluster", "cluster", 1300, 700, "return document.body.innerText.includes('master-3')")
-            browser.picture("scenario", "scenario", 1300, 700, "return document.querySelector('textarea') !== null")
-            tick = "const boxes = document.querySelectorAll('input[type=checkbox]'); if (boxes.length < 2) return false;"
-            tick += "for (const box of [boxes[0], boxes[1]]) if (!box.checked) box.click(); return true"
-            browser.picture("runs", "runs", 1300, 1120, tick)
-            ask(browser.session, method="DELETE")
+            browser, akrida = Browser(), functools.partial(start, program)
+            try:
+                picture_single_process(akrida, browser)
+                picture_cluster(akrida, browser)
+            finally:
+                ask(browser.session, method="DELETE")
         finally:
             for process in processes:
-                process.kill()
-                process.wait()
+                stop(process)
 
 
 main()
