@@ -178,6 +178,7 @@ mod tests {
             warnings: vec!["master3 does not answer".to_owned()],
             elections: Vec::new(),
             drills_enabled: false,
+            is_standalone: false,
             active_runs: Vec::new(),
             queue: Vec::new(),
         });

@@ -54,6 +54,7 @@ export type ClusterStatus = {
   "drills_enabled"?: boolean;
   "elections"?: Array<ElectionStatus>;
   "expected_workers"?: number;
+  "is_standalone"?: boolean;
   "leader"?: LeaderAddress | null;
   "members"?: Array<MemberStatus>;
   "name": string;

@@ -25,9 +25,6 @@ const SHARING_VERSION = 5;
 /** The cluster version that introduced schedules, workers on demand and the deletion of runs. */
 const SCHEDULING_VERSION = 6;
 
-/** The names of the worker inside a single process. */
-const EMBEDDED_WORKER = /^standalone(-2)?$/;
-
 export const UPGRADE_NEEDED = "available once all masters are upgraded from version 0.1.0.";
 
 /** The keys of a start that joins the queue. A closed tab cannot renew its entry, so the entry is detached. */
@@ -40,13 +37,9 @@ export function useCluster(): Cluster | null {
   return useContext(ClusterContext);
 }
 
-/**
- * Whether one process runs the test by itself: its only master has the address 127.0.0.1:0, and no worker but the
- * embedded one. A master that picked a free port has workers of other names.
- */
+/** Whether one process runs the test by itself. */
 export function isStandalone(cluster: Cluster | null): boolean {
-  const addresses = cluster?.members.map(({ host, port }) => `${host}:${port}`).join();
-  return addresses === "127.0.0.1:0" && cluster?.workers.every(({ name }) => EMBEDDED_WORKER.test(name)) === true;
+  return cluster?.is_standalone === true;
 }
 
 /** False until the server has responded, so that a single process never shows the parts of a cluster. */

@@ -121,7 +121,7 @@ export type Member = Sent<Api.MemberStatus>;
 export type Worker = Sent<Api.WorkerStatus, "run" | "users_max">;
 
 export type Cluster = Omit<
-  Sent<Api.ClusterStatus, "drills_enabled" | "cluster_version">,
+  Sent<Api.ClusterStatus, "drills_enabled" | "cluster_version" | "is_standalone">,
   "members" | "workers" | "active_runs" | "queue"
 > & {
   members: Member[];

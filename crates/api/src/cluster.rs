@@ -69,6 +69,9 @@ pub struct ClusterStatus {
     /// The runs that wait for workers, in their order.
     #[serde(default)]
     pub queue: Vec<QueueEntry>,
+    /// Whether this process runs the users itself, and accepts no workers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_standalone: bool,
 }
 
 impl ClusterStatus {

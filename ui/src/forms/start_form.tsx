@@ -251,7 +251,7 @@ const linesOf = (text: string) =>
 function offered(last: RunHead | null, scenario: Scenario | null): Load {
   const load = { ...LEAST, ...scenario?.load };
   // That of an open model is one of arrivals, which the form asks for only if the masters offer it.
-  if (last === null || last.model === "open" || last.loads !== undefined) {
+  if (last === null || last.model !== "closed" || last.loads !== undefined) {
     return load;
   }
   const lastMs = last.run_time_s === null ? null : last.run_time_s * 1_000;

@@ -62,11 +62,13 @@ const MEAN_RATES: Column<Line>[] = [
 ];
 
 /** The columns of a run: service times stand beside the latencies. */
-function columnsOf({ run: { status }, arrivals }: Run): Column<Row>[] {
+function columnsOf({ run: { status }, arrivals, is_k6_script: isScript }: Run): Column<Row>[] {
   const end = COLUMNS.findIndex((column) => column.key === "average");
   const service = arrivals ? SERVICE : [];
   const rates = status === "stopped" ? MEAN_RATES : CURRENT_RATES;
-  return [...COLUMNS.slice(0, end), ...service, ...COLUMNS.slice(end), ...rates];
+  // k6 reports no sizes.
+  const rest = COLUMNS.slice(end).filter((column) => !isScript || column.key !== "size");
+  return [...COLUMNS.slice(0, end), ...service, ...rest, ...rates];
 }
 
 function nameOf(row: Row) {

@@ -181,7 +181,7 @@ impl Master {
         let control =
             Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
         control.await_own_worker(part.runs_users());
-        let control = Arc::new(control.with_https(https.clone()).with_keys(keys, role.keeps_data));
+        let control = Arc::new(control.with_https(https.clone()).with_role(role, keys));
         let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp);
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
         let webhooks = webhooks.start(Arc::clone(&control));

@@ -112,6 +112,7 @@ impl MasterControl for Control {
                 workers: self.expect_workers,
                 clock_unix_ms: now_unix_ms(),
                 drills_enabled: self.drills.is_enabled(),
+                is_standalone: self.is_standalone,
             };
             let mut status = status::cluster_status(raft, &configured, seen, &links);
             for election in &mut status.elections {

@@ -43,6 +43,7 @@ use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
 use super::status::steady_clock::SteadyClock;
 use crate::master::status::certificates::Certificates;
+use crate::role::MasterRole;
 
 mod answers;
 mod encryption;
@@ -96,6 +97,8 @@ pub(crate) struct Control {
     pub(crate) keys: Keyring,
     /// Whether the log is on a disk.
     keeps_data: bool,
+    /// Whether its only worker is in this process.
+    is_standalone: bool,
 }
 
 /// What a master knows of the links with others.
@@ -160,6 +163,7 @@ impl Control {
             called: Mutex::default(),
             keys: Keyring::default(),
             keeps_data: false,
+            is_standalone: false,
             accounts: config.web.users.iter().map(|user| user.name.clone()).collect(),
             certificates: Certificates::read(config.tls.as_ref()),
             is_draining: AtomicBool::new(false),
@@ -181,8 +185,8 @@ impl Control {
         self
     }
 
-    pub(crate) fn with_keys(self, keys: Keyring, keeps_data: bool) -> Self {
-        Self { keys, keeps_data, ..self }
+    pub(crate) fn with_role(self, role: &MasterRole, keys: Keyring) -> Self {
+        Self { keys, keeps_data: role.keeps_data, is_standalone: role.runs_users, ..self }
     }
 
     /// A link for a host of master-side code, to whichever master leads.

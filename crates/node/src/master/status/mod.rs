@@ -67,6 +67,7 @@ pub(crate) struct Configured<'a> {
     /// What its clock says.
     pub(crate) clock_unix_ms: u64,
     pub(crate) drills_enabled: bool,
+    pub(crate) is_standalone: bool,
 }
 
 impl Observation {
@@ -194,6 +195,7 @@ pub(crate) fn cluster_status(
         committed: group.map_or(0, |group| group.commit),
         elections: seen.elections,
         drills_enabled: configured.drills_enabled,
+        is_standalone: configured.is_standalone,
     }
 }
 
