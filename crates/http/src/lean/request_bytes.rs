@@ -12,12 +12,15 @@ use crate::transport::Exchange;
 pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     let path = exchange.target.uri().path_and_query().map_or("/", PathAndQuery::as_str);
     let host = exchange.target.host_header().as_bytes();
+    out.extend_from_slice(exchange.method.as_str().as_bytes());
+    out.push(b' ');
     // A proxy is told the server as well (RFC 9112, section 3.2.2).
-    let server: [&[u8]; 2] = if exchange.proxy.is_some() { [b"http://", host] } else { [b"", b""] };
-    let [scheme, server] = server;
-    for part in [exchange.method.as_str().as_bytes(), b" ", scheme, server, path.as_bytes(), b" HTTP/1.1\r\n"] {
-        out.extend_from_slice(part);
+    if exchange.proxy.is_some() {
+        out.extend_from_slice(b"http://");
+        out.extend_from_slice(host);
     }
+    out.extend_from_slice(path.as_bytes());
+    out.extend_from_slice(b" HTTP/1.1\r\n");
     // First, as RFC 9110 asks in section 7.2.
     match exchange.headers().find(|(name, _)| *name == HOST) {
         Some((name, value)) => write_header(out, name.as_str(), value.as_bytes()),

@@ -155,7 +155,8 @@ impl Runner {
     async fn run_task(&mut self, task: &TaskProgram) -> Flow {
         // Boxed, so that a user that pauses between tasks does not carry the size of a running one.
         match task {
-            TaskProgram::Steps(steps) => Box::pin(self.run_steps(steps)).await,
+            // Allocated first, the future is built in place instead of copied.
+            TaskProgram::Steps(steps) => Box::into_pin(Box::write(Box::new_uninit(), self.run_steps(steps))).await,
             TaskProgram::Set(inner) => Box::pin(self.run_nested(inner)).await,
             TaskProgram::Native(task) => self.run_native(*task).await,
         }
