@@ -107,12 +107,12 @@ fn trust(config: &MasterConfig) -> Option<Trust> {
 
 fn of_host(users: u64) -> Vec<Finding> {
     // What a process does at its start, so that what holds then is what is shown.
-    let files = preflight::raise_descriptor_limit().unwrap_or(0);
+    let files = preflight::raise_descriptor_limit().ok();
     vec![host::open_files(users, files), host::local_ports(users, preflight::local_ports())]
 }
 
 fn of_master(config: &MasterConfig, heard: &[MasterReport]) -> Vec<Finding> {
-    let files = preflight::raise_descriptor_limit().unwrap_or(0);
+    let files = preflight::raise_descriptor_limit().ok();
     let mut findings = vec![host::open_files(config.resources.max_connections.into(), files)];
     let runs = heard.iter().any(|one| one.said.as_ref().is_ok_and(|(status, _)| status.name == config.node.name));
     findings.push(network::free_port("masters and workers", &config.bind.host, config.bind.port, runs));

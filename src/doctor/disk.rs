@@ -8,8 +8,8 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use akrida_os::disk::read_space;
 use akrida_transport::limits;
-use nix::sys::statvfs::statvfs;
 
 use super::Finding;
 
@@ -46,9 +46,8 @@ fn lost(folder: &Path) -> Finding {
 
 /// A warning if less is free than masters keep free of files that they can fetch again.
 fn room(there: &Path) -> Option<Finding> {
-    let disk = statvfs(there).ok()?;
-    let bytes = |blocks: u64| blocks.saturating_mul(disk.fragment_size());
-    scarce(&there.display().to_string(), bytes(disk.blocks_available()), bytes(disk.blocks()))
+    let space = read_space(there)?;
+    scarce(&there.display().to_string(), space.free_bytes, space.size_bytes)
 }
 
 fn scarce(folder: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> {

@@ -1,13 +1,19 @@
 //! Checks of the host: open files and local ports.
 
+use akrida_os::preflight::{PORT_RANGE_SETTING, PORT_RANGE_WIDEST};
+
 use super::Finding;
 
 /// Files that a process has open beside its connections.
 const FILES_BESIDE: u64 = 128;
 
-/// Whether a process may have this many connections at once. `allowed` is the limit of open files.
+/// Whether a process may have this many connections at once. `allowed` is the limit of open files, if the
+/// system tells.
 #[must_use]
-pub fn open_files(connections: u64, allowed: u64) -> Finding {
+pub fn open_files(connections: u64, allowed: Option<u64>) -> Finding {
+    let Some(allowed) = allowed else {
+        return Finding::warn("open files", "not checked: the limit cannot be read or raised", "check `ulimit -n`");
+    };
     let needed = connections.saturating_add(FILES_BESIDE);
     let found = format!("{allowed} may be open; {connections} connections take about {needed}");
     if allowed >= needed {
@@ -28,7 +34,8 @@ pub fn local_ports(users: u64, ports: Option<u64>) -> Finding {
     if ports >= users {
         return Finding::ok("local ports", found);
     }
-    let advice = "widen them: `sysctl -w net.ipv4.ip_local_port_range=\"1024 65535\"`, or use several source addresses";
+    let advice =
+        format!("widen them: `sysctl -w {PORT_RANGE_SETTING}={PORT_RANGE_WIDEST}`, or use several source addresses");
     Finding::warn("local ports", found, advice)
 }
 
@@ -39,8 +46,9 @@ mod tests {
 
     #[test]
     fn what_does_not_suffice_is_warned_of() {
-        assert_eq!(open_files(1_000, 1_128).verdict, Verdict::Ok);
-        let few = open_files(1_000, 1_024);
+        assert_eq!(open_files(1_000, Some(1_128)).verdict, Verdict::Ok);
+        assert!(open_files(1, None).found.starts_with("not checked"));
+        let few = open_files(1_000, Some(1_024));
         assert!(few.verdict == Verdict::Warn && few.advice.contains("LimitNOFILE=1128"), "{few:?}");
         assert_eq!(
             [local_ports(5, Some(5)), local_ports(6, Some(5)), local_ports(1, None)].map(|one| one.verdict),

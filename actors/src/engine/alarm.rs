@@ -2,24 +2,19 @@
 //! milliseconds, which would be part of every latency.
 
 use std::cell::OnceCell;
-use std::fs::File;
-use std::io;
-use std::os::fd::AsFd;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use nix::sys::time::TimeSpec;
-use nix::sys::timerfd::{ClockId, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
-use tokio::net::unix::pipe;
+use akrida_os::PreciseTimer;
 
 /// A timer of the system, opened when it is first set. It has one time: only one may wait for it.
 #[derive(Debug, Default)]
-pub(super) struct Alarm(OnceCell<Option<SystemTimer>>);
+pub(super) struct Alarm(OnceCell<Option<PreciseTimer>>);
 
 impl Alarm {
     /// Resolves at this instant.
     pub(super) async fn wait_until(&self, due: Instant) {
         let timer = self.0.get_or_init(|| {
-            let opened = SystemTimer::open();
+            let opened = PreciseTimer::open();
             opened.inspect_err(|error| tracing::warn!(%error, "no precise timer: arrivals may be up to 2 ms late")).ok()
         });
         let is_over = match timer {
@@ -32,41 +27,10 @@ impl Alarm {
     }
 }
 
-#[derive(Debug)]
-struct SystemTimer {
-    timer: TimerFd,
-    /// The same timer, as the event loop watches it. Like a pipe, it has something to read when it went off.
-    rings: pipe::Receiver,
-}
-
-impl SystemTimer {
-    fn open() -> io::Result<Self> {
-        let timer = TimerFd::new(ClockId::CLOCK_MONOTONIC, TimerFlags::TFD_NONBLOCK | TimerFlags::TFD_CLOEXEC)?;
-        let rings = pipe::Receiver::from_file_unchecked(File::from(timer.as_fd().try_clone_to_owned()?))?;
-        Ok(Self { timer, rings })
-    }
-
-    async fn wait_until(&self, due: Instant) -> io::Result<()> {
-        loop {
-            let left = due.saturating_duration_since(Instant::now());
-            if left.is_zero() {
-                return Ok(());
-            }
-            self.set(left)?;
-            self.rings.readable().await?;
-            // It may have gone off for an earlier time that nobody waited for any more. Until nothing is left to read, it
-            // counts as if it had gone off.
-            while matches!(self.rings.try_read(&mut [0; size_of::<u64>()]), Ok(1..)) {}
-        }
-    }
-
-    fn set(&self, left: Duration) -> io::Result<()> {
-        Ok(self.timer.set(Expiration::OneShot(TimeSpec::from_duration(left)), TimerSetTimeFlags::empty())?)
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use futures_util::FutureExt;
 
     use super::*;

@@ -139,8 +139,7 @@ impl Drop for Watchdog {
 }
 
 fn read_lines(pipe: PipeReader, collector: &SharedCollector, stream: Stream) {
-    #[cfg(target_os = "linux")]
-    let _ = nix::fcntl::fcntl(&pipe, nix::fcntl::F_SETPIPE_SZ(PIPE_BYTES as i32));
+    akrida_os::enlarge_pipe(&pipe, PIPE_BYTES);
     let (mut reader, mut line) = (BufReader::with_capacity(PIPE_BYTES, pipe), Vec::new());
     while let Ok(1..) = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line) {
         collector.lock().add_line(stream, &line);

@@ -4,6 +4,7 @@
 
 pub mod container;
 pub mod cpu;
+pub mod disk;
 pub mod durable_folder;
 pub mod file;
 mod interrupts;
@@ -12,8 +13,11 @@ pub mod preflight;
 pub mod shutdown;
 pub mod stdio;
 pub mod supervisor;
+mod system;
 pub mod transient_error;
 pub mod wall_clock;
+
+pub use system::{LocalAddress, PreciseTimer, enlarge_pipe, is_hangup_ignored};
 
 /// The exit code of a process that was killed, as shells tell it.
 const KILLED: i32 = 128 + 9;

@@ -7,6 +7,9 @@ use nix::fcntl::{FcntlArg, fcntl};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::close;
 
+use crate::system::descriptors_max;
+pub use crate::system::{PORT_RANGE_SETTING, PORT_RANGE_WIDEST, local_ports};
+
 /// Descriptors that the program needs beside its users' connections.
 const DESCRIPTORS_BESIDE_USERS: u64 = 128;
 
@@ -18,13 +21,14 @@ const DESCRIPTORS_AT_ONCE: u64 = 65_536;
 /// Returns the limit that holds now.
 pub fn raise_descriptor_limit() -> io::Result<u64> {
     let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
-    if soft < hard {
-        setrlimit(Resource::RLIMIT_NOFILE, hard, hard)?;
+    let limit = descriptors_max(hard);
+    if soft < limit {
+        setrlimit(Resource::RLIMIT_NOFILE, limit, hard)?;
     }
-    if let Err(error) = make_room_for_descriptors(hard.min(DESCRIPTORS_AT_ONCE)) {
+    if let Err(error) = make_room_for_descriptors(limit.min(DESCRIPTORS_AT_ONCE)) {
         tracing::debug!(%error, "the table of open files grows with them");
     }
-    Ok(hard)
+    Ok(limit)
 }
 
 /// Does so for those that need not know the limit.
@@ -44,14 +48,6 @@ fn make_room_for_descriptors(descriptors: u64) -> io::Result<()> {
     Ok(close(fcntl(&file, FcntlArg::F_DUPFD_CLOEXEC(last))?)?)
 }
 
-/// The ports that outgoing connections may use, as far as the system says.
-pub fn local_ports() -> Option<u64> {
-    let text = std::fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range").ok()?;
-    let (low, high) = text.trim().split_once(char::is_whitespace)?;
-    let (low, high): (u64, u64) = (low.parse().ok()?, high.trim().parse().ok()?);
-    (high + 1).checked_sub(low)
-}
-
 /// What this number of users, each with a connection of its own, will run into.
 pub fn warnings(users: u64, descriptors: u64, ports: Option<u64>) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -65,7 +61,7 @@ pub fn warnings(users: u64, descriptors: u64, ports: Option<u64>) -> Vec<String>
     if let Some(ports) = ports.filter(|ports| users > *ports) {
         warnings.push(format!(
             "{users} users need as many local ports to one target, the system has {ports}: widen \
-             net.ipv4.ip_local_port_range, or requests beyond it count as generator errors"
+             {PORT_RANGE_SETTING}, or requests beyond it count as generator errors"
         ));
     }
     warnings
@@ -75,6 +71,7 @@ pub fn warnings(users: u64, descriptors: u64, ports: Option<u64>) -> Vec<String>
 mod tests {
     use super::*;
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn the_table_of_open_files_has_room_from_the_start() {
         let limit = raise_descriptor_limit().unwrap();

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use akrida_os::is_hangup_ignored;
 use akrida_os::stdio::has_terminal;
 use akrida_telemetry::logging;
 use nix::sys::signal::{Signal, kill};
@@ -20,7 +21,7 @@ pub fn listen_in_run(display: &Display) -> io::Result<()> {
         return Ok(());
     }
     // Whoever has it ignored (`trap '' HUP`) wants the run to outlive its terminal.
-    let had_terminal = !is_ignored() && has_terminal();
+    let had_terminal = !is_hangup_ignored() && has_terminal();
     let mut hangups = signal(SignalKind::hangup())?;
     actix_rt::spawn(async move {
         while hangups.recv().await.is_some() {
@@ -33,11 +34,4 @@ pub fn listen_in_run(display: &Display) -> io::Result<()> {
         }
     });
     Ok(())
-}
-
-/// Whether this process was started with SIGHUP ignored.
-fn is_ignored() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
 }

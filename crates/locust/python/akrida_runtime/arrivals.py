@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 import logging
 import sys
-from time import monotonic
+from time import CLOCK_MONOTONIC, clock_gettime
 from typing import Any, Callable
 
 import gevent
@@ -51,7 +51,8 @@ class Member:
             user._state = LOCUST_STATE_STOPPING
             raise
         self.has_arrival = True
-        delay_s = max(monotonic() - self.arrival["sent_s"], 0.0)
+        # The sender's clock. On macOS, time.monotonic() is another one.
+        delay_s = max(clock_gettime(CLOCK_MONOTONIC) - self.arrival["sent_s"], 0.0)
         self.pool.recorder.begin_arrival(self.arrival["lag_s"], delay_s)
 
 

@@ -20,7 +20,9 @@ class RunLink(Channel):
     def __init__(self, options: dict[str, Any], recorder: Recorder, on_error: Callable[[BaseException], None]) -> None:
         """`on_error` is called when a user of an open model cannot be created."""
         with socket.socket(socket.AF_UNIX) as connecting:
-            connecting.connect("\0" + options["address"])
+            # A path, or on Linux an abstract name.
+            address = options["address"]
+            connecting.connect(address if address.startswith("/") else "\0" + address)
             super().__init__(connecting.detach())
         self.is_closed = False
         self.writer: Any = None

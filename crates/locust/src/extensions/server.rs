@@ -2,12 +2,12 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net as blocking;
 use std::sync::Arc;
 
 use actix::ArbiterHandle;
 use akrida_feeders::{NoRow, RowHolder, RunFeeders};
+use akrida_os::LocalAddress;
 use akrida_users::shared::remote::RemoteStatus;
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -28,6 +28,7 @@ const READ_BYTES: usize = 16 * 1_024;
 #[derive(Debug)]
 pub(super) struct Server {
     _close: oneshot::Sender<()>,
+    _address: LocalAddress,
 }
 
 /// What is known of one process.
@@ -47,9 +48,8 @@ impl Server {
         processes: Processes,
         feeders: Arc<RunFeeders>,
     ) -> io::Result<(Self, String)> {
-        // An abstract name needs no directory, whose path might be too long, and leaves nothing behind.
-        let name = format!("akrida-{}-{:016x}", std::process::id(), fastrand::u64(..));
-        let listener = blocking::UnixListener::bind_addr(&blocking::SocketAddr::from_abstract_name(&name)?)?;
+        let (listener, address) = LocalAddress::bind()?;
+        let name = address.as_str().to_owned();
         listener.set_nonblocking(true)?;
         let (close, closed) = oneshot::channel();
         arbiter.spawn(async move {
@@ -60,7 +60,7 @@ impl Server {
                 }
             }
         });
-        Ok((Self { _close: close }, name))
+        Ok((Self { _close: close, _address: address }, name))
     }
 }
 

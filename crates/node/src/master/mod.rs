@@ -55,7 +55,7 @@ use self::startup::embedded_worker::EmbeddedWorker;
 use self::startup::links::{self, RaftInbound, RaftOutbound};
 pub use self::startup::placement::FILES;
 use self::startup::placement::Placement;
-use self::startup::{coordinator, huge_pages, welcome};
+use self::startup::{coordinator, welcome};
 use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
@@ -64,7 +64,9 @@ pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
     if !role.runs_users {
-        huge_pages::do_without();
+        // The allocator asks for them, and a page of 2 MiB is resident as soon as any of it is used. A master has many
+        // threads that each keep a little, so most of its memory would be nearly empty pages. Users lie densely.
+        akrida_os::memory::disable_huge_pages();
     }
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use nix::sys::statvfs::statvfs;
+use akrida_os::disk::{Space, read_space};
 
 use crate::limits;
 
@@ -19,10 +19,8 @@ pub(super) struct FreeSpace {
 impl FreeSpace {
     /// That under this folder; `None` where the system does not tell.
     pub(super) fn under(folder: &Path) -> Option<Self> {
-        let disk = statvfs(folder).ok()?;
-        let bytes = |blocks: u64| blocks.saturating_mul(disk.fragment_size());
-        let size_bytes = bytes(disk.blocks());
-        (size_bytes > 0).then(|| Self::new(size_bytes, bytes(disk.blocks_available())))
+        let Space { free_bytes, size_bytes } = read_space(folder)?;
+        (size_bytes > 0).then(|| Self::new(size_bytes, free_bytes))
     }
 
     fn new(size_bytes: u64, free_bytes: u64) -> Self {

@@ -2,7 +2,6 @@
 
 pub(crate) mod coordinator;
 pub(crate) mod embedded_worker;
-pub(crate) mod huge_pages;
 pub(crate) mod links;
 pub(crate) mod placement;
 pub(crate) mod welcome;

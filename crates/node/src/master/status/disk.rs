@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_os::disk::{Space, read_space};
 use akrida_telemetry::monitoring::metrics::DiskMetrics;
-use nix::sys::statvfs::statvfs;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -51,13 +51,8 @@ impl Disk {
 }
 
 fn measured(folder: &Path) -> Option<DiskMetrics> {
-    let disk = statvfs(folder).ok()?;
-    let block = disk.fragment_size();
-    Some(DiskMetrics {
-        data_bytes: size_of(folder),
-        free_bytes: disk.blocks_available().saturating_mul(block),
-        size_bytes: disk.blocks().saturating_mul(block),
-    })
+    let Space { free_bytes, size_bytes } = read_space(folder)?;
+    Some(DiskMetrics { data_bytes: size_of(folder), free_bytes, size_bytes })
 }
 
 /// The files of a folder and of those in it. What goes away meanwhile does not count.
