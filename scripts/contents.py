@@ -1,7 +1,9 @@
 """Says what the program is made of: the crates and the packages of the web pages that are part of it.
 
-usage: contents.py licenses    their licences, as text
-       contents.py sbom        a list for programs, in the form of CycloneDX 1.5
+usage: contents.py licenses TARGET    their licences, as text
+       contents.py sbom TARGET        a list for programs, in the form of CycloneDX 1.5
+
+TARGET is a platform as Rust names it, such as x86_64-unknown-linux-gnu.
 """
 
 import json
@@ -13,8 +15,8 @@ import tomllib
 ENDINGS = ("license", "licence", "copying", "notice", "unlicense")
 
 
-def metadata():
-    command = ["cargo", "metadata", "--locked", "--format-version", "1", "--filter-platform", "x86_64-unknown-linux-gnu"]
+def metadata(target):
+    command = ["cargo", "metadata", "--locked", "--format-version", "1", "--filter-platform", target]
     return json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
 
 
@@ -35,6 +37,9 @@ def crates(known):
 
 def pages():
     """The same of the packages that are part of the web pages."""
+    if not pathlib.Path("ui/node_modules/.package-lock.json").exists():
+        install = ["npm", "ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"]
+        subprocess.run(install, cwd="ui", check=True, stdout=sys.stderr)
     for name in json.loads(pathlib.Path("ui/package.json").read_text())["dependencies"]:
         manifest = pathlib.Path("ui/node_modules", name, "package.json")
         yield json.loads(manifest.read_text()) | {"manifest_path": manifest}
@@ -76,10 +81,10 @@ def sbom(known):
 
 def main():
     match sys.argv[1:]:
-        case ["licenses"]:
-            licenses([*crates(metadata()), *pages()])
-        case ["sbom"]:
-            sbom(metadata())
+        case ["licenses", target]:
+            licenses([*crates(metadata(target)), *pages()])
+        case ["sbom", target]:
+            sbom(metadata(target))
         case _:
             sys.exit(__doc__)
 

@@ -2,18 +2,20 @@
 # Installs what scripts/test.sh needs, each tool only if it is missing: Debian packages, and under target/tools Locust,
 # locust-plugins, ruff, mypy, kubectl, Helm and mdBook. Says what to do where it cannot install.
 #
-# usage: scripts/install-test-tools.sh [--full]
+# usage: scripts/install-test-tools.sh [--full | --wheel PLATFORM | --release PLATFORM...]
 #
 # --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint and a Kubernetes control plane
+# --wheel, --release  only what scripts/package-wheel.sh or scripts/release.sh needs for these platforms
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source scripts/platforms.sh
 
-if [[ $# -eq 0 ]]; then
+if [[ $# -eq 0 || ($# -gt 1 && ("$1" == --wheel || "$1" == --release)) ]]; then
   is_full=false
 elif [[ $# -eq 1 && "$1" == --full ]]; then
   is_full=true
 else
-  sed -n '2,7s/^# \{0,1\}//p' scripts/install-test-tools.sh >&2
+  sed -n '2,8s/^# \{0,1\}//p' scripts/install-test-tools.sh >&2
   exit 2
 fi
 
@@ -76,10 +78,11 @@ readonly FULL_PACKAGES=(
   wirefilter:vde-wirefilter
 )
 
+# install_packages COMMAND:PACKAGE...: a file may stand for the command.
 install_packages() {
-  local wanted=("${PACKAGES[@]}") missing=() entry as_root=()
-  if "$is_full"; then wanted+=("${FULL_PACKAGES[@]}"); fi
-  for entry in "${wanted[@]}"; do
+  local missing=() entry as_root=()
+  for entry in "$@"; do
+    if [[ "$entry" == /* && -e "${entry%%:*}" ]]; then continue; fi
     # Debian keeps servers where the search path of ordinary users does not lead.
     PATH="$PATH:/usr/sbin" command -v "${entry%%:*}" >/dev/null || missing+=("${entry##*:}")
   done
@@ -195,9 +198,41 @@ check_node() {
   return 1
 }
 
-check_toolchain
+# install_wheel_tools PLATFORM...
+install_wheel_tools() {
+  local platform target
+  install_packages cc:build-essential python3:python3
+  install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
+  for platform in "$@"; do
+    target="$(find_target "$platform")"
+    if [[ ! -d "$(rustc --print target-libdir --target "$target")" ]]; then rustup target add "$target"; fi
+  done
+}
+
+# install_release_tools PLATFORM...
+install_release_tools() {
+  local platform machine
+  install_wheel_tools "$@"
+  install_packages dpkg-deb:dpkg git:git objdump:binutils xz:xz-utils
+  install_cargo_deny
+  install_cargo_deb
+  for platform in "$@"; do
+    if [[ "$platform" != *-linux || "$platform" == "$HOST_PLATFORM" ]]; then continue; fi
+    machine="${platform%-linux}"
+    case "$machine" in aarch64) machine=arm64 ;; x86_64) machine=amd64 ;; esac
+    install_packages "qemu-${platform%-linux}:qemu-user" "/usr/$platform-gnu/lib/libc.so.6:libc6-$machine-cross"
+  done
+}
+
 check_node
-install_packages
+case "${1:-}" in
+  --wheel) install_wheel_tools "${@:2}"; exit ;;
+  --release) install_release_tools "${@:2}"; exit ;;
+esac
+check_toolchain
+wanted=("${PACKAGES[@]}")
+if "$is_full"; then wanted+=("${FULL_PACKAGES[@]}"); fi
+install_packages "${wanted[@]}"
 install_python locust "locust==$LOCUST_VERSION" "${CLIENT_LIBRARIES[@]}"
 install_oldest_locust
 install_python verdicts "${VERDICT_TEST_PACKAGES[@]}"
@@ -206,8 +241,7 @@ install_python locust-plugins "locust==$LOCUST_VERSION" "locust-plugins==$LOCUST
 install_deployment_tools
 install_python lint "ruff==$RUFF_VERSION" "mypy==$MYPY_VERSION"
 if "$is_full"; then
-  install_cargo_deny
-  install_cargo_deb
+  install_release_tools "$HOST_PLATFORM"
   install_schemathesis
   install_newman
   # Unpinned on purpose: it shows what the next release of Locust and its libraries does to the native client.
@@ -217,7 +251,6 @@ if "$is_full"; then
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python credentials "${CREDENTIAL_TEST_PACKAGES[@]}" grpcio{,-tools,-reflection}"==$GRPCIO_VERSION" \
     "opentelemetry-proto==$OTLP_PROTO_VERSION"
-  install_python wheel "maturin==$MATURIN_VERSION" "ziglang==$ZIG_VERSION"
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
   install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"
   install_conda k6 "k6==$K6_VERSION"

@@ -1,24 +1,38 @@
 #!/usr/bin/env bash
-# Builds a wheel of akrida, with the web UI, for Linux with glibc 2.28 or later.
+# Builds a wheel of akrida, with the web UI, for Linux with glibc 2.28 or later, or for macOS.
 #
-# usage: scripts/package-wheel.sh [--profile PROFILE] DIRECTORY
+# usage: scripts/package-wheel.sh [--profile PROFILE] [--platform PLATFORM] DIRECTORY
 #
-# The profile is `dist` by default. zig compiles the C code and links against the old glibc, so the program is built
-# separately, in target/wheel. Needs maturin and zig, which scripts/install-test-tools.sh --full installs.
+# The defaults are `dist` and this machine; scripts/platforms.sh lists the platforms. zig compiles the C code and links,
+# so the program is built separately, as target/wheel/TARGET/PROFILE/akrida. Installs maturin and zig under target/tools.
 set -euo pipefail
+# shellcheck source=scripts/platforms.sh
+source "$(dirname "${BASH_SOURCE[0]}")/platforms.sh"
 
 profile=dist
-if [[ "${1:-}" == --profile ]]; then
-  profile="${2:?--profile needs a profile}"
-  shift 2
-fi
-output="$(realpath -m "${1:?where to write the wheel}")"
+platform="$HOST_PLATFORM"
+while [[ $# -ne 1 || "$1" == -* ]]; do
+  case "${1:-}" in
+    --profile) profile="${2:?--profile needs a profile}"; shift 2 ;;
+    --platform) platform="${2:?--platform needs a platform}"; shift 2 ;;
+    *) sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2 ;;
+  esac
+done
+target="$(find_target "$platform")"
+output="$(realpath -m "$1")"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+scripts/install-test-tools.sh --wheel "$platform"
 # maturin runs zig as a module of the first python3 in the search path.
 export PATH="$PWD/target/tools/wheel/bin:$PATH"
 
+if [[ "$platform" == *-macos ]]; then
+  options=(-- -L "framework=$PWD/scripts/macos-frameworks")
+else
+  options=(--compatibility manylinux_2_28 --auditwheel check)
+fi
+
 # pyproject.toml takes every LICENSE-* into the wheel.
 trap 'rm -f LICENSE-THIRD-PARTY' EXIT
-python3 scripts/contents.py licenses >LICENSE-THIRD-PARTY
-maturin build --zig --compatibility manylinux_2_28 --auditwheel check --profile "$profile" --target-dir target/wheel \
-  --out "$output"
+python3 scripts/contents.py licenses "$target" >LICENSE-THIRD-PARTY
+maturin build --zig --target "$target" --profile "$profile" --target-dir target/wheel --out "$output" "${options[@]}"

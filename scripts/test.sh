@@ -153,6 +153,7 @@ default_steps() {
 
 full_steps() {
   check documentation env RUSTDOCFLAGS='-D warnings' cargo doc "${WORKSPACE[@]}" --profile ci --no-deps
+  check workflows target/tools/actionlint/bin/actionlint
   check dependencies cargo deny --locked check --hide-inclusion-graph bans licenses sources
   if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]]; then
     check advisories cargo deny --locked --offline check advisories

@@ -81,8 +81,8 @@ fn every_link_leads_somewhere() {
 #[test]
 fn a_release_has_what_its_manual_links_to() {
     let script = fs::read_to_string(sources().join("scripts/release.sh")).unwrap();
-    let (_, copied) = script.split_once("\ncp -rL --parents -t \"$OUT/$NAME\" ").expect("links become files");
-    let copied: Vec<&str> = copied.split("\ncp ").next().unwrap().split_whitespace().collect();
+    let (_, copied) = script.split_once(" cp -rL --parents -t \"$OUT/$name\" ").expect("links become files");
+    let copied: Vec<&str> = copied.split("\n  cp ").next().unwrap().split_whitespace().collect();
     let readme = fs::read_to_string(sources().join("README.md")).unwrap();
     let mut named = links(&readme);
     for page in manual_pages() {
