@@ -27,6 +27,7 @@ scripts/install-test-tools.sh --wheel "$platform"
 export PATH="$PWD/target/tools/wheel/bin:$PATH"
 
 if [[ "$platform" == *-macos ]]; then
+  # zig has only libSystem. These stubs name what the program takes from frameworks: add any symbol that the linker misses.
   options=(-- -L "framework=$PWD/scripts/macos-frameworks")
 else
   options=(--compatibility manylinux_2_28 --auditwheel check)
