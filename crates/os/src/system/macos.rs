@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::io::{self, PipeReader};
 use std::os::unix::net::UnixListener;
 use std::process::Command;
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use nix::unistd::Pid;
@@ -42,13 +42,14 @@ fn read_setting(name: &str) -> Option<u64> {
 
 /// Finds the children of this process.
 #[derive(Debug, Default)]
-pub(crate) struct Children(System);
+pub(crate) struct Children(Option<System>);
 
 impl Children {
     pub(crate) fn list(&mut self) -> Vec<Pid> {
-        self.0.refresh_processes_specifics(ProcessesToUpdate::All, true, ProcessRefreshKind::nothing().without_tasks());
+        let system = refresh(&mut self.0, ProcessesToUpdate::All, ProcessRefreshKind::nothing());
         let own = Some(sysinfo::Pid::from_u32(std::process::id()));
-        let children = self.0.processes().values().filter(|process| process.parent() == own);
+        let processes = system.into_iter().flat_map(|system| system.processes().values());
+        let children = processes.filter(|process| process.parent() == own);
         children.map(|child| Pid::from_raw(child.pid().as_u32().cast_signed())).collect()
     }
 }
@@ -72,12 +73,25 @@ pub fn read_resident_bytes(id: Pid) -> u64 {
 }
 
 fn read_process(id: Pid, read: fn(&Process) -> u64) -> Option<u64> {
-    static SYSTEM: LazyLock<Mutex<System>> = LazyLock::new(Mutex::default);
+    static SYSTEM: Mutex<Option<System>> = Mutex::new(None);
     let mut system = SYSTEM.lock().unwrap_or_else(PoisonError::into_inner);
     let id = sysinfo::Pid::from_u32(id.as_raw().cast_unsigned());
-    let wanted = ProcessRefreshKind::nothing().without_tasks().with_cpu().with_memory();
-    system.refresh_processes_specifics(ProcessesToUpdate::Some(&[id]), true, wanted);
-    system.process(id).map(read)
+    let wanted = ProcessRefreshKind::nothing().with_cpu().with_memory();
+    refresh(&mut system, ProcessesToUpdate::Some(&[id]), wanted)?.process(id).map(read)
+}
+
+/// Opens the system on first use, which cannot fail on macOS.
+fn refresh<'a>(
+    system: &'a mut Option<System>,
+    processes: ProcessesToUpdate<'_>,
+    wanted: ProcessRefreshKind,
+) -> Option<&'a System> {
+    if system.is_none() {
+        *system = System::new().ok();
+    }
+    let system = system.as_mut()?;
+    system.refresh_processes_specifics(processes, true, wanted.without_tasks());
+    Some(system)
 }
 
 /// There are no transparent huge pages.
