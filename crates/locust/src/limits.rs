@@ -116,3 +116,6 @@ pub const EXTENSION_QUEUE_MAX: usize = 1_000_000;
 
 /// Statuses of a user that wait for its actor. It has one for each arrival, and a last one.
 pub const USER_STATUSES_MAX: usize = 4;
+
+/// The memory of an `HttpUser`, which is assumed for each user until its process has been measured again.
+pub const USER_BYTES: u64 = 25_000;

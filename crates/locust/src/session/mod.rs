@@ -349,10 +349,10 @@ impl Session {
         (busiest * 10.0).min(1_000.0) as u16
     }
 
-    /// Resident memory of all processes in bytes, by what they said last.
+    /// Resident memory of all processes in bytes, by what they said last and the users that they got since.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.peers.values().fold(0, |sum, peer| sum.saturating_add(peer.vitals.current_memory_usage))
+        self.peers.values().fold(0, |sum, peer| sum.saturating_add(peer.estimate_memory_bytes()))
     }
 
     /// Takes out what was measured since the last time.

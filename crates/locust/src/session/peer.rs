@@ -32,6 +32,8 @@ pub(super) struct Peer {
     /// Whether it has told its number, which then counts the processes of all workers.
     pub(super) has_own_index: bool,
     pub(super) vitals: Vitals,
+    /// The users whose memory is in `vitals`.
+    users_measured: u64,
     /// The users that it should have.
     pub(super) target: Counts,
     /// Those that it has, by what it said last.
@@ -92,6 +94,7 @@ impl Peer {
             stalls: StallDetector::default(),
             has_own_index: false,
             vitals: Vitals::default(),
+            users_measured: 0,
             target: nobody.clone(),
             reported: nobody.clone(),
             order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
@@ -102,6 +105,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
+        self.users_measured = 0;
         (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
@@ -130,6 +134,21 @@ impl Peer {
         self.known = (self.program == Program::Locust).then(|| counts.keys().cloned().collect());
         self.reported = in_order(classes, counts);
         counts.values().any(|count| *count > 0)
+    }
+
+    pub(super) fn note_vitals(&mut self, vitals: Vitals) {
+        self.vitals = vitals;
+        self.users_measured = if self.order.is_done {
+            self.order.told.iter().sum()
+        } else {
+            self.users_measured.max(self.reported.iter().sum())
+        };
+    }
+
+    /// Its memory, with an estimate for the users that it got since its last heartbeat: a fast ramp delays the next one.
+    pub(super) fn estimate_memory_bytes(&self) -> u64 {
+        let added = self.target.iter().sum::<u64>().saturating_sub(self.users_measured);
+        self.vitals.current_memory_usage.saturating_add(added.saturating_mul(limits::USER_BYTES))
     }
 
     /// The lines of its log that it has not told before.

@@ -127,7 +127,7 @@ impl Session {
 impl Peer {
     /// It is alive. `is_late` is whether it belongs to a run that is over.
     fn beat(&mut self, vitals: Vitals, is_late: bool, now: Duration) -> ToWorker {
-        self.vitals = vitals;
+        self.note_vitals(vitals);
         // One that another bridge served before does not introduce itself again.
         self.past.is_unknown |= self.ready_since.is_none();
         self.ready_since.get_or_insert(now);

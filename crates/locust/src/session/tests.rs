@@ -501,3 +501,17 @@ proptest! {
         prop_assert_eq!(counted + stage.session.drain().total().requests(), stage.requests);
     }
 }
+
+#[test]
+fn users_count_as_memory_until_their_process_is_measured_again() {
+    let mut stage = Stage::new(1, MANNERS);
+    let beat = |stage: &mut Stage, current_memory_usage| {
+        let vitals = Vitals { current_memory_usage, ..Vitals::default() };
+        stage.say(stage.processes[0].connection, FromWorker::Heartbeat(vitals));
+        stage.session.memory_bytes()
+    };
+    stage.want([600, 400]);
+    assert_eq!(beat(&mut stage, 7), 7 + 1_000 * limits::USER_BYTES);
+    stage.pass();
+    assert_eq!(beat(&mut stage, 9), 9);
+}
