@@ -68,8 +68,8 @@ fn has_credential_field(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use akrida_api::RunParams;
-    use akrida_kind::bundle_file::{Files, LargeFile};
-    use akrida_model::bundle::BundleSelection;
+    use akrida_kind::bundle_file::{Files, LargeFile, no_large_files};
+    use akrida_model::bundle::{BundleSelection, FileContent};
     use akrida_model::settings::Capabilities;
     use akrida_scenario::Format;
     use akrida_state::command::WorkerPolicy;
@@ -101,6 +101,28 @@ mod tests {
         assert!(encrypted.storage_warning.is_none());
         assert_eq!(encrypted.settings.find_unsupported(&earlier), ["encrypted data files"]);
         assert!(encrypted.settings.find_unsupported(&Capabilities::own()).is_empty());
+    }
+
+    #[test]
+    fn a_file_is_secret_if_a_column_fills_a_password() {
+        for (body, is_secret) in [
+            ("form: { password: '{{ row.Kennwort }}' }", true),
+            ("json: { login: { password: '{{ row.Kennwort }}' } }", true),
+            ("json: { api_key: 'k-{{ row.Kennwort }}' }", true),
+            ("json: { city: '{{ row.Kennwort }}' }", false),
+        ] {
+            let users = format!("users: {{ A: {{ tasks: {{ t: [{{ post: /, {body} }}] }} }} }}");
+            let bundle = Bundle {
+                name: "s.yml".into(),
+                kind: BundleKind::Scenario(Format::Yaml),
+                text: format!("host: http://a\ndata: {{ row: a.csv }}\n{users}").into(),
+                files: [("a.csv".into(), FileContent(b"Kennwort\nhunter-22\n".as_slice().into()))].into(),
+                selection: BundleSelection::default(),
+                large_files: [].into(),
+            };
+            let expected = Vec::from_iter(is_secret.then(|| BundlePart::File("a.csv".into())));
+            assert_eq!(find(&bundle, &no_large_files()), expected, "{body}");
+        }
     }
 
     #[test]

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
-use akrida_model::secret_names::is_secret_name;
-use akrida_template::{Parsed as _, Template};
+use akrida_model::secret_names::{is_secret_field, is_secret_name};
+use akrida_template::{Parsed, Template};
 use minijinja::Value;
 
 use super::Decoder;
@@ -29,21 +29,24 @@ pub(super) struct SecretNotes<'n> {
 impl<'n> Decoder<'n> {
     /// Notes a template that is sent as a credential.
     pub(super) fn note_credential(&mut self, template: &Template) {
-        let rules = &mut self.secrets.rules;
-        match template.compiled() {
-            Some(compiled) => rules.paths.extend(
-                self.templates
-                    .free_names(compiled)
-                    .into_iter()
-                    .filter(|path| !path.starts_with("user."))
-                    .map(|path| (path, true)),
-            ),
-            None if template.source().is_empty() => {}
-            None => {
-                rules.values.insert(strip_scheme(template.source()).to_owned());
-                rules.has_literal = true;
-            }
+        self.mark_used_paths(template);
+        if template.compiled().is_none() && !template.source().is_empty() {
+            self.secrets.rules.values.insert(strip_scheme(template.source()).to_owned());
+            self.secrets.rules.has_literal = true;
         }
+    }
+
+    /// What fills a field such as `password` is secret, whatever its own name.
+    pub(super) fn note_field(&mut self, name: &str, value: &impl Parsed) {
+        if is_secret_field(name) {
+            self.mark_used_paths(value);
+        }
+    }
+
+    fn mark_used_paths(&mut self, template: &impl Parsed) {
+        let Some(compiled) = template.compiled() else { return };
+        let paths = self.templates.free_names(compiled).into_iter().filter(|path| !path.starts_with("user."));
+        self.secrets.rules.paths.extend(paths.map(|path| (path, true)));
     }
 
     /// The key `secret` of a document.

@@ -75,7 +75,13 @@ impl<'n> Decoder<'n> {
             }
             NodeValue::Map(entries) => {
                 let entries = self.all(entries, |decoder, entry| {
-                    decoder.value(&cursor.entry(entry)).map(|value| (entry.key.clone(), value))
+                    let value = decoder.value(&cursor.entry(entry))?;
+                    match &value {
+                        ValueTemplate::Expression(expression) => decoder.note_field(&entry.key, expression),
+                        ValueTemplate::Text(text) => decoder.note_field(&entry.key, text),
+                        _ => {}
+                    }
+                    Some((entry.key.clone(), value))
                 })?;
                 object(entries)
             }
@@ -170,7 +176,9 @@ impl<'n> Decoder<'n> {
             let texts = decoder.texts(&cursor.entry(entry), "a string or a list of strings")?;
             decoder.all(texts, |decoder, (at, text)| decoder.compile(&at, text).map(|value| (name.clone(), value)))
         })?;
-        Some(fields.into_iter().flatten().collect())
+        let fields: Named<Template> = fields.into_iter().flatten().collect();
+        fields.iter().for_each(|(name, value)| self.note_field(name, value));
+        Some(fields)
     }
 
     /// The name of a header.
