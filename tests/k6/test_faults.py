@@ -128,6 +128,12 @@ def test_flags_replace_the_load(shared):
             {"thresholds": {"http_req_failed{a:1}": ["rate<=1"], "http_req_failed{b:1}": ["rate<=1"]}},
             "covers 1 of",
         ),
+        ("get('/'); check(1, { ok: false })", {}, "covers 1 of the failed checks"),
+        (
+            "get('/'); check(1, { ok: false }, { a: '1' }); check(1, { ok: false })",
+            {"thresholds": {"checks{a:1}": ["rate>=0"]}},
+            "covers 1 of the failed checks",
+        ),
         ("get('/'); throw 1", {}, "exceptions"),
         ("get('/')", {"thresholds": {"checks": ["rate==1"]}}, "without samples"),
         (
@@ -150,8 +156,10 @@ def test_a_doubtful_pass_warns_and_fails_if_strict(cluster, text, options, messa
 
 @pytest.mark.parametrize("filters", [[""], ["{a:1}", "{a:2}"]])
 def test_failures_that_thresholds_cover_pass_if_strict(cluster, filters):
-    text = "export default () => { get('/'); get('/broken', { a: '1' }); get('/broken', { a: '2' }) }"
-    file = cluster.script(text, thresholds={f"http_req_failed{tags}": ["rate<=1"] for tags in filters})
+    text = "export default () => { get('/'); get('/broken', { a: '1' }); get('/broken', { a: '2' });"
+    text += "check(1, { ok: false }, { a: '1' }); check(1, { ok: false }, { a: '2' }) }"
+    metrics = [metric + tags for metric in ("http_req_failed", "checks") for tags in filters]
+    file = cluster.script(text, thresholds={metric: ["rate<=1"] for metric in metrics})
     assert cluster.run("local", file, "--strict").returncode == 0
 
 
@@ -171,6 +179,7 @@ def test_a_saved_script_refuses_other_vus(shared):
     for users in 1, 2:
         status, answer = shared.request("/api/v1/scenarios/start", {"name": "five", "users": users})
         assert status == 400 and "were fixed" in answer
+    assert "give it stages" in shared.refusal("scenarios", "start", "five", "-r", "5")
 
 
 def test_limits_hide_no_threshold(cluster):

@@ -113,8 +113,8 @@ pub struct StartBasis {
     pub scenario: Option<Arc<str>>,
     /// Whether the start is refused unless a master hosts its master-side code.
     pub needs_host: bool,
-    /// Whether the request names a number of users, which may equal the default.
-    pub sets_users: bool,
+    /// The keys that the request has beside the saved ones. Their values may equal the defaults.
+    pub changed_keys: Vec<String>,
 }
 
 /// A named scenario in a list.
@@ -251,14 +251,18 @@ impl TrendRun {
 /// # Errors
 /// What is wrong with the keys.
 pub fn start_of(name: &Arc<str>, saved: SavedScenario, keys: Map<String, Value>) -> Result<StartRun, String> {
-    let (mut merged, sets_users) = (saved_load(&saved), keys.contains_key("users"));
+    let (mut merged, changed_keys) = (saved_load(&saved), keys.keys().cloned().collect());
     merged.extend(keys);
     let start: StartRun = serde_json::from_value(merged.into()).map_err(|error| error.to_string())?;
     // Another text is another test, and stays out of the scenario's trend.
     let is_edited = start.text.as_deref().is_some_and(|text| *text != *saved.bundle.text);
     let scenario = if is_edited { format!("{name} (edited)").into() } else { Arc::clone(name) };
-    let basis =
-        StartBasis { source: Source::Named(Arc::clone(name)), scenario: Some(scenario), needs_host: false, sets_users };
+    let basis = StartBasis {
+        source: Source::Named(Arc::clone(name)),
+        scenario: Some(scenario),
+        needs_host: false,
+        changed_keys,
+    };
     Ok(StartRun { bundle: Some(saved.bundle), basis, ..start })
 }
 

@@ -52,6 +52,7 @@ fn they_keep_their_bytes_and_need_version_6() {
             sample_of("hook", &hook),
             sample_of("refusal", &Refusal::RunIsSegmented),
             sample_of("ended", &ended),
+            sample_of("checks", &ScriptReport { covered_checks: 3, ..ScriptReport::default() }),
         ],
     );
 }

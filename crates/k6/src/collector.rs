@@ -11,18 +11,17 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
 use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
 use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
-use akrida_samples::mask::{Masker, find_in_message};
+use akrida_samples::mask::Masker;
 use akrida_users::clock::PlanClock;
 
 use crate::limits::{HELD_BYTES_MAX, TAG_CACHE_BYTES_MAX};
 use crate::log::{LogLine, MARKED_AS_FAILED};
 use crate::outline::{Outline, strip_tags};
 use crate::output::OutputLine;
+use crate::setup_secrets;
 
 /// Gauges of one process, whose values cannot be merged.
 pub(crate) const PROCESS_GAUGES: [&str; 2] = ["vus", "vus_max"];
-
-const FAILED: &str = "http_req_failed";
 
 /// k6's summary always has it.
 const EXPECTED_DURATION: &str = "http_req_duration{expected_response:true}";
@@ -40,10 +39,8 @@ pub(crate) struct Collector {
     pub(crate) is_teardown: bool,
     recorder: Recorder,
     report: ScriptReport,
-    /// The names of the metrics with tags.
-    submetrics: BTreeSet<Arc<str>>,
-    /// Whether a threshold counts all failed HTTP requests, whatever their tags.
-    covers_all_failures: bool,
+    /// The metrics that have a threshold, with their tags.
+    judged: BTreeSet<Arc<str>>,
     metrics: HashMap<Vec<u8>, Metric>,
     tags: TagCache,
     /// An HTTP request whose last line has not come yet.
@@ -67,6 +64,8 @@ struct HeldLines {
 struct Metric {
     id: MetricId,
     kind: MetricKind,
+    /// Whether a threshold counts all its samples, whatever their tags.
+    is_judged: bool,
     submetrics: Vec<(MetricId, BTreeMap<String, String>)>,
 }
 
@@ -94,10 +93,8 @@ struct TagSet {
 
 impl Collector {
     pub(crate) fn new(outline: &Outline, masker: Masker, max_names: Option<u32>) -> Self {
-        let tagged = outline.thresholds.iter().map(|one| one.metric.as_str()).filter(|name| name.contains('{'));
-        let mut collector =
-            Self { masker, submetrics: tagged.chain([EXPECTED_DURATION]).map(Arc::from).collect(), ..Self::default() };
-        collector.covers_all_failures = outline.thresholds.iter().any(|one| one.metric == FAILED);
+        let judged = outline.thresholds.iter().map(|one| one.metric.as_str()).chain([EXPECTED_DURATION]);
+        let mut collector = Self { masker, judged: judged.map(Arc::from).collect(), ..Self::default() };
         collector.recorder.max_names = max_names;
         collector
     }
@@ -175,9 +172,8 @@ impl Collector {
         }
     }
 
-    /// Only fields with a credential's name: a setup also returns URLs and ids, which belong in request names.
     pub(crate) fn add_setup_secrets(&mut self, values: &HookValues) {
-        find_in_message(&[], values.0.as_bytes()).iter().for_each(|secret| self.masker.add(secret));
+        setup_secrets::find(values).iter().for_each(|secret| self.masker.add(secret));
     }
 
     pub(crate) fn fail(&mut self, error: &RuntimeError) {
@@ -199,12 +195,15 @@ impl Collector {
     fn declare(&mut self, name: &str, kind: MetricKind, is_time: bool) {
         let metrics = &mut self.recorder.metrics;
         let submetrics = self
-            .submetrics
+            .judged
             .iter()
-            .filter(|tagged| strip_tags(tagged) == name)
+            .filter(|tagged| tagged.contains('{') && strip_tags(tagged) == name)
             .map(|tagged| (metrics.metric(tagged, kind), parse_filter(&tagged[name.len() + 1..])))
             .collect();
-        self.metrics.insert(name.into(), Metric { id: metrics.metric(&name.into(), kind), kind, submetrics });
+        self.metrics.insert(
+            name.into(),
+            Metric { id: metrics.metric(&name.into(), kind), kind, is_judged: self.judged.contains(name), submetrics },
+        );
         self.report.times.extend(is_time.then(|| name.into()));
     }
 
@@ -215,7 +214,7 @@ impl Collector {
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
             return Some(());
         }
-        let Self { recorder, masker, request, clock, is_teardown, report, covers_all_failures, .. } = self;
+        let Self { recorder, masker, request, clock, is_teardown, report, .. } = self;
         let now_us = || clock.map_or(0, |clock| clock.now_us());
         let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
         let number = match metric.kind {
@@ -231,8 +230,11 @@ impl Collector {
             .submetrics
             .iter()
             .filter(|(_, filter)| filter.iter().all(|(key, value)| set.tags.get(key) == Some(value)));
-        if value != 0.0 && name == FAILED.as_bytes() && (*covers_all_failures || matching.clone().next().is_some()) {
-            report.covered_failures += 1;
+        let is_covered = || u64::from(metric.is_judged || matching.clone().next().is_some());
+        match (name, value == 0.0) {
+            (b"http_req_failed", false) => report.covered_failures += is_covered(),
+            (b"checks", true) => report.covered_checks += is_covered(),
+            _ => {}
         }
         matching.map(|(id, _)| *id).chain([metric.id]).for_each(|id| recorder.metrics.record(id, number, at_us));
 

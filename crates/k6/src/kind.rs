@@ -22,6 +22,7 @@ use crate::runner::{Runner, check_network};
 use crate::script::Script;
 
 const NO_HOST: &str = "a k6 script names its own hosts; pass one with --env, and read it from __ENV";
+const NO_SPAWN_RATE: &str = "--spawn-rate is not supported for a k6 script; give it stages";
 
 /// Whether a file is a k6 script or archive, by its extension.
 #[must_use]
@@ -53,7 +54,9 @@ impl TestKind for K6Kind {
 
     fn apply_request(&self, bundle: Arc<Bundle>, start: &StartRun, _: bool) -> anyhow::Result<Arc<Bundle>> {
         let (Outline { flags: (vus, duration), vus_max, .. }, params) = (Outline::from_bundle(&bundle)?, &start.params);
-        let is_unchanged = (params.users == vus_max || !start.basis.sets_users && [1, vus].contains(&params.users))
+        let is_changed = |key: &str| start.basis.changed_keys.iter().any(|changed| changed == key);
+        ensure!(!is_changed("spawn_rate_per_s"), NO_SPAWN_RATE);
+        let is_unchanged = (params.users == vus_max || !is_changed("users") && [1, vus].contains(&params.users))
             && [None, duration].contains(&params.run_time)
             && start.options.is_empty();
         ensure!(
@@ -90,10 +93,7 @@ impl ScriptFile {
         }
         ensure!(options.host.is_none(), "--host: {NO_HOST}");
         ensure!(options.selection() == Default::default(), "a k6 script has no user classes or task tags to select");
-        ensure!(
-            !options.load_flags.contains(&"--spawn-rate"),
-            "--spawn-rate is not supported for a k6 script; give it stages"
-        );
+        ensure!(!options.load_flags.contains(&"--spawn-rate"), NO_SPAWN_RATE);
         let script = Script::from_options(options)?;
         Ok(self.0.get_or_init(|| script.into()))
     }

@@ -14,6 +14,7 @@ mod program;
 mod runner;
 mod script;
 mod segment;
+mod setup_secrets;
 mod summary;
 
 pub use self::kind::{K6Kind, WithK6, is_script};

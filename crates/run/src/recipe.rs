@@ -125,7 +125,7 @@ impl Repeat {
                 source: origin,
                 scenario: Some(spec.scenario),
                 needs_host: recipe.needs_host,
-                sets_users: false,
+                changed_keys: Vec::new(),
             },
             ..StartRun::default()
         })

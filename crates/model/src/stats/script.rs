@@ -26,14 +26,18 @@ pub struct ScriptReport {
     /// The numbers of the segments that have run to their end, and whose samples are all here.
     #[serde(default)]
     pub ended_segments: BTreeSet<u16>,
+    /// Failed checks that at least one threshold on `checks` counts.
+    #[serde(default)]
+    pub covered_checks: u64,
 }
 
-crate::layout!(ScriptReport { exits, times } since 6 { covered_failures, ended_segments });
+crate::layout!(ScriptReport { exits, times } since 6 { covered_failures, ended_segments, covered_checks });
 
 impl ScriptReport {
     /// Adds another report. The order makes no difference to the exits.
     pub fn merge(&mut self, other: &Self) {
         self.covered_failures = self.covered_failures.saturating_add(other.covered_failures);
+        self.covered_checks = self.covered_checks.saturating_add(other.covered_checks);
         self.ended_segments.extend(&other.ended_segments);
         for (code, reason) in &other.exits {
             let known = self.exits.entry(*code).or_default();

@@ -2,6 +2,7 @@
 
 use akrida_criteria::threshold::k6::NO_SAMPLES;
 use akrida_model::limits::METRICS_MAX;
+use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::SEGMENT_FAILED;
 
 use super::{flaws, list};
@@ -58,7 +59,14 @@ pub(super) fn find_gaps(view: &RunView) -> Vec<String> {
         .filter(|result| result.verdict.is_kept() && result.reason.as_deref() == Some(NO_SAMPLES));
     let empty =
         list(empty.map(|result| format!("`{}`", result.text))).map(|texts| format!("{texts} passed without samples"));
-    [empty, flaws::exceptions(view)].into_iter().flatten().collect()
+    [empty, find_failed_checks(view), flaws::exceptions(view)].into_iter().flatten().collect()
+}
+
+fn find_failed_checks(view: &RunView) -> Option<String> {
+    let checks = view.metrics.0.get("checks")?;
+    let failed = checks.count().saturating_sub((checks.sum().0 / Fixed::SCALE) as u64);
+    let rest = failed.saturating_sub(view.script.as_ref()?.covered_checks);
+    (rest > 0).then(|| format!("no threshold on checks covers {rest} of the failed checks"))
 }
 
 /// A threshold on a metric that was dropped would pass.
