@@ -111,6 +111,10 @@ pub const WEB_CONNECTIONS_KEPT_MAX: usize = WEB_THREADS * WEB_CONNECTIONS_MAX * 
 /// Connections to the web port that wait to be accepted.
 pub const WEB_BACKLOG: u32 = 512;
 
+/// When the server answers an incomplete head with 408. A connection without any request is closed silently a second
+/// earlier, since the server's clock may be half a second behind.
+pub const WEB_HEAD_TIMEOUT: Duration = akrida_config::limits::WEB_HEAD_WAIT.saturating_add(Duration::from_secs(1));
+
 /// How long an idle connection to the web port is kept: longer than balancers keep theirs.
 pub const WEB_KEEP_ALIVE: Duration = Duration::from_secs(75);
 

@@ -9,7 +9,6 @@ use actix_web::dev::{Server, ServerHandle};
 use actix_web::middleware::from_fn;
 use actix_web::web::Data;
 use actix_web::{App, HttpServer};
-use akrida_config::limits::WEB_HEAD_WAIT;
 use socket2::SockRef;
 
 use crate::app_state::{AppState, ConcurrencyLimits, WebSetup};
@@ -92,7 +91,7 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
         .workers(limits::WEB_THREADS)
         .max_connections(limits::WEB_CONNECTIONS_MAX)
         .keep_alive(limits::WEB_KEEP_ALIVE)
-        .client_request_timeout(2 * WEB_HEAD_WAIT)
+        .client_request_timeout(limits::WEB_HEAD_TIMEOUT)
         .shutdown_timeout(limits::WEB_STOP_GRACE.as_secs())
         .disable_signals()
         .listen(listener)?;

@@ -66,7 +66,7 @@ where
             let (ending, connections) = (ending.clone(), connections.clone());
             let speaks_tls = HttpService::build()
                 .keep_alive(limits::WEB_KEEP_ALIVE)
-                .client_request_timeout(2 * WEB_HEAD_WAIT)
+                .client_request_timeout(limits::WEB_HEAD_TIMEOUT)
                 .on_connect_ext(move |stream: &TlsStream<TcpStream>, data| {
                     connections.count(Some(stream.get_ref().0), data)
                 })
