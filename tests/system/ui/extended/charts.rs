@@ -1,7 +1,7 @@
 //! Charts under a mouse, and under a keyboard.
 
 use crate::support::browser::{ARROW_RIGHT, Browser};
-use crate::system::ui::{POINTS, Site, shows_status, start_run};
+use crate::system::ui::{Site, shows_status, start_run};
 
 /// Whether all five charts are there.
 const ALL_DRAWN: &str = "document.querySelectorAll('figure canvas').length === 5";
@@ -93,8 +93,10 @@ fn the_heat_map_tells_of_the_column_under_the_mouse() {
     let site = Site::start();
     let browser = browse_charts(&site);
     browser.run(TIME_AT);
-    let in_first_column = |part: f64| browser.value(&format!("timeAt({part} / {POINTS})"));
-    assert_eq!(in_first_column(0.1), in_first_column(0.8), "it is not over before its end");
+    // The chart has fewer points than columns if the worker started late, so the widths are found with the mouse.
+    let times = browser.value("Array.from({ length: 200 }, (_, at) => timeAt((at + 0.5) / 200))");
+    let widths: Vec<_> = times.as_array().expect("a list").chunk_by(|one, next| one == next).map(<[_]>::len).collect();
+    assert!(widths.len() >= 2 && widths[0].abs_diff(widths[1]) <= 2, "a column is over before its end: {times}");
 }
 
 #[test]
