@@ -86,7 +86,7 @@ def test_a_file_without_secrets_stays_plain_until_it_is_sent_again(cluster, tmp_
     cluster.start(cluster=KEY)
     cluster.add_worker("a")
     write_accounts(tmp_path, 100_000, "colour")
-    scenario = SCENARIO.replace("account.password", "account.colour")
+    scenario = SCENARIO.replace("password", "colour")
     cluster.write("s.yml", scenario)
     save(cluster)
     assert {"data", "backup"} <= set(find_plain(cluster))
