@@ -15,7 +15,8 @@ from measure import script
 from measure.process import BenchError, Process
 from measure.script import Goal, show_goals
 
-ITERATIONS = 40_000
+# So many that packing the script and starting k6 hardly count.
+ITERATIONS = 150_000
 SCRIPT = """import http from 'k6/http'; import { check, sleep } from 'k6';
 export const options = { vus: 16, thresholds: { checks: ['rate==1'], http_req_duration: ['p(95)<1000'] } };
 export default () => {
@@ -51,19 +52,27 @@ def compare_cpu(ours: list[str], theirs: list[str], rounds: int, log: Path) -> l
     ]
 
 
-def watch_memory(ours: list[str], minutes: int, log: Path) -> list[Goal]:
-    own, tree = [], []
-    with Process([*ours, "--env", "UNIQUE=1", "-t", f"{minutes + 1}m"], log) as process:
+def watch_memory(ours: list[str], theirs: list[str], minutes: int, log: Path) -> list[Goal]:
+    own, tree, alone = [], [], []
+    unique, duration = ["--env", "UNIQUE=1"], f"{minutes + 1}m"
+    with (
+        Process([*ours, *unique, "-t", duration], log) as process,
+        Process([*theirs, *unique, "--duration", duration], log.with_name("k6.log")) as k6,
+    ):
         for _ in range(minutes):
             time.sleep(60)
-            if process.has_ended():
-                raise BenchError(process.last_words())
+            for one in process, k6:
+                if one.has_ended():
+                    raise BenchError(one.last_words())
             own.append(process.peak_rss_bytes() >> 20)
             tree.append(process.rss_bytes() >> 20)
+            alone.append(k6.rss_bytes() >> 20)
     return [
-        Goal(f"MiB by minute, {name}", str(sizes), "flat", sizes[-1] <= 1.1 * sizes[0])
-        for name, sizes in (("Akrida", own), ("with k6", tree))
-        if sizes
+        *(
+            Goal(f"MiB by minute, {name}", str(sizes), "flat", sizes[-1] <= 1.1 * sizes[0])
+            for name, sizes in (("Akrida", own), ("with k6", tree))
+        ),
+        Goal("MiB by minute, k6 run alone", str(alone), "", None),
     ]
 
 
@@ -80,11 +89,9 @@ def run(options: argparse.Namespace) -> int:
         arguments = [str(file), "--env", f"URL=http://127.0.0.1:{port}/"]
         ours = [akrida, "--headless", "--only-summary", "--k6", options.k6, "-f", *arguments]
         theirs = [options.k6, "run", "--quiet", "--no-usage-report", "--address=", *arguments]
-        return int(
-            show_goals(
-                "k6 scripts", compare_cpu(ours, theirs, options.rounds, log) + watch_memory(ours, options.minutes, log)
-            )
-        )
+        goals = compare_cpu(ours, theirs, options.rounds, log) if options.rounds else []
+        goals += watch_memory(ours, theirs, options.minutes, log) if options.minutes else []
+        return int(show_goals("k6 scripts", goals))
 
 
 if __name__ == "__main__":
