@@ -52,6 +52,30 @@ def test_an_early_stop(cluster, tmp_path, is_own, top, code):
     assert any("of 600 s" in text for text in verdict["reasons" if code else "warnings"])
 
 
+@pytest.mark.parametrize(("seconds", "is_stopped"), [(600, True), (2, False)])
+def test_a_stop_before_the_end_of_a_load_shape_is_a_gap(cluster, tmp_path, seconds, is_stopped):
+    text = f"""
+from locust import HttpUser, LoadTestShape, constant
+
+class U(HttpUser):
+    wait_time, tasks = constant(0.1), [lambda user: user.client.get("/")]
+
+class Flat(LoadTestShape):
+    def tick(self):
+        return (1, 1) if self.get_run_time() < {seconds} else None
+"""
+
+    def stop(client):
+        wait_for("requests", lambda: len(target.received) > 5)
+        if is_stopped:
+            client.send_signal(signal.SIGTERM)
+
+    with Target() as target:
+        verdict = cluster.run(tmp_path, target, text, meanwhile=stop)["verdict"]
+    assert any("before the end of its load shape" in warning for warning in verdict["warnings"]) == is_stopped
+    assert verdict["exit_code"] == 0
+
+
 def test_a_seed_repeats_what_is_otherwise_new(cluster, process, tmp_path):
     def draw(place, *arguments):
         text = scenario('{ get: "/{{ user.index }}/{{ uuid() }}" }', "load: { users: 4, iterations_per_user: 3 }")

@@ -154,7 +154,7 @@ impl RunParams {
             fail_on_invalid: self.fail_on_invalid,
             is_strict: self.strict,
             may_be_stopped: self.may_be_stopped,
-            scenario_gaps: Vec::new(),
+            ..Gate::default()
         }
     }
 

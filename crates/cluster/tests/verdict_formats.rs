@@ -73,6 +73,7 @@ fn they_keep_their_bytes() {
                     spec: Box::new(RunSpec { storage_warning: Some("plain".into()), ..plain }),
                 },
             ),
+            sample_of("shaped", &Gate { has_shape: true, ..Gate::default() }),
             sample_of("delta", &delta(measurements())),
             sample_of("hook", &hook_ended(true)),
             sample_of("hello", &hello(serde_json::from_str(r#"["seed"]"#).expect("names"))),

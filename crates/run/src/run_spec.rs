@@ -34,7 +34,8 @@ use crate::{kinds, open_model, recipe};
 /// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
 pub fn create(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<RunSpec> {
     open_model::check_features(scenario, features, params)?;
-    let spec = build(scenario, params)?;
+    let mut spec = build(scenario, params)?;
+    spec.gate.iter_mut().for_each(|gate| gate.has_shape = features.shape.is_some());
     if spec.gate.as_ref().is_some_and(|gate| gate.is_strict) {
         let gaps = gaps::predict(&spec);
         ensure!(gaps.is_empty(), "a strict run would fail: {}", gaps.join("; "));

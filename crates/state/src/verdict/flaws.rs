@@ -89,9 +89,12 @@ fn search_flaw(view: &RunView, search: &SearchView, may_be_stopped: bool) -> Opt
 /// "5 s of 30 s", if the run was stopped before its time.
 pub(super) fn time_until_stop(view: &RunView) -> Option<String> {
     let run = &view.run;
-    let planned_s = run.run_time_s.filter(|_| run.stop_reason == Some(StopReason::Requested))?;
+    run.stop_reason.filter(|reason| *reason == StopReason::Requested)?;
     let lasted_s = run.ended_unix_ms?.saturating_sub(run.started_unix_ms) as f64 / 1e3;
-    Some(format!("{lasted_s:.0} s of {planned_s:.0} s"))
+    match run.run_time_s {
+        Some(planned_s) => Some(format!("{lasted_s:.0} s of {planned_s:.0} s")),
+        None => view.gate.as_ref()?.has_shape.then(|| format!("{lasted_s:.0} s, before the end of its load shape")),
+    }
 }
 
 fn thresholds(view: &RunView) -> Option<String> {

@@ -44,6 +44,9 @@ pub struct Gate {
     pub may_be_stopped: bool,
     /// The gaps that its scenario shows.
     pub scenario_gaps: Vec<Arc<str>>,
+    /// Whether a load shape ends it, so that any stop is before its time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_shape: bool,
 }
 
 /// That of a run which has stored none.
@@ -55,6 +58,7 @@ impl Default for Gate {
             is_strict: false,
             may_be_stopped: true,
             scenario_gaps: Vec::new(),
+            has_shape: false,
         }
     }
 }
@@ -206,6 +210,10 @@ fn judge_by_locustfile(view: &RunView, code: Option<u8>, has_flaws: bool) -> Opt
         (None | Some(0), _) => None,
         (Some(NOT_JUDGED), _) if view.master_side.as_ref().is_some_and(|side| side.owner.is_none()) => {
             Some((NOT_JUDGED, "no process was left to run the last listeners of its locustfile".to_owned()))
+        }
+        // Locust also gives this code for an exception that it only logs, as in a listener of `quitting`.
+        (Some(LISTENER_RAISED), None) => {
+            Some((LISTENER_RAISED, "its locustfile set the exit code, or failed: see the log".to_owned()))
         }
         (Some(code), _) => Some((code, "its locustfile set the exit code".to_owned())),
     }

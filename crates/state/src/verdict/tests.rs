@@ -94,6 +94,11 @@ fn an_early_stop_is_a_failure_or_a_gap() {
         evaluate(&view, &guarded, None).has_passed() && evaluate(&view, &strict(), None).has_passed(),
         "it had no end"
     );
+    let shaped = RunView { gate: Some(Gate { has_shape: true, ..Gate::default() }), ..view.clone() };
+    assert_eq!(
+        evaluate(&shaped, &strict(), None).reasons,
+        ["strict: the run was stopped after 5 s, before the end of its load shape"]
+    );
     view.run.run_time_s = Some(30.0);
     assert_eq!(evaluate(&view, &guarded, None).reasons, ["another client stopped it after 5 s of 30 s"]);
     assert_eq!(evaluate(&view, &Gate::default(), None).warnings, ["the run was stopped after 5 s of 30 s"]);
