@@ -9,7 +9,7 @@ from urllib.parse import unquote
 import pytest
 from clusters import Cluster, wait_for
 
-WAYS = ["environment", "column", "named_column", "extracted", "setup", "basic", "client", "oauth", "header"]
+WAYS = ["environment", "column", "named_column", "extracted", "setup", "basic", "client", "oauth", "header", "cookie"]
 # Encodings change the punctuation, and leave the core to search for.
 CORES = {way: hashlib.sha256(way.encode()).hexdigest()[:14] for way in WAYS}
 SECRETS = {way: f'a/+"&{core}' for way, core in CORES.items()}
@@ -26,6 +26,7 @@ users:
       t:
         - {get: /issue/extracted, extract: {ticket: {json: $.v, secret: true}}}
         - {get: /issue/header, extract: {badge: $.v}}
+        - {get: /issue/cookie, extract: {basket: {cookie: b}}}
         - post: "/echo/{{ zone | urlencode }}"
           query: {a: "{{ ticket }}", b: "{{ row.code }}", c: "{{ city }}"}
           json: ["{{ tenant }}", "{{ row.password }}", "{{ zone | base64 }}", "{{ badge }}"]
@@ -35,7 +36,7 @@ users:
         - get: /echo/oauth
           auth: {oauth2: {token_url: /issue/oauth, client_id: shop, client_secret: "{{ app }}"}}
           check: {json: {$.said: other}}
-        - log: "{{ city }} {{ ticket }} {{ zone }} {{ row.code }}"
+        - log: "{{ city }} {{ ticket }} {{ zone }} {{ row.code }} {{ basket }}"
         - fail: "{{ city }} {{ ticket }} {{ tenant }} {{ row.password }}"
 """
 LOCUSTFILE = """
@@ -93,6 +94,8 @@ class Echo:
         self.received |= find(f"{request.path} {request.headers} {request.body}")
         if request.path == "/issue/oauth":
             return 200, {"access_token": SECRETS["oauth"], "expires_in": 60}
+        if request.path == "/issue/cookie":
+            return 200, {}, ("Set-Cookie", f"b={CORES['cookie']}; Path=/")
         if request.path.startswith("/issue/"):
             return 200, {"v": SECRETS[request.path.removeprefix("/issue/")]}
         said = request.headers["Authorization"].split()[1]

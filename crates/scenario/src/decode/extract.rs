@@ -71,6 +71,7 @@ impl<'n> Decoder<'n> {
         };
         let default = self.optional(&object, "default", |decoder, at| decoder.literal(at));
         let all = self.optional(&object, "all", |decoder, at| decoder.all_matches(at, from.as_ref()?));
+        from.iter().for_each(|from| self.note_extraction(&variable, from));
         let is_secret = self.optional(&object, "secret", Self::switch)?;
         self.secrets.marks.extend(is_secret.map(|is_secret| (variable.to_string(), is_secret)));
         Some(Extract { variable, from: from?, all: all?, default: default? })

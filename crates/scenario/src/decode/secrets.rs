@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
-use akrida_model::secret_names::{is_secret_field, is_secret_name};
+use akrida_model::secret_names::{is_secret_field, is_secret_header, is_secret_name};
 use akrida_template::{Parsed, Template};
 use minijinja::Value;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
 use crate::data::table::Table;
+use crate::extract::ExtractFrom;
 use crate::secrets::{SecretRules, strip_scheme};
 
 /// What is noted until the whole document is read.
@@ -41,6 +42,18 @@ impl<'n> Decoder<'n> {
         if is_secret_field(name) {
             self.mark_used_paths(value);
         }
+    }
+
+    /// A variable that is extracted from a cookie or a credential header is secret, whatever its own name.
+    pub(super) fn note_extraction(&mut self, variable: &str, from: &ExtractFrom) {
+        let is_credential = match from {
+            ExtractFrom::Cookie(_) => true,
+            ExtractFrom::Header(name) | ExtractFrom::HeaderPart { name, .. } => {
+                is_secret_header(name) || name.eq_ignore_ascii_case("set-cookie")
+            }
+            _ => false,
+        };
+        self.secrets.rules.paths.extend(is_credential.then(|| (variable.to_owned(), true)));
     }
 
     fn mark_used_paths(&mut self, template: &impl Parsed) {
