@@ -97,7 +97,8 @@ fn a_project_runs_on_a_worker_that_has_none_of_it() {
     shop.write("data/item.txt", "lamp-");
     shop.write(".env", "PASSWORD=1");
     shop.write("load/main.py", locustfile("from flows.items import item", "item()"));
-    let ended = shop.run(&["-f", "load/main.py", "--project", "."]);
+    shop.write("out_worker_series.csv", "of an earlier run");
+    let ended = shop.run(&["-f", "load/main.py", "--project", ".", "--csv", "out"]);
     ended.assert_requested("lamp-False");
     ended.assert_has(&["sending the project .: 3 files", "data/item.txt (5 B)"]);
 }

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use akrida_kind::options::RunOptions;
+use akrida_report::csv;
 use anyhow::Context;
 use ignore::Match;
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
@@ -18,9 +19,6 @@ const NEVER_SENT: [&str; 5] = [".git", ".hg", ".svn", "__pycache__", "akrida-dat
 
 /// What `python -m venv .` adds to a directory.
 const OF_ENVIRONMENT: [&str; 6] = ["pyvenv.cfg", "bin", "include", "lib", "lib64", "share"];
-
-/// What `--csv` appends to its prefix.
-const CSV_ENDINGS: [&str; 4] = ["_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.csv"];
 
 /// Why a path is never sent, whatever the ignore files say.
 pub(super) fn built_in_reason(path: &Path) -> Option<&'static str> {
@@ -49,7 +47,8 @@ fn is_dotenv(name: &str) -> bool {
 /// What this process writes itself. Sent along, it would make the project another one with every run.
 pub(super) fn own_outputs(options: &RunOptions) -> Vec<PathBuf> {
     let outputs = &options.outputs;
-    let csv = outputs.csv_prefix.iter().flat_map(|prefix| CSV_ENDINGS.map(|end| format!("{}{end}", prefix.display())));
+    let csv = outputs.csv_prefix.iter().flat_map(|prefix| csv::list_files(prefix));
+    let request_log = options.request_log.iter().map(|(path, _)| path.clone());
     let files = [
         &outputs.html,
         &outputs.json_file,
@@ -58,7 +57,7 @@ pub(super) fn own_outputs(options: &RunOptions) -> Vec<PathBuf> {
         &outputs.markdown,
         &options.log.config.file,
     ];
-    files.into_iter().flatten().cloned().chain(csv.map(PathBuf::from)).collect()
+    files.into_iter().flatten().cloned().chain(csv).chain(request_log).collect()
 }
 
 /// The rules of the ignore files in a directory and above it.

@@ -20,6 +20,16 @@ use crate::utc;
 pub use rows::{exceptions, failures, history, history_header, history_rows, metrics, stats};
 pub use series::{endpoint_series, full_history, worker_series};
 
+/// Every file that `--csv PREFIX` may write.
+#[must_use]
+pub fn list_files(prefix: &Path) -> [PathBuf; 7] {
+    ["stats", "stats_history", "failures", "exceptions", "metrics", "endpoint_series", "worker_series"].map(|table| {
+        let mut name = OsString::from(prefix);
+        name.push(format!("_{table}.csv"));
+        PathBuf::from(name)
+    })
+}
+
 /// Writes the four files, each time it is given a view.
 #[derive(Debug)]
 pub struct CsvWriter {
@@ -49,29 +59,23 @@ impl CsvWriter {
     /// # Errors
     /// When the directory cannot be made or a file cannot be written.
     pub fn create(prefix: &Path, full_history: bool) -> Result<Self, WriteError> {
-        let with = |ending: &str| {
-            let mut name = OsString::from(prefix);
-            name.push(ending);
-            PathBuf::from(name)
-        };
-        let history = with("_stats_history.csv");
-        file::replace(&with("_stats.csv"), rows::stats_header().as_bytes())?;
-        file::replace(&with("_failures.csv"), rows::failures_header().as_bytes())?;
-        file::replace(&with("_exceptions.csv"), rows::exceptions_header().as_bytes())?;
+        let [stats, history, failures, exceptions, metrics, endpoint_series, worker_series] = list_files(prefix);
+        file::replace(&stats, rows::stats_header().as_bytes())?;
+        file::replace(&failures, rows::failures_header().as_bytes())?;
+        file::replace(&exceptions, rows::exceptions_header().as_bytes())?;
         let opened = File::create(&history).and_then(|mut opened| {
             opened.write_all(history_header().as_bytes())?;
             Ok(opened)
         });
         let history_file = opened.map_err(|reason| WriteError::Io { file: history.clone(), reason })?;
-        let (stats, failures, exceptions) = (with("_stats.csv"), with("_failures.csv"), with("_exceptions.csv"));
         let history_bytes = history_header().len() as u64;
         Ok(Self {
             stats,
             failures,
             exceptions,
-            metrics: with("_metrics.csv"),
-            endpoint_series: with("_endpoint_series.csv"),
-            worker_series: with("_worker_series.csv"),
+            metrics,
+            endpoint_series,
+            worker_series,
             history,
             history_file,
             history_bytes,
