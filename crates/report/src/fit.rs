@@ -44,6 +44,22 @@ impl Layout {
         }
     }
 
+    /// Breaks lines that are too long between words, and indents their rest. A word is never cut.
+    pub(crate) fn wrap(self, text: &str, indent: usize) -> String {
+        let Self::Terminal { columns } = self else { return text.to_owned() };
+        let (mut wrapped, mut width) = (String::new(), 0);
+        for word in text.split_inclusive([' ', '\n']) {
+            if width > indent && width + word.trim_end().width() > columns {
+                wrapped.truncate(wrapped.trim_end_matches(' ').len());
+                wrapped += &format!("\n{:indent$}", "");
+                width = indent;
+            }
+            wrapped += word;
+            width = if word.ends_with('\n') { 0 } else { width + word.width() };
+        }
+        wrapped
+    }
+
     /// Whether no line of the text wraps.
     pub(crate) fn fits(self, text: &str) -> bool {
         match self {
@@ -173,6 +189,14 @@ NAME                  COUNT  REASON
             let text = render(Layout::Terminal { columns });
             assert!(Layout::Terminal { columns: columns.max(22) }.fits(&text), "{columns}:\n{text}");
         }
+    }
+
+    #[test]
+    fn sentences_wrap_between_words_on_a_terminal_only() {
+        let text = "Why  it was late: 注文品 and /a/very/long/request/name\nOK   exactly 20 wide\n";
+        let expected = "Why  it was late:\n     注文品 and\n     /a/very/long/request/name\nOK   exactly 20 wide\n";
+        assert_eq!(Layout::Terminal { columns: 20 }.wrap(text, 5), expected);
+        assert_eq!(Layout::Pipe.wrap(text, 5), text);
     }
 
     #[test]

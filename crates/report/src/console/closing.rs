@@ -35,9 +35,13 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
         text += "\n";
     }
     text.extend(view.search.as_ref().map(|search| crate::search::to_text(search, layout)));
-    text += &thresholds(view);
+    text += &layout.wrap(&thresholds(view), 4);
     text.extend(view.comparison().map(|result| comparison(result, layout)));
-    text += &capacity(view);
+    text + &layout.wrap(&labelled_lines(view), LABEL_WIDTH + 3)
+}
+
+fn labelled_lines(view: &RunView) -> String {
+    let mut text = capacity(view);
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
     text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
     text.extend(loads::iterations_in_words(view).map(|counts| line("Iterations", &printable(&counts))));
