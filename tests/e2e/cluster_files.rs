@@ -146,7 +146,7 @@ mod extended {
             Run::start_by(&cluster.addresses(), &cluster, &target, SCENARIO, &["-u", "4", "-r", "100", "-t", "1s"]);
         let ended = again.end(&cluster);
         assert_eq!(ended.exchanges(), target.received() - before, "{}", cluster.logs());
-        assert!(ended.text().contains("uploading the 0 that"), "{}", ended.text());
+        assert!(ended.text().contains("already has the data files"), "{}", ended.text());
         assert!(fetched(&cluster, 1, 0), "{}", cluster.logs());
         let log = cluster.worker_log(0);
         assert_eq!(log.matches(&format!("; {PARTS} of its {PARTS} ")).count(), 2, "{log}");

@@ -384,7 +384,7 @@ impl WorkerActor {
         if lost_deltas > 0 {
             tracing::warn!(%run, lost_deltas, "run abandoned; its unacknowledged statistics are lost");
         } else {
-            tracing::info!(%run, "run abandoned");
+            tracing::debug!(%run, "run abandoned");
         }
         let Some(load) = self.forget_load() else { return };
         self.leaving.send_modify(|runs| *runs += 1);

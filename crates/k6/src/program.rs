@@ -32,7 +32,7 @@ impl Program {
         let path = named.unwrap_or(Path::new("k6")).to_owned();
         let name = path.display();
         let output = Command::new(&path).arg("version").stdin(Stdio::null()).output().with_context(|| {
-            format!("a k6 script needs k6 1.0 or later, on the search path or as --k6 PATH: cannot start {name}")
+            format!("a k6 script needs k6 1.0 or later, on the search path, in AKRIDA_K6 or as --k6 PATH: cannot start {name}")
         })?;
         let text = String::from_utf8_lossy(&output.stdout);
         let parse = |word: &str| Some((word.to_owned(), word.strip_prefix('v')?.split_once('.')?.0.parse().ok()?));

@@ -28,7 +28,7 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     let (distribution, users_max, late) = match &own.model {
         LoadModel::CommandLine => (Distribution::default(), ARRIVAL_USERS_MAX_DEFAULT, LatePolicy::default()),
         LoadModel::Arrivals(plan) => (plan.distribution, plan.users_max, plan.late),
-        LoadModel::Users(_) => bail!("--arrival-rate conflicts with the stages of users under `load`; remove one"),
+        LoadModel::Users(_) => bail!("--arrival-rate conflicts with the users under `load`; remove one"),
     };
     // A request that names no users has 1.
     let users_max = params.max_users.or(Some(params.users).filter(|users| *users > 1)).unwrap_or(users_max);

@@ -69,9 +69,12 @@ async fn send(client: &ClusterClient, files: &[LargeFile]) -> Result<(), ClientE
     let places: BTreeMap<ChunkHash, (&LargeFile, usize)> = places.collect();
     let lacking = client.lacking_chunks(places.keys().copied().collect()).await?;
     let (lacks, of) = (lacking.len(), places.len());
-    tracing::info!(
-        "the data files have {of} chunks of up to 1 MiB; uploading the {lacks} that the cluster does not have"
-    );
+    match lacks {
+        0 => tracing::info!("the cluster already has the data files"),
+        _ => tracing::info!(
+            "the data files have {of} chunks of up to 1 MiB; uploading the {lacks} that the cluster does not have"
+        ),
+    }
     let lacking: Vec<_> = lacking.iter().filter_map(|chunk| Some((*chunk, *places.get(chunk)?))).collect();
     let sent = iter(lacking).map(|(chunk, (file, at))| async move {
         let content = file.read(at).map_err(ClientError::File)?;

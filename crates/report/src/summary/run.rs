@@ -34,8 +34,8 @@ pub(super) struct Run {
     status: &'static str,
     /// Why the run stopped: its time was over, somebody asked for it, a threshold with `abort` failed, the rows of a
     /// `unique` feeder were used up, a worker was lost and the run was told to end then, no worker got ready, its
-    /// iterations were over, or the code of its locustfile ended it; `search_ended` if its capacity search did. Null
-    /// while it goes on.
+    /// setup failed, its iterations were over, or the code of its locustfile ended it; `search_ended` if its capacity
+    /// search did. Null while it goes on.
     #[schemars(extend("enum" = [
         "run_time", "requested", "threshold", "data_exhausted", "worker_lost", "no_worker_ready", "setup_failed",
         "quit", "iterations", "search_ended", null
@@ -50,6 +50,7 @@ pub(super) struct Run {
     /// The start, or the last reset of the statistics.
     statistics_since_unix_ms: u64,
     /// Length of the measured span in seconds: up to the end of the load, or of the last request that ended after it.
+    /// Such requests add at most the time that they would have taken at the run's rate.
     elapsed_s: f64,
     /// The seed of its random values, for --seed; null for a run of an earlier version.
     #[schemars(extend("optional" = true))]
