@@ -6,7 +6,6 @@ use std::cell::OnceCell;
 use akrida_markup::Markup;
 use akrida_model::http::coding::codings_of;
 use akrida_model::http::headers::Headers;
-use akrida_template::value::json;
 use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
 
@@ -157,7 +156,7 @@ impl<'a> ParsedBody<'a> {
             && self.json.get().is_none()
             && let Some(outline) = self.outline.get_or_init(|| self.outlined())
         {
-            return Ok(outline.find(steps).and_then(json::read));
+            return Ok(outline.find(steps));
         }
         Ok(query.find(self.json()?))
     }
@@ -171,7 +170,7 @@ impl<'a> ParsedBody<'a> {
         if self.cut {
             return None;
         }
-        JsonOutline::parse(std::str::from_utf8(without_mark(self.bytes)).ok()?)
+        JsonOutline::parse(without_mark(self.bytes))
     }
 
     fn parse_json(&self) -> Result<JsonDocument, String> {

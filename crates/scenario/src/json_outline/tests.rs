@@ -112,6 +112,8 @@ fn what_the_texts_of_json_are_famous_for() {
         "\u{7f}",
         "12345678\\",
         "1234567\"",
+        "123456789012345\\\"",
+        "1234567890123456\n",
         "𝄞 and more of it",
         "\\u000",
     ];
@@ -172,22 +174,20 @@ fn what_the_texts_of_json_are_famous_for() {
 #[test]
 fn an_ordinary_text_has_an_outline() {
     let text = "{\"a\": [1, -2.5e3, {\"b\": \"x\\u00e9\\n\"}], \"c\": {\"d\": [true, false, null]}}";
-    let outline = JsonOutline::parse(text).expect("certainly JSON");
+    let outline = JsonOutline::parse(text.as_bytes()).expect("certainly JSON");
     let element = [Step::Member("a".into()), Step::Element(2)];
-    assert_eq!(outline.find(&element), Some("{\"b\": \"x\\u00e9\\n\"}"));
+    assert_eq!(outline.find(&element).as_ref().map(json::to_string).as_deref(), Some("{\"b\":\"xé\\n\"}"));
     assert_eq!(outline.find(&[Step::Member("c".into()), Step::Element(0)]), None);
 }
 
 #[test]
-fn eight_bytes_at_a_time_find_what_one_at_a_time_finds() {
+fn sixteen_bytes_at_a_time_find_what_one_at_a_time_finds() {
     for special in 0..=u8::MAX {
-        for at in 0..8 {
-            let mut eight = *b"abcdefgh";
-            eight[at] = special;
-            eight[7] = if at == 7 { special } else { b'"' };
-            let first = eight.iter().position(|byte| matches!(byte, b'"' | b'\\' | 0..=0x1f));
-            let found = special_bytes(u64::from_le_bytes(eight));
-            assert_eq!((found != 0).then(|| found.trailing_zeros() as usize / 8), first, "{eight:?}");
+        for at in 0..16 {
+            let mut chunk = *b"abcdefghijklmno\"";
+            chunk[at] = special;
+            let first = chunk.iter().position(|byte| matches!(byte, b'"' | b'\\' | 0..=0x1f));
+            assert_eq!(find_special(&chunk), first, "{chunk:?}");
         }
     }
 }
@@ -252,7 +252,7 @@ proptest! {
 
     #[test]
     fn what_is_json_has_an_outline(text in json(valid_leaf())) {
-        prop_assert!(JsonOutline::parse(&text).is_some(), "{}", text);
+        prop_assert!(JsonOutline::parse(text.as_bytes()).is_some(), "{}", text);
         QUERIES.iter().for_each(|query| assert_same(text.as_bytes(), query));
     }
 
