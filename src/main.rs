@@ -2,8 +2,7 @@
 
 use std::process::ExitCode;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use akrida_allocator as _;
 
 fn main() -> ExitCode {
     akrida::main(std::env::args_os())

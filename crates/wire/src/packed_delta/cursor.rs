@@ -68,7 +68,7 @@ impl<'a> Cursor<'a> {
 
     #[inline]
     fn marker(&mut self) -> Option<u8> {
-        self.0.split_off_first().copied()
+        Some(*self.0.split_off_first()?)
     }
 
     #[inline]

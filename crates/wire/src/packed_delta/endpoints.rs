@@ -139,9 +139,8 @@ pub fn add_up(rows: &[PackedRow<'_>]) -> Endpoints {
 
 /// Each value is in another delta's memory. Touching all of them first overlaps their cache misses.
 fn prefetch(values: &[&[u8]]) {
-    let ends =
-        values.iter().map(|value| [0, value.len() / 3, value.len() / 3 * 2, value.len() - 1].map(|at| value[at]));
-    std::hint::black_box(ends.fold(0, |all, [a, b, c, d]| all ^ a ^ b ^ c ^ d));
+    let touch = |value: &[u8]| value[0] ^ value[value.len() / 3] ^ value[value.len() / 3 * 2] ^ value[value.len() - 1];
+    std::hint::black_box(values.iter().fold(0, |all, value| all ^ touch(value)));
 }
 
 fn group_by_key<'a>(deltas: impl IntoIterator<Item = &'a PackedEndpoints>) -> Vec<(&'a [u8], Vec<&'a [u8]>)> {
