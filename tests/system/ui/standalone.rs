@@ -80,6 +80,18 @@ fn a_single_process_shows_nothing_of_a_cluster() {
 }
 
 #[test]
+fn the_overview_says_why_an_active_run_is_not_valid() {
+    let target = Target::start(&[]);
+    let overloaded = "load: { arrival_rate: 50/s, max_users: 1, late_arrivals: drop }
+users: { U: { tasks: { t: [ { get: / }, { wait: 1s } ] } } }";
+    let akrida =
+        WithPages::start(program(), ("a.yml", overloaded), &["-f", "a.yml", "-H", target.url(), "--autostart"]);
+    let browser = Browser::open(&format!("{}/#overview", akrida.url()));
+    browser.await_that("document.querySelector('.headline')?.innerText.includes('were dropped') === true");
+    browser.await_that(&shows_status("RUNNING"));
+}
+
+#[test]
 fn a_locustfile_takes_any_host_and_each_traceback_is_one_log_entry() {
     let python = concat!(env!("CARGO_MANIFEST_DIR"), "/target/tools/locust");
     let akrida =

@@ -89,6 +89,7 @@ function Headline({ run: whole }: { run: Run }) {
         {verdict?.warnings.map((warning) => (
           <p key={warning}>Warning: {warning}</p>
         ))}
+        {!verdict && validity.verdict !== "VALID" && <p>{validity.reasons.map(({ reason }) => reason).join("; ")}</p>}
         <p class="muted">{facts.filter(Boolean).join(" · ")}</p>
       </div>
       <BaselineLink run={whole} />
