@@ -24,6 +24,7 @@ IDLE_USERS = 10_000
 RAMP_USERS = 15_000
 IDLE_KIB_PER_USER_MAX = 5.0
 STREAMS = 10_000
+STREAM_SCENARIOS = {"server-sent events": "streams.yml", "gRPC": "grpc-streams.yml"}
 KB_PER_STREAM_MAX = 20.0
 RAMP_MIB_MAX = 250.0
 CONNECT_TIME_MAX_S = 60.0
@@ -40,8 +41,8 @@ def run(options: argparse.Namespace) -> int:
     with tempfile.TemporaryDirectory(prefix="akrida-bench-") as folder, Nginx(Path(folder), None) as nginx:
         few, many = (idle_rss_bytes(akrida, nginx, users) for users in (FEW_USERS, IDLE_USERS))
         peak = ramp_peak_bytes(akrida, nginx)
-        streams = stream_goal(*(streaming_rss_bytes(akrida, Path(folder), users) for users in (FEW_USERS, STREAMS)))
-    return show_goals("Resident memory", [*goals(few, many, peak), streams])
+        streams = [stream_goal(akrida, Path(folder), kind) for kind in STREAM_SCENARIOS]
+    return show_goals("Resident memory", [*goals(few, many, peak), *streams])
 
 
 def goals(few_bytes: int, many_bytes: int, peak_bytes: int) -> list[Goal]:
@@ -65,18 +66,20 @@ def idle_rss_bytes(akrida: Path, nginx: Nginx, users: int) -> int:
         return process.rss_bytes()
 
 
-def stream_goal(few_bytes: int, many_bytes: int) -> Goal:
+def stream_goal(akrida: Path, directory: Path, kind: str) -> Goal:
     """The figure from the resident memory with few open streams and with many, their users included."""
+    few_bytes, many_bytes = (
+        streaming_rss_bytes(akrida, STREAM_SCENARIOS[kind], directory, users) for users in (FEW_USERS, STREAMS))
     per_stream_kb = (many_bytes - few_bytes) / (STREAMS - FEW_USERS) / 1000
-    return Goal(f"each of {STREAMS} open streams with its user ({many_bytes / 1024**2:.1f} MiB with all)",
+    return Goal(f"each of {STREAMS} open streams of {kind} with its user ({many_bytes / 1024**2:.1f} MiB with all)",
                 f"{per_stream_kb:.2f} KB", f"≤ {KB_PER_STREAM_MAX:g} KB", per_stream_kb <= KB_PER_STREAM_MAX)
 
 
-def streaming_rss_bytes(akrida: Path, directory: Path, users: int) -> int:
+def streaming_rss_bytes(akrida: Path, scenario: str, directory: Path, users: int) -> int:
     """Resident memory once so many users have a stream open. Raises BenchError unless each has opened exactly one."""
     with Target(akrida, directory, [], nice=0) as target:
         load = Load(target.url, users, seconds=120, connections_per_s=USERS_PER_S)
-        command = generators.akrida(akrida, generators.BENCHES / "streams.yml", load).command
+        command = generators.akrida(akrida, generators.BENCHES / scenario, load).command
         with Process(command, directory / "akrida.log") as process:
             deadline = time.monotonic() + CONNECT_TIME_MAX_S
             while target.received() < users and time.monotonic() < deadline and not process.has_ended():
