@@ -47,12 +47,11 @@ class Minimum(NamedTuple):
 
 
 MINIMUMS = (
-    Minimum(ONE_GET, (CELLS["13b-64"], WRK), 0.75),
+    *(Minimum((cell, AKRIDA), (cell, WRK), 1.1) for cell in CELLS.values()),
     Minimum(ONE_GET, (CELLS["13b-64"], "oha"), 1.15),
     Minimum(ONE_GET, (CELLS["13b-64"], "goose"), 3.5),
     Minimum(ONE_GET, (CELLS["13b-64"], "k6"), 9),
     Minimum(ONE_GET, (CELLS["13b-64"], "locust"), 16),
-    Minimum((CELLS["https-64"], AKRIDA), (CELLS["https-64"], WRK), 1),
     Minimum((CELLS["13b-1000"], AKRIDA), ONE_GET, 0.8),
     Minimum((CELLS["10kb-1000"], AKRIDA), (CELLS["10kb-64"], AKRIDA), 0.8),
     Minimum((REALISTIC_CELL, REALISTIC), ONE_GET, 0.6))
