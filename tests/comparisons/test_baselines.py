@@ -35,7 +35,9 @@ def test_a_run_takes_the_options_of_a_comparison(recorded, target, tmp_path, opt
 
 @pytest.mark.parametrize(("options", "code", "key"), [((), 0, "warnings"), (("--strict",), 3, "reasons")])
 def test_an_inconclusive_comparison_fails_only_a_strict_run(recorded, target, tmp_path, options, code, key):
-    summary = run(tmp_path, target, scenario(load=arrivals(80, 1)), "--baseline", recorded("base"), *TOLERANT, *options)
+    # Too short for a p95. On a busy machine, a run's only second can be slower than `TOLERANT` allows.
+    comparing = ("--baseline", recorded("base"), "--tolerance", "100%")
+    summary = run(tmp_path, target, scenario(load=arrivals(80, 1)), *comparing, *options)
     assert outcome(summary) == (code, "inconclusive")
     assert any("inconclusive" in text for text in summary["verdict"][key])
 
