@@ -6,6 +6,7 @@
 # --no-verify leaves out compiling the program from what was packed.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source scripts/platforms.sh
 
 (
   cd ui
@@ -17,7 +18,7 @@ cargo package --locked --workspace --exclude akrida-sim --allow-dirty --no-verif
 if [[ "${1:-}" == --no-verify ]]; then exit; fi
 
 # Cargo's own verification compiles the dependencies again for each crate.
-version="$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)"
+version="$(read_version)"
 unpacked="$(mktemp -d)"
 trap 'rm -r "$unpacked"' EXIT
 tar -C "$unpacked" -xzf "target/package/akrida-$version.crate"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The platforms of a release, for the scripts that source this.
+# The platforms and the version of a release, for the scripts that source this.
 
 # shellcheck disable=SC2034
 readonly PLATFORMS=(x86_64-linux aarch64-linux aarch64-macos)
@@ -13,3 +13,6 @@ find_target() {
     *) echo "unknown platform '$1'; there are: ${PLATFORMS[*]}" >&2; return 2 ;;
   esac
 }
+
+# read_version: prints that of the workspace in the current directory.
+read_version() { sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1; }

@@ -48,7 +48,7 @@ elif [[ ${#platforms[@]} -eq 0 ]]; then
   platforms=("${PLATFORMS[@]}")
 fi
 readonly OUT="$PWD/target/$files"
-version="$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)"
+version="$(read_version)"
 
 # find_program PLATFORM: the one that was built for its wheel.
 find_program() { echo "target/wheel/$(find_target "$1")/$profile/akrida"; }
