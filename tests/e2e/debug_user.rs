@@ -112,22 +112,34 @@ fn as_much_of_a_body_is_shown_as_is_asked_for() {
     assert!(!shown(&["--debug-body", "1MB"]).contains("are shown)"));
 }
 
-#[test]
-fn a_body_in_another_charset_is_shown_as_text() {
+/// Debugs one step against a server that gives this response.
+fn debug_response(step: &str, response: &'static [u8]) -> Ended {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("an address"));
     let server = thread::spawn(move || {
         let (mut stream, _) = listener.accept().expect("a connection");
         let head = BufReader::new(&stream).lines().map_while(Result::ok);
         assert!(head.take_while(|line| !line.is_empty()).count() > 1);
-        let answer =
-            b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=iso-8859-1\r\nContent-Length: 4\r\n\r\ncaf\xe9";
-        stream.write_all(answer).expect("is sent");
+        stream.write_all(response).expect("is sent");
     });
-    let scenario = "users: { A: { tasks: { a: GET / } } }";
-    let ended = Akrida::with_scenario(scenario).run(&["-H", &url, "--debug-user"]);
+    let scenario = format!("users: {{ A: {{ tasks: {{ a: [ {step} ] }} }} }}");
+    let ended = Akrida::with_scenario(&scenario).run(&["-H", &url, "--debug-user"]);
     server.join().expect("was asked");
-    assert_shows(&ended, &["< 200", "< café", "nothing failed"]);
+    ended
+}
+
+#[test]
+fn a_body_in_another_charset_is_shown_as_text() {
+    let response =
+        b"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=iso-8859-1\r\nContent-Length: 4\r\n\r\ncaf\xe9";
+    assert_shows(&debug_response("GET /", response), &["< 200", "< café", "nothing failed"]);
+}
+
+#[test]
+fn a_corrupt_body_fails_only_a_step_that_reads_it() {
+    let response = b"HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 5\r\n\r\nplain";
+    assert_shows(&debug_response("GET /", response), &["< 200", "nothing failed"]);
+    assert_shows(&debug_response("{ get: /, check: { body: [plain] } }", response), &["< 200", "1 failure"]);
 }
 
 #[test]

@@ -179,7 +179,8 @@ impl<T: Transport> Session<T> {
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
                 // Only that of the last response matters: nobody reads what a redirect says.
-                return if response.is_undecodable { Err(HttpError::UndecodableBody) } else { Ok(response) };
+                let is_unreadable = response.is_undecodable && request.keep_body;
+                return if is_unreadable { Err(HttpError::UndecodableBody) } else { Ok(response) };
             };
             if followed == request.redirects_max {
                 return Err(HttpError::TooManyRedirects(request.redirects_max));
@@ -207,7 +208,9 @@ impl<T: Transport> Session<T> {
         let with_body = redirect.is_none_or(|hop| hop.with_body);
         let with_secrets = request.target.may_share_secrets(target);
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
-        let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
+        let keep_body = request.keep_body || self.connector.network.observer.is_some();
+        let mut exchange =
+            Exchange { method, target, request, with_body, keep_body, with_secrets, proxy, cookie: None };
         *cookie = self.cookies.header(&exchange, redirect);
         exchange.cookie = cookie.as_ref();
         let mut retries = 0;
@@ -238,8 +241,9 @@ impl<T: Transport> Session<T> {
     ) -> Result<WebSocket, HttpError> {
         let target = &request.target;
         self.connector.network.check_allowed(target)?;
-        let (method, with_body, with_secrets, proxy) = (&Method::GET, false, true, None);
-        let mut exchange = Exchange { method, target, request, with_body, with_secrets, proxy, cookie: None };
+        let (method, with_body, keep_body, with_secrets, proxy) = (&Method::GET, false, false, true, None);
+        let mut exchange =
+            Exchange { method, target, request, with_body, keep_body, with_secrets, proxy, cookie: None };
         *cookie = self.cookies.header(&exchange, None);
         exchange.cookie = cookie.as_ref();
         let (socket, headers) = Box::pin(websocket::open(&self.connector, &exchange)).await?;

@@ -210,6 +210,7 @@ mod tests {
             target: &request.target,
             request,
             with_body: true,
+            keep_body: false,
             with_secrets: true,
             proxy: None,
             cookie: None,

@@ -162,7 +162,7 @@ async fn converse(
 ) -> Result<(Response, Upload), HttpError> {
     let (response, upload) = send(requests, exchange, meter).await?;
     // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
-    let mut download = pin!(receive(response, exchange.request.keep_body, meter));
+    let mut download = pin!(receive(response, exchange.keep_body, meter));
     tokio::select! {
         biased;
         () = upload => Ok((download.await?, Upload::Ended)),

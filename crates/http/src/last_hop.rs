@@ -54,6 +54,15 @@ impl LastHop {
             Some(hop) => (&hop.method, &hop.target, hop.with_body),
         };
         let with_secrets = request.target.may_share_secrets(target);
-        Exchange { method, target, request, with_body, with_secrets, proxy: None, cookie: self.cookie.as_ref() }
+        Exchange {
+            method,
+            target,
+            request,
+            with_body,
+            keep_body: false,
+            with_secrets,
+            proxy: None,
+            cookie: self.cookie.as_ref(),
+        }
     }
 }

@@ -21,6 +21,8 @@ pub(crate) struct Exchange<'a> {
     pub(crate) request: &'a Outgoing,
     /// Whether the body and the headers that describe it are sent.
     pub(crate) with_body: bool,
+    /// Whether the body of the response is kept: for the request, or for an observer.
+    pub(crate) keep_body: bool,
     /// Whether headers that are meant for the first server alone are sent.
     pub(crate) with_secrets: bool,
     /// The proxy that the request is sent to, which then needs to know the server.

@@ -38,8 +38,7 @@ impl Http2Transport {
         };
         let meter = &self.connector.meter;
         let (response, upload) = send(lease.requests(), exchange, meter).await?;
-        let (mut upload, mut download) =
-            (pin!(upload), pin!(receive_head(response, exchange.request.keep_body, meter)));
+        let (mut upload, mut download) = (pin!(upload), pin!(receive_head(response, exchange.keep_body, meter)));
         let ((response, stream), is_uploaded) = tokio::select! {
             biased;
             () = &mut upload => (download.await?, true),

@@ -69,7 +69,7 @@ pub(super) async fn converse(
     scratch: &Scratch,
     meter: &Meter,
 ) -> Result<Received, HttpError> {
-    let (answers_head, keep_body) = (*exchange.method == Method::HEAD, exchange.request.keep_body);
+    let (answers_head, keep_body) = (*exchange.method == Method::HEAD, exchange.keep_body);
     let mut reader = ResponseReader::new(&scratch.known_heads, answers_head, keep_body);
     let mut writing = Writing::Begins;
     // One future for both: most requests are written in one piece, and it is waited only for the response.

@@ -321,7 +321,7 @@ impl HttpRequest<'_, &mut UserContext> {
             body: self.body.take(),
             timeout: self.timeout,
             redirects_max: self.redirects_max,
-            keep_body: self.keep_body || self.user.context.observer.is_some(),
+            keep_body: self.keep_body,
         };
         if self.user.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(&mut outgoing, &self.user.context.capture);

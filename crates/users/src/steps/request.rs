@@ -79,9 +79,6 @@ impl Runner {
             }
         };
         let mut outgoing = rendered.map_err(|reason| self.record_unsent(request, &reason))?;
-        if self.context.observer.is_some() {
-            outgoing.to_mut().keep_body = true;
-        }
         if self.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(outgoing.to_mut(), &self.context.capture);
         }
