@@ -16,7 +16,7 @@ use akrida_users::session::functions;
 use akrida_users::shared::context::ArbiterContext;
 use serde_json::{Value, json};
 
-use crate::support::akrida::{Akrida, Ended};
+use crate::support::akrida::{Akrida, Ended, program};
 use crate::support::cluster::Cluster;
 use crate::support::cluster::run::{Run, await_requests};
 use crate::support::target::Target as TargetProcess;
@@ -104,6 +104,24 @@ fn a_stream_fails_if_the_server_ends_it_long_before_its_duration() {
         let found = (ended.code, ended.stdout.contains("the stream ended before 60s were over"));
         assert_eq!(found, (Some(i32::from(fails)), fails), "{call}: {}", ended.stdout);
     }
+}
+
+#[test]
+fn check_refuses_what_a_run_refuses_with_any_host() {
+    let check = |auth: &str| {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("s.yml");
+        let users = "users: { A: { tasks: { t: [ { grpc: shop.Cart/Add }, GET / ] } } }";
+        std::fs::write(&file, format!("auth: {{ {auth}: 'ann:pw' }}\n{users}")).unwrap();
+        let output = program().arg("check").arg(file).output().unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    };
+    assert_eq!(check("basic"), (Some(0), String::new()));
+    let (code, said) = check("digest");
+    assert!(
+        code == Some(2) && said.contains("s.yml: user class A: shop.Cart/Add: `aws` and `digest` do not"),
+        "{said}"
+    );
 }
 
 #[test]

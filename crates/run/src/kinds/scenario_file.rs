@@ -17,6 +17,7 @@ use akrida_scenario::problem::Problem;
 use akrida_scenario::select::select;
 use akrida_scenario::{Format, ReadFile, Source, load_with_steps};
 use akrida_users::session::functions;
+use akrida_users::steps::program::Program;
 use akrida_users::steps::step_kinds::STEP_KINDS;
 use anyhow::{anyhow, bail, ensure};
 
@@ -37,7 +38,11 @@ impl FileKind for ScenarioKind {
     }
 
     fn check(&self, file: &Path, _: Option<&Path>) -> anyhow::Result<Checked> {
-        Ok(Checked { scenario: read(file)?, loaded_by: None })
+        let scenario = read(file)?;
+        let problems = Program::problems_with_any_host(&scenario);
+        let lines: Vec<_> = problems.iter().map(|problem| format!("{}: {problem}", file.display())).collect();
+        ensure!(lines.is_empty(), lines.join("\n"));
+        Ok(Checked { scenario, loaded_by: None })
     }
 }
 

@@ -139,6 +139,14 @@ impl Program {
         compile(scenario, &mut Recorder::default()).1
     }
 
+    /// The problems that remain whichever host `-H` names, in the hooks too.
+    #[must_use]
+    pub fn problems_with_any_host(scenario: &Scenario) -> Vec<ProgramError> {
+        let mut scenario = scenario.with_hook_classes().into_owned();
+        scenario.classes.iter_mut().for_each(|class| class.host = Some("http://host.invalid".into()));
+        Self::problems(&scenario)
+    }
+
     /// Where the requests of a scenario go as far as it can be told without rendering: the hosts of its classes, and the
     /// URLs that are written without templates.
     #[must_use]
