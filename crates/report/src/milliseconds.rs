@@ -7,11 +7,18 @@
 pub fn for_table(us: u64) -> String {
     match us {
         0 => "0".to_owned(),
-        1..100 => format!("{:.3}", us as f64 / 1e3),
+        1..100 => with_decimals(us, 3),
         // From 9.995 ms two decimals would round to 10.00.
-        100..9_995 => format!("{:.2}", us as f64 / 1e3),
+        100..9_995 => with_decimals(us, 2),
         _ => whole(us).to_string(),
     }
+}
+
+/// With one to three decimals. Halves round up, as in the HTML report and the web UI; formatting a float would not.
+pub(crate) fn with_decimals(us: u64, places: u32) -> String {
+    let (step_us, one) = (10_u64.pow(3 - places), 10_u64.pow(places));
+    let steps = us.saturating_add(step_us / 2) / step_us;
+    format!("{}.{:0width$}", steps / one, steps % one, width = places as usize)
 }
 
 /// Rounded to whole milliseconds, halves up.
@@ -46,6 +53,12 @@ mod tests {
     fn tables_never_show_a_fast_target_as_zero() {
         let texts = [0, 4, 99, 100, 420, 9_994, 9_995, 10_400, 10_500, 1_234_567].map(for_table);
         assert_eq!(texts, ["0", "0.004", "0.099", "0.10", "0.42", "9.99", "10", "10", "11", "1235"]);
+    }
+
+    #[test]
+    fn halves_round_up_in_tables_as_in_json() {
+        assert_eq!([125, 145, 1_005].map(for_table), ["0.13", "0.15", "1.01"]);
+        assert_eq!([125, 145, 1_005].map(rounded), [0.13, 0.15, 1.01]);
     }
 
     #[test]

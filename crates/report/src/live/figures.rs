@@ -2,6 +2,8 @@
 
 use akrida_model::stats::histogram::Histogram;
 
+use crate::milliseconds;
+
 /// A count: exact up to seven digits, then in millions or thousand millions.
 pub(super) fn count(n: u64) -> String {
     match n {
@@ -40,9 +42,9 @@ pub(super) fn max_ms(latency: &Histogram) -> String {
 /// Microseconds as milliseconds, with three significant digits or all whole ones.
 fn ms(us: u64) -> String {
     match us {
-        0..10_000 => format!("{:.2}", us as f64 / 1e3),
-        10_000..100_000 => format!("{:.1}", us as f64 / 1e3),
-        _ => format!("{:.0}", us as f64 / 1e3),
+        0..10_000 => milliseconds::with_decimals(us, 2),
+        10_000..100_000 => milliseconds::with_decimals(us, 1),
+        _ => milliseconds::whole(us).to_string(),
     }
 }
 
