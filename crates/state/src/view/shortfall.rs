@@ -4,7 +4,7 @@ use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
 use serde::{Deserialize, Serialize};
 
-use super::validity::Verdict;
+use super::validity::{Verdict, format_interval};
 use crate::delivery::{Delivery, Gap};
 use crate::limits;
 use crate::run::Run;
@@ -78,8 +78,8 @@ impl Shortfall {
             LoadUnit::Arrivals => "arrivals",
         };
         let when = match self.intervals.len() {
-            1 => format!("from {from_s:.0} s to {to_s:.0} s"),
-            count => format!("in {count} intervals, most of all from {from_s:.0} s to {to_s:.0} s"),
+            1 => format_interval(*from_s, *to_s),
+            count => format!("in {count} intervals, most of all {}", format_interval(*from_s, *to_s)),
         };
         let percent = 100.0 * missing / planned;
         let text = format!("the load was below the plan {when}: {missing:.0} of {planned:.0} {unit} are missing");

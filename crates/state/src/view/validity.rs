@@ -126,8 +126,8 @@ impl Validity {
     #[must_use]
     pub(super) fn with_idle_time(mut self, idle: Option<Idle>) -> Self {
         if let Some(Idle { from_us, to_us, users }) = idle {
-            let (from_s, to_s) = (from_us as f64 / 1e6, to_us as f64 / 1e6);
-            let reason = format!("no users ran from {from_s:.0} s to {to_s:.0} s, though {users} were requested");
+            let interval = format_interval(from_us as f64 / 1e6, to_us as f64 / 1e6);
+            let reason = format!("no users ran {interval}, though {users} were requested");
             self.verdict = self.verdict.max(Verdict::Degraded);
             self.reasons.push((Verdict::Degraded, reason));
         }
@@ -243,6 +243,12 @@ fn rounded(stats: &RunStats) -> Option<(Verdict, String)> {
         format!("{rounded} of {requests} response times were rounded by Locust, to two digits and whole milliseconds")
     };
     (rounded > 0).then(|| (Verdict::Valid, text()))
+}
+
+/// "from 10 s to 30 s", with decimals if whole seconds would hide its length.
+pub(super) fn format_interval(from_s: f64, to_s: f64) -> String {
+    let places = if to_s - from_s <= 1.0 { 2 } else { 0 };
+    format!("from {from_s:.places$} s to {to_s:.places$} s")
 }
 
 #[cfg(test)]
@@ -388,5 +394,10 @@ mod tests {
         let judged = judge(&stats);
         let reason = "some users did not start: a worker had no memory left for them";
         assert_eq!((judged.verdict, judged.reasons), (Verdict::Degraded, vec![(Verdict::Degraded, reason.to_owned())]));
+    }
+
+    #[test]
+    fn a_short_interval_does_not_read_as_empty() {
+        assert_eq!(format_interval(0.1, 0.42), "from 0.10 s to 0.42 s");
     }
 }
