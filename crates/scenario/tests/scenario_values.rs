@@ -119,6 +119,12 @@ fn numbers_of_variables_keep_their_spelling_and_their_value() {
 }
 
 #[test]
+fn int_says_that_text_is_not_a_number() {
+    let message = render("word: abc", "{{ word | int }}").unwrap_err();
+    assert!(message.ends_with("`int` found text that is not a number"), "{message}");
+}
+
+#[test]
 fn a_number_that_looks_like_an_identifier_gets_a_warning() {
     assert_eq!(
         load_request("pin: 0042, price: 0.50, text: '007'", "json: { color: 0x1F }").remarks,

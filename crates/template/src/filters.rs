@@ -132,7 +132,11 @@ fn to_integer(
     if number::is_numeral(&number) {
         return Ok(number);
     }
-    filters::int(state, &number, default, base, kwargs)
+    // The engine would speak of a float literal.
+    let explain = |error| {
+        if is_decimal && number.as_str().is_some() { invalid("`int` found text that is not a number") } else { error }
+    };
+    filters::int(state, &number, default, base, kwargs).map_err(explain)
 }
 
 /// The engine's `tojson`, which would put numerals in quotes.
