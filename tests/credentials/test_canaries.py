@@ -233,3 +233,11 @@ def test_the_cluster_secret_rotates_without_further_steps(cluster):
     cluster.restart_masters()
     cluster.add_worker("a", cluster=trust)
     assert_runs(cluster, "scenarios", "start", "shop", "-t", "2s")
+
+
+@pytest.mark.parametrize(("mark", "shown"), [("", "***"), (", secret: false", CORES["header"])])
+def test_a_value_from_a_credential_header_is_secret_unless_marked(akrida, serve, tmp_path, mark, shown):
+    url = serve(lambda request: (200, {}, ("X-Api-Key", CORES["header"])))
+    steps = f"[{{get: /, extract: {{badge: {{header: X-Api-Key{mark}}}}}}}, {{log: 'badge {{{{ badge }}}}'}}]"
+    (tmp_path / "s.yml").write_text(f"users: {{U: {{wait_time: 1, tasks: {{t: {steps}}}}}}}")
+    assert f"badge {shown}" in akrida("-f", "s.yml", "-H", url, "--headless", "-t", "1s").stdout
