@@ -54,13 +54,21 @@ READERS = {
     "as_they_come": (lambda response: response.iter_content(None), HTTP),
     "mixed": (read_mixed, HTTP),
 }
+
+
+def read_stream(t, steps, read):
+    """A pause lasts until `get` has returned: a body that came with the head would leave its connection reusable."""
+    returned = Event()
+    if isinstance(steps, tuple):
+        steps = tuple((returned, step) if step == PAUSE_S else step for step in steps)
+    response = t.get(steps, stream=True)
+    returned.set()
+    return [t.see(piece) for piece in read(response)]
+
+
 for name, steps in STREAMS.items():
     for reader, (read, clients) in READERS.items():
-        add(
-            f"streamed_{name}_{reader}",
-            lambda t, steps=steps, read=read: [t.see(piece) for piece in read(t.get(steps, stream=True))],
-            clients,
-        )
+        add(f"streamed_{name}_{reader}", lambda t, steps=steps, read=read: read_stream(t, steps, read), clients)
 
 
 @case(HTTP)
