@@ -14,7 +14,9 @@ use super::program::Compiler;
 use crate::runner::{Flow, Runner};
 
 /// What the scenario loader accepts beside its built-in steps.
-pub const STEP_KINDS: &[StepRegistration] = &[register::<akrida_grpc::step::GrpcStep>()];
+///
+/// Not a constant: that would compile the steps anew, and unoptimised, in the crate that uses it.
+pub static STEP_KINDS: &[StepRegistration] = &[register::<akrida_grpc::step::GrpcStep>()];
 
 /// A kind of step. The type is a decoded step, which all arbiters share.
 pub(crate) trait StepKind: Send + Sync + Sized + 'static {
