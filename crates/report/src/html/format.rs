@@ -11,7 +11,7 @@ pub(super) const NONE: &str = "–";
 
 /// Milliseconds: two decimals below 10 ms, whole ones above.
 pub(super) fn ms(us: u64) -> String {
-    if us < 10_000 { decimals(us as f64 / 10.0, 2) } else { grouped(milliseconds::whole(us)) }
+    if us < 10_000 { milliseconds::with_decimals(us, 2) } else { grouped(milliseconds::whole(us)) }
 }
 
 pub(super) fn optional_ms(us: Option<u64>) -> String {
