@@ -15,7 +15,7 @@ use crate::runner::{Flow, Runner};
 
 /// What the scenario loader accepts beside its built-in steps.
 ///
-/// Not a constant: that would compile the steps anew, and unoptimised, in the crate that uses it.
+/// Not a constant: that would recompile the steps, unoptimised, in the crate that uses it.
 pub static STEP_KINDS: &[StepRegistration] = &[register::<akrida_grpc::step::GrpcStep>()];
 
 /// A kind of step. The type is a decoded step, which all arbiters share.
