@@ -4,12 +4,14 @@
 //! framing allows that, so that its time does not depend on how busy the caller is.
 
 mod framer;
+mod large_body;
 
 use std::cell::RefCell;
 use std::future::{Future, poll_fn};
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 use std::time::{Duration, Instant};
@@ -23,6 +25,7 @@ use bytes::Bytes;
 pub use framer::Regular;
 use framer::{Framer, Progress};
 use futures_util::FutureExt as _;
+pub use large_body::LargeBody;
 use rustls::ClientConfig;
 use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
 
@@ -70,7 +73,7 @@ pub enum Security {
 }
 
 /// What a connection is asked to do. `Send` and `Exchange` connect first if they begin a request and have to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq)]
 pub enum Operation {
     /// Connects, unless it is connected and the server has not closed it.
     Connect,
@@ -82,8 +85,8 @@ pub enum Operation {
     Exchange {
         /// What is written.
         bytes: Bytes,
-        /// What is written after that. A large body is apart, so that it need not be copied.
-        body: Bytes,
+        /// What is written after that.
+        body: Option<Rc<LargeBody>>,
         /// Whether this ends with the head of the response, and each `Read` with the first bytes that come. The caller then
         /// drops a connection that the server does not keep.
         is_stream: bool,
@@ -232,13 +235,15 @@ impl RawConnection {
                 }
                 return Ok(());
             }
-            Operation::Send(bytes) => return open.write(&bytes, &[], timeouts.transfer).await,
-            Operation::Exchange { bytes, body, .. } => match open.write(&bytes, &body, timeouts.transfer).await {
-                Ok(()) => (self.is_counted, out.is_exchange) = (true, true),
-                // The server may have answered before it refused the rest.
-                Err(Fault::Os(number)) if is_hang_up(number) => {}
-                Err(fault) => return Err(fault),
-            },
+            Operation::Send(bytes) => return open.write(&bytes, None, timeouts.transfer).await,
+            Operation::Exchange { bytes, body, .. } => {
+                match open.write(&bytes, body.as_deref(), timeouts.transfer).await {
+                    Ok(()) => (self.is_counted, out.is_exchange) = (true, true),
+                    // The server may have answered before it refused the rest.
+                    Err(Fault::Os(number)) if is_hang_up(number) => {}
+                    Err(fault) => return Err(fault),
+                }
+            }
             Operation::Read => {}
         }
         let read = self.read(network, timeouts.transfer, out).await;
@@ -328,10 +333,12 @@ impl Open {
         !has_ended
     }
 
-    async fn write(&mut self, bytes: &[u8], body: &[u8], limit: Option<Duration>) -> Result<(), Fault> {
+    async fn write(&mut self, bytes: &[u8], body: Option<&LargeBody>, limit: Option<Duration>) -> Result<(), Fault> {
         let written = async {
             self.stream.write_all(bytes).await?;
-            self.stream.write_all(body).await?;
+            if let Some(body) = body {
+                body.write_to(&mut self.stream).await?;
+            }
             self.stream.flush().await
         };
         within(limit, written).await

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_http::raw::{Operation, Outcome, RawConnection, RawNetwork, Security, Timeouts};
+use akrida_http::raw::{LargeBody, Operation, Outcome, RawConnection, RawNetwork, Security, Timeouts};
 use akrida_tls::client::{TlsOptions, build_without_system_roots};
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -97,7 +97,7 @@ impl Connections {
                 actix::spawn(Rc::clone(self).perform(number, connection, operation, timeouts, cancelled));
             }
             Command::Close => drop(slots.remove(&number)),
-            Command::Cache(cached, body) => bodies[cached] = body,
+            Command::Cache(cached, body) => bodies[cached] = Some(Rc::new(LargeBody::new(body))),
         }
         Ok(())
     }

@@ -5,9 +5,10 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use akrida_http::raw::{Fault, Operation, Outcome, Regular, Timeouts};
+use akrida_http::raw::{Fault, LargeBody, Operation, Outcome, Regular, Timeouts};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::Deserialize;
 
@@ -16,8 +17,8 @@ use crate::limits;
 /// Length of the payload, connection, kind, number of a cached body, and the two timeouts in seconds.
 const COMMAND_HEADER_BYTES: usize = 4 + 8 + 1 + 1 + 8 + 8;
 
-/// Large request bodies by their number, so that one that is sent again need not cross the socket. Number 0 is empty.
-pub(super) type Bodies = [Bytes; limits::CLIENT_BODIES_MAX + 1];
+/// Large request bodies by their number, so that one that is sent again need not cross the socket. Number 0 is none.
+pub(super) type Bodies = [Option<Rc<LargeBody>>; limits::CLIENT_BODIES_MAX + 1];
 
 /// What Python wants of a connection.
 #[derive(Debug, PartialEq)]
@@ -138,14 +139,13 @@ mod tests {
     #[test]
     fn a_command_is_taken_when_it_is_complete() {
         let (mut buffer, mut bodies) = (frame(3, 3, b"GE"), Bodies::default());
-        bodies[1] = "cached".into();
+        let cached = || Some(Rc::new(LargeBody::new("cached".into())));
+        bodies[1] = cached();
         assert_eq!(take_command(&mut buffer, &bodies).ok(), Some(None));
         buffer.put_slice(b"T!");
         let timeouts = Timeouts { connect: None, transfer: Some(Duration::from_millis(500)) };
-        let expected = Command::Perform(
-            Operation::Exchange { bytes: "GET".into(), body: "cached".into(), is_stream: false },
-            timeouts,
-        );
+        let expected =
+            Command::Perform(Operation::Exchange { bytes: "GET".into(), body: cached(), is_stream: false }, timeouts);
         assert_eq!((take_command(&mut buffer, &bodies).ok(), &*buffer), (Some(Some((7, expected))), &b"!"[..]));
     }
 

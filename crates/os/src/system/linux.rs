@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, PipeReader};
+use std::io::{self, PipeReader, Write as _};
 use std::os::fd::AsFd;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixListener};
 use std::time::{Duration, Instant};
 
 use nix::fcntl::{FcntlArg, fcntl};
+use nix::sys::memfd::{MFdFlags, memfd_create};
+use nix::sys::resource::{Resource, getrlimit};
 use nix::sys::time::TimeSpec;
 use nix::sys::timerfd::{self, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
 use nix::time::ClockId;
@@ -105,6 +107,20 @@ pub fn is_hangup_ignored() -> bool {
 /// Asks for a larger buffer. The pipe works without it.
 pub fn enlarge_pipe(pipe: &PipeReader, bytes: usize) {
     let _ = fcntl(pipe, FcntlArg::F_SETPIPE_SZ(i32::try_from(bytes).unwrap_or(i32::MAX)));
+}
+
+/// A file with these bytes that has no name and is on no disk.
+///
+/// # Errors
+/// When the system has no such file to give.
+pub fn create_memory_file(bytes: &[u8]) -> io::Result<File> {
+    // Writing past `ulimit -f` would end the process.
+    if bytes.len() as u64 > getrlimit(Resource::RLIMIT_FSIZE)?.0 {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    let mut file = File::from(memfd_create(c"akrida", MFdFlags::MFD_CLOEXEC)?);
+    file.write_all(bytes)?;
+    Ok(file)
 }
 
 /// The address of a socket for other processes of this machine.

@@ -1,6 +1,7 @@
 //! macOS. Its own system calls need unsafe code, so this asks `sysinfo` and the programs of the system.
 
 use std::convert::Infallible;
+use std::fs::File;
 use std::io::{self, PipeReader};
 use std::os::unix::net::UnixListener;
 use std::process::Command;
@@ -105,6 +106,14 @@ pub fn is_hangup_ignored() -> bool {
 
 /// The kernel decides the size of a pipe.
 pub fn enlarge_pipe(_: &PipeReader, _: usize) {}
+
+/// There are no files in memory.
+///
+/// # Errors
+/// Always.
+pub fn create_memory_file(_: &[u8]) -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}
 
 /// The address of a socket for other processes of this machine. It is removed when this is dropped.
 #[derive(Debug)]

@@ -303,6 +303,12 @@ def dropped_user_disconnects(t):
 
 
 @case(is_slow=True)
+def repeated_large_body(t):
+    echo, body = t.route(lambda request: reply(request["body"])), bytes(range(251)) * 4000
+    return [t.client.post(echo, data=body).content == body for _ in range(8)]
+
+
+@case(is_slow=True)
 def concurrent_large_bodies(t):
     echo = t.route(lambda request: reply(request["body"]))
     bodies = [bytes([number]) * 900_000 for number in range(8)]
