@@ -41,15 +41,16 @@ async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
         if timeout(limits::MONITORING_ANSWER_WAIT, watched.is_alive()).await == Ok(true) {
             tell(NotifyState::Watchdog);
             let is_ready = timeout(limits::MONITORING_ANSWER_WAIT, watched.is_ready()).await == Ok(true);
-            if !is_up && (is_ready || Instant::now() >= latest_start) {
-                is_up = true;
-                tell(NotifyState::Ready);
-            }
             let figures = timeout(limits::MONITORING_ANSWER_WAIT, watched.figures()).await.ok().flatten();
             let state = figures.as_ref().map_or(said, state_of);
             if state != said {
                 said = state;
                 tell(NotifyState::Status(state));
+            }
+            // Last, so that the status is current when `systemctl start` returns.
+            if !is_up && (is_ready || Instant::now() >= latest_start) {
+                is_up = true;
+                tell(NotifyState::Ready);
             }
         }
         sleep(every).await;
