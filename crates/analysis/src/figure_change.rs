@@ -223,5 +223,23 @@ fn bound_ratio(base: Estimate, new: Estimate) -> [f64; 2] {
             0.0
         }
     };
-    [lowest(new, base), 1.0 / lowest(base, new)]
+    // Without a margin, rounding may put a bound on the wrong side.
+    let ratio = new.value / base.value;
+    [lowest(new, base).min(ratio), (1.0 / lowest(base, new)).max(ratio)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_interval_of_exact_figures_holds_their_ratio() {
+        for base in (1_000..1_100).map(f64::from) {
+            for new in (4_000..4_100).map(f64::from) {
+                let [low, high] =
+                    bound_ratio(Estimate::from_margins(base, 0.0, 0.0), Estimate::from_margins(new, 0.0, 0.0));
+                assert!((low..=high).contains(&(new / base)) && high - low < 1e-6, "{base} to {new}: {low}, {high}");
+            }
+        }
+    }
 }
