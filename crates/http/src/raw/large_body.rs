@@ -15,7 +15,7 @@ use crate::stream::Stream;
 /// Making the file costs about as much as copying the body to a socket this often.
 const COPIES_MAX: u8 = 3;
 
-/// Once it is sent often, the kernel sends it from a file in memory, without a copy. That halves the cost.
+/// Once it is sent often, the kernel sends it from a file in memory, without a copy. That halves its work.
 #[derive(Debug, Default)]
 pub struct LargeBody {
     bytes: Bytes,
