@@ -129,8 +129,10 @@ fn an_unknown_host_is_refused_before_the_run_or_fails_each_request_with_its_name
 fn too_few_descriptors_are_the_generators_fault_and_not_the_targets() {
     let server = BadServer::start(Misbehaviour::NeverAnswers);
     let akrida = Akrida::with_scenario(&impatient());
-    let ended = akrida
-        .run_with_descriptors(60, &["-H", &server.url(), "-u", "100", "-r", "1000", "-t", "2s", "--fail-on-invalid"]);
+    let ended = akrida.run_with_limit(
+        "--nofile=60",
+        &["-H", &server.url(), "-u", "100", "-r", "1000", "-t", "2s", "--fail-on-invalid"],
+    );
     let errors = ended.summary["generator_errors"].as_array().cloned().unwrap_or_default();
     assert!(
         errors.iter().any(|error| error["kind"].as_str().is_some_and(|kind| kind.contains("file"))),

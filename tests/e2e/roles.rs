@@ -2,6 +2,7 @@
 //! bring their own users.
 
 use std::fs::{self, File};
+use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -422,6 +423,25 @@ fn a_worker_without_the_code_of_the_users_is_left_out() {
     assert_eq!(target.received(), 0);
     assert!(other_program.log().contains("no user class Visitor, Customer"), "{}", other_program.log());
     assert!(no_program.log().contains("are compiled into that program"), "{}", no_program.log());
+}
+
+#[test]
+fn systemd_has_the_status_when_it_is_told_that_a_master_is_ready() {
+    let flags = Flags::new();
+    let address = flags.path().join("notify");
+    let systemd = UnixDatagram::bind(&address).expect("a socket");
+    systemd.set_read_timeout(Some(PATIENCE)).expect("a timeout");
+    let mut command = program();
+    command.env("NOTIFY_SOCKET", &address);
+    let master = flags.master_of(command, &["-f", "x.yml"]);
+
+    let notifications = std::iter::repeat_with(|| {
+        let mut bytes = [0; 256];
+        let length = systemd.recv(&mut bytes).unwrap_or_else(|error| panic!("{error}: {}", master.log()));
+        String::from_utf8_lossy(&bytes[..length]).trim().to_owned()
+    });
+    let status = notifications.take_while(|text| text != "READY=1").filter(|text| text.starts_with("STATUS=")).last();
+    assert_eq!(status.as_deref(), Some("STATUS=leads"), "{}", master.log());
 }
 
 mod extended {

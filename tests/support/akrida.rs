@@ -53,10 +53,10 @@ impl Akrida {
         self.ended(output)
     }
 
-    /// Runs the scenario headless with these arguments and no more open files than this.
-    pub fn run_with_descriptors(&self, descriptors: u64, arguments: &[&str]) -> Ended {
+    /// Runs the scenario headless with these arguments, under a limit as `prlimit` takes it: `--nofile=60`.
+    pub fn run_with_limit(&self, limit: &str, arguments: &[&str]) -> Ended {
         let mut limited = Command::new("prlimit");
-        limited.arg(format!("--nofile={descriptors}:{descriptors}")).arg("--");
+        limited.args([limit, "--"]);
         let command = self.command(arguments);
         limited.arg(command.get_program()).args(command.get_args()).current_dir(self.folder());
         let output = limited.stdin(Stdio::null()).output().expect("prlimit (util-linux) is part of every Debian");

@@ -164,6 +164,36 @@ fn classes_and_tags_are_those_that_were_asked_for() {
 }
 
 #[test]
+fn a_repeated_body_above_the_file_size_limit_arrives_whole() {
+    let akrida = with_locustfile(
+        "
+from gevent.pywsgi import WSGIServer
+from locust import HttpUser, task
+
+BODY = bytes(range(251)) * 16_000
+
+def compare(request, start_response):
+    start_response('200 OK' if request['wsgi.input'].read() == BODY else '400 Bad Request', [])
+    return []
+
+class Uploader(HttpUser):
+    @task
+    def upload(self):
+        server = WSGIServer(('127.0.0.1', 0), compare, log=None)
+        server.start()
+        for _ in range(8):
+            self.client.post(f'http://127.0.0.1:{server.server_port}/', data=BODY)
+        self.environment.runner.quit()
+",
+    );
+    let python = environment();
+    let file = ["-f", "locustfile.py", "--python", python.to_str().unwrap()];
+    let load = ["-H", "http://127.0.0.1", "-u", "1", "-t", "60s", "--processes", "1"];
+    let ended = akrida.run_with_limit("--fsize=2000000", &[&file[..], &load].concat());
+    assert_eq!((ended.code, ended.total("requests"), ended.total("failures")), (Some(0), 8, 0), "{}", ended.stderr);
+}
+
+#[test]
 fn users_of_a_killed_locust_process_run_on_and_what_it_took_along_is_said() {
     let mut nginx = Nginx::start();
     let akrida = with_locustfile(
