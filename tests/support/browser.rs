@@ -4,6 +4,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use fantoccini::elements::Element;
+use fantoccini::error::CmdError;
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Map, Value, json};
@@ -149,8 +150,12 @@ impl Browser {
     /// # Panics
     /// When it never is; shows what the page shows.
     pub fn await_that(&self, expression: &str) {
-        let since = Instant::now();
-        while self.value(expression) != true {
+        let (since, script) = (Instant::now(), format!("return {expression};"));
+        let is_true = || match self.runtime.block_on(self.client.execute(&script, Vec::new())) {
+            Err(error) if is_navigation(&error) => false,
+            value => value.expect("a value") == true,
+        };
+        while !is_true() {
             let shown = || self.value("document.body.innerText + '\\n' + location.href");
             assert!(since.elapsed() < PATIENCE, "waited in vain for {expression}\n{}", shown());
             std::thread::sleep(LOOK_EVERY);
@@ -162,9 +167,19 @@ impl Browser {
     }
 
     async fn found(&self, locator: Locator<'_>) -> Element {
-        let found = self.client.wait().at_most(PATIENCE).for_element(locator).await;
-        found.unwrap_or_else(|problem| panic!("{locator:?}: {problem}"))
+        let since = Instant::now();
+        loop {
+            match self.client.wait().at_most(PATIENCE).for_element(locator).await {
+                Err(error) if is_navigation(&error) && since.elapsed() < PATIENCE => {}
+                found => return found.unwrap_or_else(|problem| panic!("{locator:?}: {problem}")),
+            }
+        }
     }
+}
+
+/// Whether the page was replaced during a command, as after signing in or out. A wait continues on the new page.
+fn is_navigation(error: &CmdError) -> bool {
+    matches!(error, CmdError::NotW3C(name) if name == "aborted by navigation")
 }
 
 fn capabilities(profile: &TempDir) -> Map<String, Value> {
